@@ -10,7 +10,7 @@ from typing import TYPE_CHECKING, Any
 
 from sengu.experiments.api.arguments import ArgumentError, read_choice
 from sengu.experiments.api.display import html_table
-from sengu.experiments.spec.configs.drafts.sites import sites_of_folders
+from sengu.experiments.spec.configs.drafts.sites import sites_of_directories
 from sengu.experiments.spec.configs.folders import read_files
 from sengu.experiments.spec.configs.reports import as_row, as_text, counted
 from sengu.models.application.config import APPLICATION_FILES, connections
@@ -45,7 +45,7 @@ class Findings(Sequence[Finding]):
         return len(self._findings)
 
     def at_least(self, level: Level) -> bool:
-        """Whether any finding has this severity or a higher one."""
+        """Return whether any finding has this severity or a higher one."""
         return any(LEVELS.index(finding.rule.level) <= LEVELS.index(level) for finding in self)
 
     def rows(self) -> list[dict[str, Any]]:
@@ -82,14 +82,14 @@ def draft(
 ) -> str:
     """Draft a design from the configuration files of real programs, and return its YAML.
 
-    Beside each value stands the file and line that say it, or that it is assumed; what the files
-    say and sengu does not simulate is listed at the end. :func:`parse_design` takes the text.
+    A comment beside each value gives its file and line, or marks it as assumed. ``provenance``
+    lists the guesses and what is not simulated. Pass the text to :func:`parse_design`.
 
     Args:
         files, sites, versions, clients, places: as for :func:`check`.
 
     Raises SpecError as :func:`check` does, and if there is nothing in the files to simulate. Files
-    of other programs are left out if something is left without them; the design says so.
+    of other programs are skipped, and listed in the design.
     """
     from sengu.experiments.spec.configs.drafts.every import drafted
 
@@ -107,8 +107,10 @@ def deployment_of(
     read = read_files(files).require_readable()
     for word in read.designs:
         is_empty = not read_bytes(Path(word), MAX_BYTES).strip()  # raises if there is no such file
-        told = "is a design or a profile, or of a program that sengu does not know"
-        read.skipped.append(ForeignFileError(word, 0, 0, "the file is empty" if is_empty else told))
+        reason = "is a design or a profile, or of a program that sengu does not know"
+        read.skipped.append(
+            ForeignFileError(word, 0, 0, "the file is empty" if is_empty else reason)
+        )
     read.designs.clear()
     read.require_readable()
     require_use(read.configs, sites, versions, clients, places)
@@ -127,7 +129,7 @@ def require_use(
     options = {"sites": sites, "versions": versions, "clients": [*clients], "places": places}
     for name, value in options.items():
         if value and not configs:
-            raise ArgumentError(name, "is for configuration files; a design says it itself")
+            raise ArgumentError(name, "applies to configuration files, not to a design")
     for name, hosts in (places or {}).items():
         if isinstance(hosts, str) or not hosts or not all(map(_HOST.fullmatch, hosts)):
             raise ArgumentError("places", f"{name}: expected a list of host names or addresses")
@@ -139,8 +141,10 @@ def require_use(
         users = [program for program in PROGRAMS if name in program.versions]
         # A store that only an application names is assumed, with all its programs.
         stores = {connection.driver.store for connection in connections(Deployment(configs))}
-        if not programs & {*users} and not stores & {one.store for one in users}:
-            raise ArgumentError("versions", f"{name}={version}: no file here is of {name}")
+        if not programs & {*users} and not stores & {user.store for user in users}:
+            raise ArgumentError(
+                "versions", f"{name}={version}: none of these files belongs to {name}"
+            )
         if not re.match(r"v?\d", version):
             raise ArgumentError("versions", f"{name}={version}: expected a number, such as 7.0.15")
 
@@ -153,14 +157,16 @@ def check_configs(
     places: Mapping[str, Sequence[str]] | None = None,
 ) -> Findings:
     """Run the rules of :func:`check` on configurations that are already read."""
-    with warnings.catch_warnings(record=True) as noted:
+    with warnings.catch_warnings(record=True) as caught:
         warnings.simplefilter("always")
-        sites = sites or sites_of_folders(Deployment(configs))
+        sites = sites or sites_of_directories(Deployment(configs))
         deployment = Deployment(configs, sites, versions or {}, places=places or {})
-        found = find(_select_rules(ignore), deployment)
-    for text in dict.fromkeys(str(one.message) for one in noted):  # several rules ask for a value
+        findings = find(_select_rules(ignore), deployment)
+    for text in dict.fromkeys(
+        str(warning.message) for warning in caught
+    ):  # several rules ask for a value
         warn_once(text)
-    return Findings(found)
+    return Findings(findings)
 
 
 def check_design(design: Design, ignore: Iterable[str] = ()) -> Findings:
@@ -168,13 +174,13 @@ def check_design(design: Design, ignore: Iterable[str] = ()) -> Findings:
     from sengu.experiments.spec.positions import locate
     from sengu.models.assembly.configs.from_design import deployments_of
 
-    whole, rules = design.whole(), _select_rules(ignore)
-    found = {
+    completed, rules = design.whole(), _select_rules(ignore)
+    findings = {
         (finding.rule.name, finding.breach.mark): finding
-        for deployment in deployments_of(design.spec, lambda path: locate(whole, path).mark)
+        for deployment in deployments_of(design.spec, lambda path: locate(completed, path).mark)
         for finding in find(rules, deployment)
     }
-    return Findings(sorted(found.values(), key=place_of))
+    return Findings(sorted(findings.values(), key=place_of))
 
 
 def _select_rules(ignore: Iterable[str]) -> list[Rule]:

@@ -40,14 +40,14 @@ class DesignInput:
     ) -> DesignInput:
         """Read a design or configuration files; raises SpecError, or ArgumentError for others.
 
-        A folder stands for all files in it. With ``copies``, the folders of one host each, hosts
-        have the names by which people log in.
+        A directory stands for all files in it. With ``copies``, the directories of one host each,
+        hosts are named as operators know them.
         """
         sites, versions = sites or {}, versions or {}
-        every = [file for given in files for file in _expand_folder(given)]
-        if is_design(every):
+        expanded = [file for source in files for file in _expand_directory(source)]
+        if is_design(expanded):
             require_use([], sites, versions, clients, places)
-            return cls(Design.of(every[0], settings))
+            return cls(Design.of(expanded[0], settings))
         paths = [file for file in files if isinstance(file, (str, Path))]
         if not paths or len(paths) < len(files) or {*map(str, paths)} & {*shipped("design")}:
             raise ArgumentError("", "name one design, or configuration files")
@@ -59,14 +59,14 @@ class DesignInput:
         return cls(design, deployment)
 
 
-def _expand_folder(given: DesignLike) -> Sequence[DesignLike]:
-    """Return the files of a folder; anything else as it is."""
-    is_word = isinstance(given, str) and "\n" not in given
-    return files_of(given) if is_word or isinstance(given, Path) else [given]  # type: ignore[arg-type]
+def _expand_directory(source: DesignLike) -> Sequence[DesignLike]:
+    """Return the files of a directory, or any other source unchanged."""
+    is_word = isinstance(source, str) and "\n" not in source
+    return files_of(source) if is_word or isinstance(source, Path) else [source]  # type: ignore[arg-type]
 
 
 def is_design(files: Sequence[DesignLike]) -> bool:
-    """Whether the input is one design; an unknown name counts as one."""
+    """Return whether the input is one design; an unknown name counts as one."""
     if len(files) != 1:
         return False
     (source,) = files

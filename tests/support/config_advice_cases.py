@@ -38,7 +38,7 @@ class Advice(NamedTuple):
 
 
 def sentinel(*others: str) -> str:
-    """The file of a Sentinel beside a replica, which knows others on these hosts."""
+    """Return the file of a Sentinel beside a replica, which knows Sentinels on these hosts."""
     return "\n".join(
         (
             f"sentinel monitor shop {A} 6379 2",
@@ -57,33 +57,33 @@ def sentinel(*others: str) -> str:
 WATCH = sentinel(A, C)
 
 
-def group(hosts: tuple[str, ...] = (A, B, C), super_read_only: str = "ON", more: str = "") -> str:
-    """A member of a group of MySQL servers."""
+def group(hosts: tuple[str, ...] = (A, B, C), super_read_only: str = "ON", extra: str = "") -> str:
+    """Return the file of a Group Replication member."""
     seeds = ",".join(f"{host}:33061" for host in hosts)
     return (
         f"[mysqld]\nreport_host = {A}\nsuper_read_only = {super_read_only}\n"
-        f"group_replication_group_seeds = {seeds}\n{more}"
+        f"group_replication_group_seeds = {seeds}\n{extra}"
     )
 
 
 def replicated(watcher: str = orchestrator(), without: str = "-") -> dict[str, str]:
-    """A source and its replica below Orchestrator."""
+    """Return the files of a source and its replica, managed by Orchestrator."""
     lines = ("gtid_mode = ON", "read_only = ON", "slave_net_timeout = 4")
-    rest = "\n".join(one for one in lines if not one.startswith(without))
+    rest = "\n".join(entry for entry in lines if not entry.startswith(without))
     servers = {f"{host}.cnf": f"[mysqld]\nreport_host = {host}\n{rest}" for host in (A, B)}
     return {**servers, "orchestrator.conf.json": watcher}
 
 
-def galera(hosts: tuple[str, ...] = (A, B, C), own: str = A, options: str = "") -> str:
-    """A node of a Galera cluster."""
+def galera(hosts: tuple[str, ...] = (A, B, C), node: str = A, options: str = "") -> str:
+    """Return the file of a Galera node."""
     return (
-        f"[galera]\nwsrep_on = ON\nwsrep_node_address = {own}\n"
+        f"[galera]\nwsrep_on = ON\nwsrep_node_address = {node}\n"
         f"wsrep_cluster_address = gcomm://{','.join(hosts)}\nwsrep_provider_options = {options}\n"
     )
 
 
 def before_galera(check: str, port: str = "") -> str:
-    """HAProxy that sends clients to all three nodes."""
+    """Return an HAProxy file that routes clients to all three nodes."""
     servers = (f"    server {host} {host}:3306 check {port}" for host in (A, B, C))
     lines = ("listen shop", f"    {check}", "    default-server on-marked-down shutdown-sessions")
     return "\n".join(("defaults\n    timeout connect 4s\n    timeout server 30m", *lines, *servers))
@@ -100,7 +100,7 @@ def unit(program: str, restart: str) -> str:
 def patroni(
     dcs: str = "ttl: 30", watchdog: str = "required", etcd: tuple[str, ...] = (A, B, C)
 ) -> str:
-    """A file of the first primary's host."""
+    """Return the Patroni file of the initial primary."""
     members = ",".join(f"{host}:2379" for host in etcd)
     return (
         f"scope: shop\nname: db1\nwatchdog: {{mode: {watchdog}}}\netcd3: {{hosts: '{members}'}}\n"
@@ -116,7 +116,7 @@ def replica(nofailover: str, dcs: str = "ttl: 30") -> str:
 
 
 def proxy(inter: str = "3s", marked: str = "on-marked-down shutdown-sessions") -> str:
-    """HAProxy before the three servers; its own time-out for silent ones is long."""
+    """Return an HAProxy file for the three servers, with a long server timeout."""
     servers = (f"    server {host} {host}:5432 check port 8008" for host in (A, B, C))
     return "\n".join(
         (
@@ -128,12 +128,12 @@ def proxy(inter: str = "3s", marked: str = "on-marked-down shutdown-sessions") -
     )
 
 
-def address(priority: int, weight: str, more: str = "") -> str:
-    """A host that may have the address of the proxies."""
+def address(priority: int, weight: str, extra: str = "") -> str:
+    """Return the keepalived file of a host that may hold the proxies' virtual IP."""
     return (
         f'vrrp_script alive {{\n  script "killall -0 haproxy"\n  {weight}\n}}\n'
         f"vrrp_instance VI_1 {{\n  state BACKUP\n  virtual_router_id 51\n  priority {priority}\n"
-        f"  {more}\n  virtual_ipaddress {{ 192.0.2.100 }}\n  track_script {{ alive }}\n}}"
+        f"  {extra}\n  virtual_ipaddress {{ 192.0.2.100 }}\n  track_script {{ alive }}\n}}"
     )
 
 
@@ -458,5 +458,5 @@ def read(files: Mapping[str, str]) -> list[Config]:
 
 
 def design(files: Mapping[str, str], versions: Mapping[str, str] | None = None) -> sengu.Design:
-    """The design that these files make."""
+    """Return the design that is drafted from these files."""
     return sengu.parse_design(drafted(Deployment(read(files), SITES, versions or {})))

@@ -63,10 +63,10 @@ def orchestrator(matches: str = "*", nodes: tuple[str, ...] = ()) -> str:
 UNAPPLIED = orchestrator().replace("{", '{"ApplyMySQLPromotionAfterMasterFailover": false, ')
 
 
-def patroni(more: str = "", **dynamic: object) -> str:
-    times = "\n".join(f"    {name}: {value}" for name, value in dynamic.items())
+def patroni(extra: str = "", **dynamic: object) -> str:
+    timers = "\n".join(f"    {name}: {value}" for name, value in dynamic.items())
     start = "    primary_start_timeout: 60" if "primary_start_timeout" not in dynamic else ""
-    return f"scope: shop\nbootstrap:\n  dcs:\n{start}\n{times}\n{more}"
+    return f"scope: shop\nbootstrap:\n  dcs:\n{start}\n{timers}\n{extra}"
 
 
 def haproxy(check: str = "option httpchk OPTIONS /primary", server: str = "port 8008") -> str:
@@ -84,26 +84,26 @@ listen shop
 
 
 def redis_proxy() -> str:
-    """HAProxy before two servers of Redis."""
+    """Return an HAProxy file for two Redis servers."""
     ask = "option tcp-check\n    tcp-check expect string role:master"
     return haproxy(ask, "").replace("5432", "6379")
 
 
 def galera_proxy(check: str, server: str) -> str:
-    """HAProxy before two nodes of Galera."""
+    """Return an HAProxy file for two Galera nodes."""
     return haproxy(check, server).replace("5432", "3306")
 
 
 def keepalived(lines: str, weight: int = 0) -> str:
-    """A host that may have the address, and looks after its HAProxy."""
+    """Return the keepalived file of a host that tracks its HAProxy."""
     script = f'vrrp_script alive {{\n  script "killall -0 haproxy"\n  weight {weight}\n}}\n'
     head = "vrrp_instance VI_1 {\n  virtual_ipaddress { 192.0.2.100 }\n  track_script { alive }\n"
     router = "" if "virtual_router_id" in lines else "  virtual_router_id 51\n"
     return f"{script}{head}{router}{lines}\n}}"
 
 
-def unit(program: str, more: str = "Restart=on-failure") -> str:
-    return f"[Service]\nExecStart=/usr/bin/{program}\n{more}"
+def unit(program: str, extra: str = "Restart=on-failure") -> str:
+    return f"[Service]\nExecStart=/usr/bin/{program}\n{extra}"
 
 
 def member(name: str, host: str) -> str:
@@ -111,7 +111,7 @@ def member(name: str, host: str) -> str:
 
 
 def etcd(*hosts: str) -> str:
-    """The file of the first database's host."""
+    """Return the etcd file of the first database host."""
     return patroni(
         f"postgresql: {{connect_address: '{A}:5432'}}\netcd3: {{hosts: '{','.join(hosts)}'}}"
     )
@@ -139,15 +139,15 @@ EMPTY = 'port 6379\nsave ""\nappendonly no'
 
 
 def nodes(*shards: tuple[str, ...]) -> str:
-    """The answer of CLUSTER NODES; the master of each shard is on its first host."""
+    """Return the output of CLUSTER NODES; each shard's master is on its first host."""
     lines = []
     for shard, (master, *replicas) in enumerate(shards):
-        own = f"{shard:040x}"
+        node_id = f"{shard:040x}"
         slots = f"{100 * shard}-{100 * shard + 99}"
-        lines.append(f"{own} {master}:6379@16379 master - 0 0 {shard} connected {slots}")
+        lines.append(f"{node_id} {master}:6379@16379 master - 0 0 {shard} connected {slots}")
         for number, host in enumerate(replicas, 1):
             replica = f"{100 * shard + number:040x}"
-            lines.append(f"{replica} {host}:6380@16380 slave {own} 0 0 {shard} connected")
+            lines.append(f"{replica} {host}:6380@16380 slave {node_id} 0 0 {shard} connected")
     return "\n".join(lines)
 
 

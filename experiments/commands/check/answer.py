@@ -27,22 +27,22 @@ from sengu.models.base.files.contents import is_stream
 from sengu.models.base.files.errors import SpecError
 from sengu.models.base.spec.quantities import printable
 
-_MOST_FILES: Final = 8
+_MAX_FILES: Final = 8
 
 
 class Checked(Findings, Answer):
-    """The findings in some files: first in the configuration, then in designs.
+    """The findings in configuration files, followed by those in designs.
 
     Attributes:
         deployment: the configuration files.
         designs: the description and the findings of each design or profile.
         strict: whether designs and notices decide the exit code, too.
-        typed: the folders that were given; the suggested command names them, not their files.
+        typed: the directories that were given; the suggested command names them, not their files.
     """
 
     def __init__(
         self,
-        found: Findings,
+        findings: Findings,
         deployment: Deployment,
         designs: Mapping[str, tuple[str, Findings]],
         clients: Iterable[str] = (),
@@ -51,21 +51,21 @@ class Checked(Findings, Answer):
         typed: Sequence[str] = (),
     ) -> None:
         super().__init__(
-            [*found, *(finding for _, several in designs.values() for finding in several)]
+            [*findings, *(finding for _, group in designs.values() for finding in group)]
         )
-        self._found, self.deployment, self.designs = found, deployment, designs
+        self._config_findings, self.deployment, self.designs = findings, deployment, designs
         self._clients, self.strict, self._typed = tuple(clients), strict, typed
 
     def parts(self) -> Iterator[str]:
         yield from read_as(self.deployment)
-        for description, found in self.designs.values():
-            yield Verbatim(description if found else f"ok: {description}")
-            yield from (Verbatim(as_lines(finding)) for finding in found)
+        for description, findings in self.designs.values():
+            yield Verbatim(description if findings else f"ok: {description}")
+            yield from (Verbatim(as_lines(finding)) for finding in findings)
         if self.deployment.configs:
-            yield from describe_findings(self._found, self.deployment)
+            yield from describe_findings(self._config_findings, self.deployment)
 
     def for_github(self) -> Iterable[str]:
-        """The lines that GitHub shows."""
+        """Return the findings as GitHub annotations."""
         return (Verbatim(as_workflow_command(finding)) for finding in self)
 
     def json(self) -> object:
@@ -76,8 +76,8 @@ class Checked(Findings, Answer):
 
     def remarks(self) -> Iterator[str]:
         """Yield what was not read or is not simulated, and the next command."""
-        for word, (_, found) in self.designs.items():
-            if found:
+        for word, (_, findings) in self.designs.items():
+            if findings:
                 counts = "" if self.strict else "; they change no exit code without --strict"
                 yield f"to see what they cost: sengu faults {quote(word)}{counts}"
         yield from self.deployment.notes
@@ -97,7 +97,7 @@ def checked(
     *,
     strict: bool,
 ) -> Checked:
-    """Check each file, then all together; on the command line, print errors and go on."""
+    """Check each file, then all together. On the command line, print errors and continue."""
     read = read_files(files)
     configs, named = read.configs, {*files}
     named |= {"/dev/stdin"} if "-" in named else set()
@@ -105,7 +105,7 @@ def checked(
     designs: dict[str, tuple[str, Findings]] = {}
     for word in read.designs:
         try:
-            designs[word] = _of_design(word, ignore)
+            designs[word] = _check_design_file(word, ignore)
         except SpecError as error:
             if word in named or not isinstance(error, ForeignFileError):
                 refused.append(error)
@@ -118,22 +118,24 @@ def checked(
         require_use(configs, sites, versions, clients, places)
     read.skipped = [error for error in read.skipped if error not in refused]
     deployment = read.deployment(sites, versions, clients, places)
-    found_there = check_configs(deployment.configs, sites, versions, ignore, places)
+    config_findings = check_configs(deployment.configs, sites, versions, ignore, places)
     require_places(deployment)
-    folders = files if all(Path(config).is_dir() for config in files) else ()
-    answer = Checked(found_there, deployment, designs, clients, strict=strict, typed=folders)
+    directories = files if all(Path(config).is_dir() for config in files) else ()
+    answer = Checked(
+        config_findings, deployment, designs, clients, strict=strict, typed=directories
+    )
     unknown = [error for error in refused if isinstance(error, ForeignFileError)]
     if len(unknown) < len(refused) or len(unknown) == len(files):
         answer.ending = ExitStatus(2)
-    # A design may be a question, such as what two Sentinels would cost.
-    elif found_there.at_least("notice" if strict else "warning") or (
-        strict and any(found for _, found in designs.values())
+    # A design may break a rule on purpose, to measure the cost of doing so.
+    elif config_findings.at_least("notice" if strict else "warning") or (
+        strict and any(findings for _, findings in designs.values())
     ):
         answer.ending = ExitStatus(1)
     return answer
 
 
-def _of_design(word: str, ignore: Iterable[str]) -> tuple[str, Findings]:
+def _check_design_file(word: str, ignore: Iterable[str]) -> tuple[str, Findings]:
     """Describe and check a design or profile; this loads the specs of all systems."""
     from sengu.experiments.commands.check.documents import described
 
@@ -159,8 +161,8 @@ def describe_findings(findings: Findings, deployment: Deployment) -> Iterator[st
     for config in deployment.configs:  # one file may hold several
         read.setdefault(config.name, {})[config.program.name] = None
     names = [f"{name} ({', '.join(programs)})" for name, programs in read.items()]
-    more = f" and {len(names) - _MOST_FILES} more files" * (len(names) > _MOST_FILES + 1)
-    files = ", ".join(names[:_MOST_FILES] if more else names) + more
+    suffix = f" and {len(names) - _MAX_FILES} more files" * (len(names) > _MAX_FILES + 1)
+    files = ", ".join(names[:_MAX_FILES] if suffix else names) + suffix
     obstacle = summarise(deployment).obstacle
     if findings or not obstacle:
         yield Verbatim(f"{counted(findings)} in {files}")

@@ -31,23 +31,25 @@ def check(
 ) -> Checked:
     """Find settings that contradict each other, before they cause an outage.
 
-    Give it the configuration files of programs that work together, from all hosts if you can:
+    Pass the configuration files of programs that work together, from all hosts if you can:
     redis.conf, sentinel.conf, patroni.yml, haproxy.cfg, keepalived.conf, my.cnf, and those of
-    Consul and consul-template. Design and profile files are checked too.
+    Consul and consul-template. Design and profile files are checked too. ``-`` reads standard
+    input, such as the output of ``helm template`` or ``docker compose config``.
 
-    Exit code 1: configuration files have errors or warnings. With ``--strict``, also for notices,
-    and for what is found in designs. 2: a file is wrong, or cannot be read. Files of unknown
+    Exit code 1: configuration files have errors or warnings. With ``--strict``, also for notices
+    and for findings in designs. Exit code 2: a file is invalid or unreadable. Files of unknown
     programs are listed and skipped.
 
     Args:
-        files: configuration files or their folders, designs or profiles (YAML files, or names from
+        files: configuration files or their directories, designs or profiles (YAML files, or names
+            from
             ``sengu list``), or a database URL.
         sites: the site of each host: ``{"10.1.*": "east"}``.
         versions: the versions that you run: ``{"redis": "3.0.6"}``.
         ignore: a rule to skip.
         clients: the client library for URLs that do not name one, such as ``"node-postgres"``.
         places: the hosts of a program that the files do not show: ``{"haproxy": ["lb1", "lb2"]}``.
-        strict: exit with 1 for notices, and for designs, too.
+        strict: also exit with 1 for notices, and for findings in designs.
 
     Raises SpecError for a file that cannot be read, or belongs to no supported program.
     """

@@ -1,1 +1,1 @@
-"""A design made from configuration files, or an example to change."""
+"""Draft a design from configuration files, or print a template."""

@@ -1,4 +1,4 @@
-"""The text of a design that was made, and what is still wrong with it."""
+"""The result of ``sengu design``."""
 
 from __future__ import annotations
 
@@ -13,23 +13,23 @@ from sengu.models.base.files.errors import SpecError
 
 
 class Drafted(Answer):
-    """A design as the ``text`` of its file."""
+    """A drafted design; ``text`` is its YAML."""
 
     def __init__(self, text: str) -> None:
         self.text = text
         try:
             parse_design(text, "the design").require_service()
         except SpecError as error:
-            self.ending = ExitStatus(1, (f"to be put right before it can run: {error}",))
+            self.ending = ExitStatus(1, (f"correct this before you run the design: {error}",))
 
     def parts(self) -> Iterator[str]:
         yield Verbatim(self.text.removesuffix("\n"))
 
     def json(self) -> object:
-        """The text under ``design``."""
+        """Return the text under the key ``design``."""
         return {"design": self.text}
 
 
 def example(name: str) -> Drafted:
-    """An example to change."""
+    """Return a template design by name."""
     return Drafted(template(read_choice("template", name, templates())))

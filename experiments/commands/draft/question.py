@@ -1,4 +1,4 @@
-"""``sengu design``: a design made from configuration files, as `sengu.draft` gives its text."""
+"""``sengu design``: draft a design from configuration files; `sengu.draft` returns its text."""
 
 from __future__ import annotations
 
@@ -36,7 +36,7 @@ def design(
 
     Args:
         files: configuration files.
-        template: without any file, write an example to change: consul, mysql, patroni or
+        template: print an example to edit instead: consul, mysql, patroni or
             redis-sentinel.
         sites, versions, clients, places: as for :func:`check`.
     """

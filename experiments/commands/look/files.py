@@ -1,4 +1,4 @@
-"""The files that are looked at, and the design that is drafted from them."""
+"""The input files of ``sengu FILE``, and the design that is drafted from them."""
 
 from __future__ import annotations
 
@@ -23,7 +23,7 @@ from sengu.models.base.files.errors import SpecError
 
 
 def read_all(words: Sequence[str]) -> FileSet:
-    """Read files and folders; beside configurations, keep only designs that the user wrote.
+    """Read files and directories; beside configurations, keep only designs that the user wrote.
 
     Raises SpecError if a file cannot be read, or if all are of other programs.
     """
@@ -40,7 +40,7 @@ def read_all(words: Sequence[str]) -> FileSet:
 
 
 def is_drafted(word: str) -> bool:
-    """Whether sengu has made a file from others: an earlier design of these."""
+    """Return whether a file is an earlier draft that sengu wrote."""
     path = Path(word)
     return (
         path.name.startswith(DRAFT_NAME)
@@ -50,22 +50,20 @@ def is_drafted(word: str) -> bool:
 
 
 def written_design(
-    deployment: Deployment, out: Path | None, given: Sequence[str]
+    deployment: Deployment, out: Path | None, arguments: Sequence[str]
 ) -> tuple[str, Design]:
-    """Write the design that is made of the files; return where, and the design."""
+    """Draft a design and save it; return its path and the design."""
     text = drafted(deployment)
-    first = out or _choose_folder(given) / f"{DRAFT_NAME}.yaml"
+    preferred = out or _choose_directory(arguments) / f"{DRAFT_NAME}.yaml"
     if out is None:
-        text = with_source_note(text, Path(deployment.configs[0].name).parent, first.parent)
-    place = out or _free_place(first, text)
-    with writing_to("out", place), atomic_write(place) as beside:
-        beside.write_text(text, encoding="utf-8")
-    print_status(
-        f"{place}: the design made from these files; its assumptions are listed at the top"
-    )
-    design = Design(document_of(str(place))).require_service()
-    if out is None and place != first:
-        print_status(_beside(first, design))
+        text = with_source_note(text, Path(deployment.configs[0].name).parent, preferred.parent)
+    path = out or _unused_path(preferred, text)
+    with writing_to("out", path), atomic_write(path) as temporary:
+        temporary.write_text(text, encoding="utf-8")
+    print_status(f"{path}: the design made from these files; its assumptions are listed at the top")
+    design = Design(document_of(str(path))).require_service()
+    if out is None and path != preferred:
+        print_status(_describe_conflict(preferred, design))
     if source := sited(deployment):
         print_status(source)
     hosts = sorted(
@@ -73,36 +71,36 @@ def written_design(
     )
     if len(design.spec.sites) == 1 and len(hosts) > 1:
         example = f"--site east={hosts[0]} --site west={hosts[1]}"
-        print_status(f"if hosts stand at several sites, say so: {example}")
-    return str(place), design
+        print_status(f"if the hosts are at several sites, add: {example}")
+    return str(path), design
 
 
-def _choose_folder(given: Sequence[str]) -> Path:
-    """Return the current folder, unless it is an input: Patroni reads each YAML file there."""
-    if not any(Path.cwd().is_relative_to(Path(word).resolve()) for word in given):
+def _choose_directory(arguments: Sequence[str]) -> Path:
+    """Return the current directory, unless it is an input: Patroni reads all YAML files there."""
+    if not any(Path.cwd().is_relative_to(Path(word).resolve()) for word in arguments):
         return Path()
     print_status(
-        "this folder is an input, so the draft goes to a temporary one; --out FILE keeps it"
+        "this directory is an input, so the draft goes to a temporary one; to save it: --out FILE"
     )
     return Path(mkdtemp(prefix=TEMPORARY_PREFIX))
 
 
-def _free_place(first: Path, text: str) -> Path:
-    """Where the design goes: what somebody may have changed since is never written over."""
+def _unused_path(first: Path, text: str) -> Path:
+    """Return a path that is unused or has the same text, so that edits are never overwritten."""
     others = (first.with_stem(f"{first.stem}-{number}") for number in count(2))
     return next(
-        place
-        for place in chain([first], others)
-        if not place.exists() or place.read_text(encoding="utf-8", errors="replace") == text
+        path
+        for path in chain([first], others)
+        if not path.exists() or path.read_text(encoding="utf-8", errors="replace") == text
     )
 
 
-def _beside(first: Path, design: Design) -> str:
-    """Why the design did not go to the first place, and how to put it there."""
+def _describe_conflict(first: Path, design: Design) -> str:
+    """Explain why an existing draft was not replaced, and how to replace it."""
     try:
-        found = differences(Design(document_of(str(first))).spec, design.spec)
+        changes = differences(Design(document_of(str(first))).spec, design.spec)
     except SpecError:
-        found = []  # that one has no answer to give
-    some = ", ".join([*found[:3], *(["and more"] if len(found) > 3 else [])])
-    has = f"; the new one has {some}" if found else ""
-    return f"{first} is kept as it was{has}. To replace it: --out {quote(str(first))}"
+        changes = []  # the existing draft is invalid
+    examples = ", ".join([*changes[:3], *(["and more"] if len(changes) > 3 else [])])
+    detail = f"; the new one has {examples}" if changes else ""
+    return f"{first} is kept as it was{detail}. To replace it: --out {quote(str(first))}"

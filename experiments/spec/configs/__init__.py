@@ -1,7 +1,8 @@
-"""Configuration files on the command line: folders, drafted designs and reports.
+"""Configuration files on the command line: directories, drafted designs and reports.
 
-folders.py        files and folders of a command line, sorted by what they are
-drafts/           designs that are made from them
-templates/        designs to begin with, without any file
-reports.py        findings in words, as JSON, and for code hosting
+folders.py        the files of a command line, classified; walk.py: listing directories
+compose_projects.py  which Compose files form one project
+drafts/           designs drafted from them
+templates/        example designs, for users without files
+reports.py        findings as text, JSON and GitHub annotations
 """

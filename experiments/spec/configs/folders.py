@@ -1,6 +1,6 @@
-"""Read the files and folders on a command line, and sort them by what they are.
+"""Read and classify the files and directories on a command line.
 
-A repository holds all kinds of files. One that was found in a folder and is neither a known
+A repository holds all kinds of files. One that was found in a directory and is neither a known
 configuration nor a design is skipped and reported; it never stops the others.
 """
 
@@ -51,7 +51,7 @@ from sengu.models.base.files.gaps import Gap, collect_gaps, is_within, report_ga
 from sengu.models.base.files.local_scripts import read_local_script
 
 _SHARED: Final = (".yml", ".yaml", ".json", ".hcl", ".ini")
-"""Formats of many programs: a broken file stops the run only if it is named after a known one."""
+"""Generic formats. An invalid file is an error only if it is named after a known program."""
 
 _NO_SETTINGS: Final = "has only documents and files of tools such as Terraform"
 
@@ -60,19 +60,19 @@ _CODE: Final = re.compile(
 )
 
 _CONFIGURATION: Final = re.compile(r"\.(?:conf|cnf|cfg|ya?ml|hcl|json|ini|service)$")
-"""A file of another name that cannot be parsed only has some words in common with a program's."""
+"""Suffixes of configuration files. A file with another suffix is skipped if it is invalid."""
 
 
 @dataclass
 class FileSet:
-    """The contents of some files and folders.
+    """The contents of some files and directories.
 
     Attributes:
         configs: the configurations of known programs.
         designs: words that may name a design or a profile.
         skipped: files of other programs.
-        errors: configuration files that cannot be read, and empty folders.
-        paths: the files in the folders, relative to these.
+        errors: configuration files that cannot be read, and empty directories.
+        paths: the files in the directories, relative to these.
         code: the scripts, Dockerfiles and YAML files, which are not read line by line.
         gaps: the parts of the input that were skipped or guessed.
     """
@@ -107,7 +107,7 @@ class FileSet:
         )
 
     def require_readable(self) -> FileSet:
-        """Return itself; raise the first error, or that of a skipped file if there is no other."""
+        """Return this set; raise its first error, or a skipped file's if nothing else was read."""
         if self.errors:
             raise self.errors[0]
         gaps = [gap for gap in self.gaps if not gap.is_minor]
@@ -125,17 +125,19 @@ class FileSet:
         return self
 
     def _nothing_found(self) -> ForeignFileError:
-        folder = os.path.commonpath([Path(error.file).absolute().parent for error in self.skipped])
+        directory = os.path.commonpath(
+            [Path(error.file).absolute().parent for error in self.skipped]
+        )
         hints = (
             f"for {name} ({path}), give the files as they are on the servers"
             for name, path in find_mentions(self.paths).items()
         )
         reason = f"no file here has failover settings that sengu reads; {next(hints, SUPPORTED)}"
-        return ForeignFileError(os.path.relpath(folder), 0, 0, reason)
+        return ForeignFileError(os.path.relpath(directory), 0, 0, reason)
 
 
 def _vagueness(error: ForeignFileError) -> tuple[bool, bool, bool]:
-    """Sort key: an unknown kind of resource explains most, a file of no known program least."""
+    """Return a sort key that puts the most informative error first."""
     is_noise = bool(NOISE.search(error.message))
     return is_noise, not is_named_after(error.file), not getattr(error, "unknown", ())
 
@@ -164,104 +166,110 @@ def _outside_files(configs: Sequence[Config], arguments: Sequence[str]) -> Itera
             )
 
 
-def _list_files(found: FileSet, arguments: Sequence[str]) -> dict[str, bool]:
+def _list_files(file_set: FileSet, arguments: Sequence[str]) -> dict[str, bool]:
     """Return each file, and whether it was found in a directory rather than named."""
     listed: dict[str, bool] = {}
     for word in arguments:
         files = files_of(word)
         if not files and word not in shipped("profile"):
-            found.errors.append(SpecError(word, 0, 0, "this directory has no readable file"))
+            file_set.errors.append(SpecError(word, 0, 0, "this directory has no readable file"))
         elif files in ([word], []):
             listed[word] = False
         else:
             selected = select_files(files)
-            found.skipped += [ForeignFileError(word, 0, 0, _NO_SETTINGS)] * (not selected)
+            file_set.skipped += [ForeignFileError(word, 0, 0, _NO_SETTINGS)] * (not selected)
             listed |= dict.fromkeys(selected, True)
-            found.paths += (os.path.relpath(file, word) for file in selected)
+            file_set.paths += (os.path.relpath(file, word) for file in selected)
     return listed
 
 
-def _read_listed(found: FileSet, listed: dict[str, bool]) -> None:
+def _read_listed(file_set: FileSet, listed: dict[str, bool]) -> None:
     compose = find_compose_projects(listed)
     overlays = read_overlays([*listed])
     roles = read_project([*listed], parse_configs)
-    found.configs += roles.configs
+    file_set.configs += roles.configs
     code = (file for file in listed if _CODE.search(file) and "test" not in Path(file).name)
-    # Variables of Ansible override each other, so a value that is not in force is normal there.
-    of_ansible = {*filter(is_yaml, roles.used)}
-    found.code = [file for file in code if os.path.normpath(file) not in of_ansible]
+    # Ansible variables override each other, so an unused value is normal there.
+    ansible_files = {*filter(is_yaml, roles.used)}
+    file_set.code = [file for file in code if os.path.normpath(file) not in ansible_files]
     skipped = overlays.skipped | roles.skipped | compose.skipped
-    found.skipped += (ForeignFileError(file, 0, 0, reason) for file, reason in skipped.items())
+    file_set.skipped += (ForeignFileError(file, 0, 0, reason) for file, reason in skipped.items())
     used = {*map(os.path.normpath, (*overlays.used, *roles.used, *compose.merged, *skipped))}
     # A value that a later Compose file overrides is not overlooked.
     is_merged = bool(compose.merged or compose.skipped)
-    found.code = [file for file in found.code if not (is_merged and "compose" in file)]
-    given = {*map(os.path.normpath, listed)}
-    listed |= {file: True for file in overlays.patches if file not in given}
-    for word, in_folder in listed.items():
+    file_set.code = [file for file in file_set.code if not (is_merged and "compose" in file)]
+    known = {*map(os.path.normpath, listed)}
+    listed |= {file: True for file in overlays.patches if file not in known}
+    for word, in_directory in listed.items():
         if (file := os.path.normpath(word)) not in used:
             patches, overrides = overlays.patches.get(file, ()), compose.overrides.get(word)
-            _add(found, word, patches, overrides, in_folder=in_folder)
-    samples = {config.name for config in find_samples(found.configs) if listed.get(config.name)}
-    found.configs = [c for c in found.configs if c.instance or c.name not in samples]
-    found.skipped += (ForeignFileError(file, 0, 0, "a sample file") for file in sorted(samples))
-    manifests = [own for error in found.skipped for own in getattr(error, "manifests", ())]
-    found.configs = with_pods([*found.configs, *manifests], [*listed])
-    instances = filter(None, (config.instance for config in found.configs))
+            _read_file(file_set, word, patches, overrides, in_directory=in_directory)
+    samples = {config.name for config in find_samples(file_set.configs) if listed.get(config.name)}
+    file_set.configs = [c for c in file_set.configs if c.instance or c.name not in samples]
+    file_set.skipped += (ForeignFileError(file, 0, 0, "a sample file") for file in sorted(samples))
+    manifests = [
+        manifest for error in file_set.skipped for manifest in getattr(error, "manifests", ())
+    ]
+    file_set.configs = with_pods([*file_set.configs, *manifests], [*listed])
+    instances = filter(None, (config.instance for config in file_set.configs))
     inputs = {file for instance in instances for file in instance.inputs}
-    found.configs = [  # what a container's script writes is part of that container
+    file_set.configs = [  # what a container's script writes is part of that container
         config
-        for config in found.configs
+        for config in file_set.configs
         if config.instance
         or not (config.program.images and config.name in inputs and config.name.endswith(".sh"))
     ]
-    commands = (line for config in found.configs for line in config.program.scripts(config.root))
+    commands = (line for config in file_set.configs for line in config.program.scripts(config.root))
     inputs |= {os.path.normpath(read_local_script(command)[0]) for command in commands}
-    found.skipped = [error for error in found.skipped if os.path.normpath(error.file) not in inputs]
+    file_set.skipped = [
+        error for error in file_set.skipped if os.path.normpath(error.file) not in inputs
+    ]
 
 
-def _add(
-    found: FileSet,
+def _read_file(
+    file_set: FileSet,
     word: str,
     patches: Sequence[Patch],
     overrides: Sequence[str] | None,
     *,
-    in_folder: bool,
+    in_directory: bool,
 ) -> None:
     if "://" not in word and not (os.path.isfile(word) or is_stream(word)):
-        found.designs.append(word)
+        file_set.designs.append(word)
         return
     try:
-        text = read_text(Path(word)) if in_folder else None
+        text = read_text(Path(word)) if in_directory else None
     except SpecError as error:  # a dump or an archive, or a file of another user
-        found.skipped.append(ForeignFileError(*error.args))
+        file_set.skipped.append(ForeignFileError(*error.args))
         if is_named_after(word) and _CONFIGURATION.search(word):
             report_gap(Gap(f"that {word} has no settings", error.message))
         return
     if text and word.endswith(".log") and IS_MANIFEST.search(text):
-        found.skipped.append(ForeignFileError(word, 0, 0, "saved output of kubectl or Helm"))
+        file_set.skipped.append(ForeignFileError(word, 0, 0, "saved output of kubectl or Helm"))
         return
     try:
         configs = read_configs(word, text, patches, overrides)
-        if configs := [one for one in configs if text is None or not is_false_match(one, text)]:
-            found.configs += configs
+        if configs := [
+            config for config in configs if text is None or not is_false_match(config, text)
+        ]:
+            file_set.configs += configs
         elif text is None or resembles_design(text):
-            found.designs.append(word)
+            file_set.designs.append(word)
         else:
-            found.skipped.append(ForeignFileError(word, 0, 0, UNKNOWN))
+            file_set.skipped.append(ForeignFileError(word, 0, 0, UNKNOWN))
     except ForeignFileError as error:
-        if not (in_folder and is_values_file(word)):
-            found.skipped.append(error)
+        if not (in_directory and is_values_file(word)):
+            file_set.skipped.append(error)
     except SpecError as error:
         is_meant = is_named_after(word) or "compose" in word or not word.endswith(_SHARED)
-        if in_folder and not (_CONFIGURATION.search(word) and is_meant):
-            found.skipped.append(ForeignFileError(*error.args))
+        if in_directory and not (_CONFIGURATION.search(word) and is_meant):
+            file_set.skipped.append(ForeignFileError(*error.args))
         else:
-            found.errors.append(error)
+            file_set.errors.append(error)
 
 
 def files_of(word: str | Path) -> list[str]:
-    """List a folder's files, without hidden ones and sengu's own drafts; a file lists itself."""
+    """List a directory's files, except hidden ones and sengu's drafts. A file lists itself."""
     if not Path(word).is_dir() or str(word) in shipped("design"):
         return [str(word)]
     files = sorted(DirectoryWalk(Path(word)))

@@ -13,9 +13,9 @@ _INDENT: Final = "    "
 
 
 def as_text(finding: Finding, width: int) -> str:
-    """A paragraph: place and title, the rule with its values, what follows, what to write, source.
+    """Format a finding: position, title, values, consequence, fix and source.
 
-    A line of ``width`` letters at most, but for links, which stay whole.
+    Lines are wrapped at ``width``, but URLs are not broken.
     """
     rule, breach = finding.rule, finding.breach
     parts = (
@@ -39,18 +39,18 @@ def as_text(finding: Finding, width: int) -> str:
 
 
 def as_headline(finding: Finding) -> str:
-    """One line: place, level, title and the rule's name."""
+    """Format a finding in one line: position, level, title and rule name."""
     rule = finding.rule
     return f"{finding.place}: {rule.level}: {rule.title} [{rule.name}]"
 
 
 def as_lines(finding: Finding) -> str:
-    """The headline, and the values that break the rule below it."""
+    """Format the headline, with the offending values below it."""
     return f"{as_headline(finding)}\n{_INDENT}{finding.breach.values}"
 
 
 def as_row(finding: Finding) -> dict[str, Any]:
-    """A finding as a row for JSON and tables."""
+    """Convert a finding to a row for JSON and tables."""
     rule, breach = finding.rule, finding.breach
     return {
         "level": rule.level,
@@ -66,7 +66,7 @@ def as_row(finding: Finding) -> dict[str, Any]:
 
 
 def as_workflow_command(finding: Finding) -> str:
-    """A line that GitHub shows beside the line of the file, in the changes of a pull request.
+    """Format a finding as a GitHub annotation, which appears beside the line in a pull request.
 
     Source: GitHub's "Workflow commands for GitHub Actions"; ``toolkit``, ``core/src/command.ts``.
     """
@@ -77,9 +77,9 @@ def as_workflow_command(finding: Finding) -> str:
     return f"::{rule.level} {place}::{_escaped(text)}"
 
 
-def _escaped(text: str, more: str = "") -> str:
-    for sign in f"%\r\n{more}":
-        text = text.replace(sign, f"%{ord(sign):02X}")
+def _escaped(text: str, extra: str = "") -> str:
+    for character in f"%\r\n{extra}":
+        text = text.replace(character, f"%{ord(character):02X}")
     return text
 
 

@@ -60,8 +60,8 @@ class DirectoryWalk:
             if link.suffix in ("", ".conf", ".cnf", ".cfg") or is_named_after(str(link)):
                 _skip(str(link), "a broken link", is_minor=True)
             return False
-        above = (os.path.realpath(parent) for parent in link.parents)
-        if not os.path.isdir(link) or any(is_within(parent, (target,)) for parent in above):
+        ancestors = (os.path.realpath(parent) for parent in link.parents)
+        if not os.path.isdir(link) or any(is_within(parent, (target,)) for parent in ancestors):
             return False  # a device, or a loop
         is_inside = is_within(target, (self._top,))
         if os.path.isabs(os.readlink(link)) and not is_inside:

@@ -1,20 +1,20 @@
-"""Configuration files of real programs: read, placed on hosts, and checked against each other.
+"""Read the configuration files of real programs, assign them to hosts, and cross-check them.
 
-The meaning of a file's options and its rules are in the folder of its system: ``config.py`` and
+Each system defines its own options in ``config.py``, and its lint rules in
 ``rules.py``. This package handles the files of all systems together.
 
 programs.py       the registry of programs, and file type detection by content
-non_config.py     files that are no configuration: logs, tables, binaries
+non_config.py     files that are not configuration: logs, tables, binaries
 repository.py     false matches and missed programs in a whole repository
 text.py           decoding of files
 paths.py          choosing among files by their paths
 reading.py        from a path to configurations
-parsing.py        the own file of a program, or its template; includes.py: its includes
+parsing.py        a program's own file, or a template of it; includes.py: its includes
 config.py         one configuration, and the instance that reads it
 embedded.py       files and settings inside manifests and containers
 processes.py      the programs that a container runs, and their settings
 compose.py        Docker Compose: the container of each service; dockerfile.py: its image
-compose_file.py   a Compose file, merged with its override file and ``.env``
+compose_file.py   a Compose project; compose_merge.py: merging; interpolation.py: variables
 scripts.py        set-up scripts: the files that they write and the containers that they run
 ansible/          Ansible: the files and commands that playbooks give each host
 kubernetes/       manifests, Helm charts and operators: the files that each pod would have
@@ -22,10 +22,10 @@ units.py          the program that a systemd unit starts
 placement.py      declared instances, reconciled with the files beside them
 deployment.py     all configurations that belong together
 machines.py       the names and addresses of each host
-inventory.py      which program runs on which hosts; the rules and the draft both ask it
+inventory.py      which program runs on which hosts; shared by the rules and the draft
 draft.py          the design that the systems build from the inventory
 overlooked.py     timers in files that no reader understood
 summary.py        the "Read as" line: programs, hosts and guesses
 rules/            rules on the settings of several programs
-from_design.py    the files that a design stands for, so that the same rules apply
+from_design.py    the files equivalent to a design, so that the same rules apply
 """

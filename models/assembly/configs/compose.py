@@ -35,16 +35,16 @@ from sengu.models.base.files.servers import ROLE
 from sengu.models.base.files.shell.files import Text
 from sengu.models.base.files.sourced import MOST_HOSTS
 
-_PARTS: Final = re.compile(f"router|proxy|keepalived|predixy|{MANAGERS.pattern}")
+_CLUSTER_PARTS: Final = re.compile(f"router|proxy|keepalived|predixy|{MANAGERS.pattern}")
 """Names of proxies and failover managers."""
 
-_PUBLIC: Final = (
+_PUBLIC_IMAGES: Final = (
     r"(?:bitnami\w*|library|mysql|percona\w*|proxysql|coreos|hashicorp)/.*|redis|mysql|mariadb"
 )
-"""Images of the programs' own makers, and Docker's official ones."""
+"""Images published by the programs' vendors, and Docker's official images."""
 
 _GATEWAYS: Final = re.compile(r"nginx|traefik|envoy|caddy|pgbouncer|pgcat|odyssey")
-"""Proxies that may lead to anything; they matter where their files name a data store's server."""
+"""General-purpose proxies. They matter only if their files name a data store's server."""
 
 
 def read_compose(
@@ -59,12 +59,14 @@ def read_compose(
     so it does not count as a host. The arguments are those of `ComposeFile`.
     """
     project = ComposeFile(documents, lines, files or {}, overrides)
-    services = _running([_Service(entry, project) for entry in project.entries], project)
+    services = _select_running([_Service(entry, project) for entry in project.entries], project)
     for service in services:
         service.report_gaps()
-    configs = _without_unrelated([config for service in services for config in service.configs()])
+    configs = _drop_unrelated([config for service in services for config in service.configs()])
     counts = Counter(config.program for config in configs if config.program.store)
-    is_cluster = sum(len(service.own) for service in services) > 1 or {*counts.values()} != {1}
+    is_cluster = sum(len(service.inline_configs) for service in services) > 1 or {
+        *counts.values()
+    } != {1}
     if is_cluster:
         servers = {name for config in configs if config.program.store for name in config.hosts}
         unread = tuple(service.label for service in services if service.is_unread_part(servers))
@@ -73,14 +75,20 @@ def read_compose(
             for config in configs
         ]
     else:
-        configs = [config for service in services for config in service.configs_alone()]
+        configs = [config for service in services for config in service.standalone_configs()]
     commands = [command for service in services for command in service.container.commands]
-    near = {name for service in services for name in service.names if not is_cluster}
-    connections = (held for s in services for held in connections_of(s.container.service, near))
-    return [*configs, *scripted(commands), *(c for held in connections for c in held.parse(lines))]
+    local_names = {name for service in services for name in service.names if not is_cluster}
+    connections = (
+        embedded for s in services for embedded in connections_of(s.container.service, local_names)
+    )
+    return [
+        *configs,
+        *scripted(commands),
+        *(c for embedded in connections for c in embedded.parse(lines)),
+    ]
 
 
-def _running(services: list[_Service], project: ComposeFile) -> list[_Service]:
+def _select_running(services: list[_Service], project: ComposeFile) -> list[_Service]:
     """Drop the services that Compose does not start, unless no data store would be left."""
     idle = [service for service in services if service.idle_reason]
     running = [service for service in services if service not in idle]
@@ -95,7 +103,7 @@ def _running(services: list[_Service], project: ComposeFile) -> list[_Service]:
 
 
 class _Service(Processes):
-    """One entry of ``services``."""
+    """An entry of ``services``, with the programs that its container runs."""
 
     def __init__(self, entry: Directive, project: ComposeFile) -> None:
         self.project, self.missing = project, list[str]()
@@ -120,7 +128,10 @@ class _Service(Processes):
         start = start_of(entry, "entrypoint", "command")
         if not entry.last("entrypoint"):
             start = [*image.entrypoint, *(start or image.command)]
-        folder, base = entry.text("working_dir") or image.folder, split_image(self.reference)[0]
+        directory, base = (
+            entry.text("working_dir") or image.directory,
+            split_image(self.reference)[0],
+        )
         others = (
             *(entry.text(key) for key in ("hostname", "container_name")),
             *in_networks(entry, "ipv4_address"),
@@ -129,33 +140,38 @@ class _Service(Processes):
         names = (*dict.fromkeys((name, *(word for word in others if word and "{" not in word))),)
         if (network := entry.text("network_mode")).startswith(("service:", "container:")):
             names = (network.partition(":")[2], *names)  # a sidecar
-        container = Container(entry, base, variables, image.files, folder, start)
+        container = Container(entry, base, variables, image.files, directory, start)
         super().__init__(container, names, project.lines)
 
     def _image(self, entry: Directive) -> Image:
-        """The image that it builds, or that another service builds under the same name."""
+        """Return the image that this service builds, or that another builds under the same name."""
         build = entry.last("build") or self.project.builds.get(entry.text("image") or "?")
         if build is None:
-            return self._built_by_hand(split_image(entry.text("image"))[0])
+            return self._find_local_image(split_image(entry.text("image"))[0])
         context = self.project.directory / (build.value or build.text("context"))
         self.inputs.append(file := context / (build.text("dockerfile") or "Dockerfile"))
         arguments = {name: line.value for name, line in environment_of(build, "args")}
         return read_dockerfile(file, context, arguments)
 
-    def _built_by_hand(self, name: str) -> Image:
-        """The image of the folder with its name, or the only one on a base of a similar name."""
-        folder, last = self.project.directory, name.rpartition("/")[2]
-        if not last or re.fullmatch(_PUBLIC, name) or TOOLS.search(last):
+    def _find_local_image(self, name: str) -> Image:
+        """Find the Dockerfile of an image that is built outside Compose.
+
+        It is in the directory named after the image, or is the only one with a similar base image.
+        """
+        directory, short_name = self.project.directory, name.rpartition("/")[2]
+        if not short_name or re.fullmatch(_PUBLIC_IMAGES, name) or TOOLS.search(short_name):
             return Image()
-        files = (file for depth in range(3) for file in folder.glob(f"{'*/' * depth}Dockerfile"))
+        files = (file for depth in range(3) for file in directory.glob(f"{'*/' * depth}Dockerfile"))
         images = {
-            "-".join(file.parent.relative_to(folder).parts): read_dockerfile(file, file.parent, {})
+            "-".join(file.parent.relative_to(directory).parts): read_dockerfile(
+                file, file.parent, {}
+            )
             for file in sorted(files)[:20]
         }
         bases = ((image, split_image(image.base)[0]) for image in images.values())
-        alike = [image for image, base in bases if base != name and base[:5] == last[:5]]
-        own = images.get(last) or (alike[0] if len(alike) == 1 else Image())
-        return Image() if split_image(own.base)[0] == name else own
+        similar = [image for image, base in bases if base != name and base[:5] == short_name[:5]]
+        named = images.get(short_name) or (similar[0] if len(similar) == 1 else Image())
+        return Image() if split_image(named.base)[0] == name else named
 
     def _mount(self, entry: Directive, image: Image) -> None:
         mounts = [
@@ -173,8 +189,8 @@ class _Service(Processes):
             if content := config.last("content"):
                 lines = block_at(content.value, content.mark, self.project.lines)
                 image.files.written[target] = lines
-        for name, place in (pair for pair in mounts if len(pair) == 2 and pair[0]):
-            target = os.path.normpath(os.path.join("/", place))
+        for name, destination in (pair for pair in mounts if len(pair) == 2 and pair[0]):
+            target = os.path.normpath(os.path.join("/", destination))
             source = self.project.document.text("volumes", name, "driver_opts", "device") or name
             for path, text in self.project.files.items():
                 if PurePosixPath(path).is_relative_to(source):
@@ -183,13 +199,15 @@ class _Service(Processes):
             if (
                 real := _relative(source)
                 if is_exact
-                else _in_repository(source, self.project.directory)
+                else _resolve_source(source, self.project.directory)
             ):
                 image.files.mounts.append((target, real))
             elif CONFIG_NAME.search(source) and target not in image.files.written:
-                file, at = os.path.normpath(self.project.directory / source), entry.mark
-                self.missing.append(f"{at.source}:{at.line}: not read: {file}, which is not here")
-                self._skipped.append((f"{file}, which is not here", at))
+                file, mark = os.path.normpath(self.project.directory / source), entry.mark
+                self.missing.append(
+                    f"{mark.source}:{mark.line}: not read: {file}, which is not here"
+                )
+                self._skipped.append((f"{file}, which is not here", mark))
 
     @property
     def idle_reason(self) -> str:
@@ -213,12 +231,12 @@ class _Service(Processes):
 
     @property
     def label(self) -> str:
-        """Its name, and its image if the name does not show that."""
+        """The service's name, and its image if the name does not include that."""
         name, image = self.names[0], self.container.image.rpartition("/")[2]
         return name if image in name else f"{name} ({image})"
 
     def is_unread_part(self, servers: set[str]) -> bool:
-        """Whether it is a proxy or a failover manager whose program is not known."""
+        """Return whether the service is a proxy or failover manager that sengu cannot read."""
         words, files = f"{self.names[0]} {self.container.image}", self.container.files
         if (
             self.programs
@@ -227,11 +245,11 @@ class _Service(Processes):
         ):
             return False
         if not _GATEWAYS.search(words):
-            return _PARTS.search(words) is not None
+            return _CLUSTER_PARTS.search(words) is not None
         texts = (files.get(path) or () for path in files.paths() if CONFIG_NAME.search(path))
         values = (line.value for line in self.container.variables.values())
-        said = " ".join((*values, *(line.text for text in texts for line in text)))
-        return bool(servers & {*re.findall(r"[\w.-]+", said)})
+        content = " ".join((*values, *(line.text for text in texts for line in text)))
+        return bool(servers & {*re.findall(r"[\w.-]+", content)})
 
     def _instance(self) -> Instance:
         entry, container = self.container.service, self.container
@@ -243,7 +261,7 @@ class _Service(Processes):
         )
 
     def configs(self, instance: Instance | None = None) -> list[Config]:
-        """The configuration of each program in each of its containers."""
+        """Return the configuration of each program in each replica of the service."""
         entry = self.container.service
         count = entry.text("deploy", "replicas") or entry.text("scale")
         guesses = []
@@ -264,14 +282,14 @@ class _Service(Processes):
         names = [f"{self.names[0]}-{number}" for number in range(1, int(count) + 1)]
         return [replace(config, hosts=(name,)) for name in names for config in configs]
 
-    def configs_alone(self) -> list[Config]:
-        """The settings of its command and environment, where it stands for no host of a cluster."""
+    def standalone_configs(self) -> list[Config]:
+        """Return the settings in the command and environment of a service outside any cluster."""
         others = [config for config in self.configs() if not config.program.store]
-        own = [config for config in self.own if config.program.store]
+        stores = [config for config in self.inline_configs if config.program.store]
         derived = [p for p in self.programs if p.store and any(p.in_container(self.container))]
-        if derived and not own:
-            own = [replace(self._merged(derived[0], Instance(self.container.mark)), hosts=())]
-        return [*own, *others]
+        if derived and not stores:
+            stores = [replace(self._merged(derived[0], Instance(self.container.mark)), hosts=())]
+        return [*stores, *others]
 
 
 def _relative(path: str) -> str:
@@ -279,20 +297,20 @@ def _relative(path: str) -> str:
     return os.path.relpath(path) if Path(path).is_relative_to(Path.cwd()) else path
 
 
-def _in_repository(source: str, folder: Path) -> str:
-    """Resolve the source of a volume; an absolute path may end like one in the repository."""
+def _resolve_source(source: str, directory: Path) -> str:
+    """Resolve a volume's source. An absolute path is matched by its trailing components."""
     parts = PurePosixPath(source).parts
     is_relative = source.startswith(".") or (source[0].isalnum() and len(parts) > 1)
     tails = [parts] if is_relative else [parts[start:] for start in range(1, len(parts))]
-    found = (os.path.normpath(folder.joinpath(*tail)) for tail in tails)
-    return next(filter(os.path.exists, found), "")
+    candidates = (os.path.normpath(directory.joinpath(*tail)) for tail in tails)
+    return next(filter(os.path.exists, candidates), "")
 
 
-def _without_unrelated(configs: Sequence[Config]) -> list[Config]:
-    """Drop a data store without settings that nothing refers to, such as a test database.
+def _drop_unrelated(configs: Sequence[Config]) -> list[Config]:
+    """Drop data stores that have no settings and that nothing refers to, such as test databases.
 
-    Behind a proxy or a failover manager of MySQL, all its servers count. So do servers whose names
-    differ only by a number or a role: a script or an operator joins them.
+    All MySQL servers behind a proxy or failover manager are kept. So are servers whose names differ
+    only by a number or a role, because a script or an operator may join them.
     """
     lines = (line for config in configs for line in config.root.everywhere())
     words = {part for line in lines for word in line.words for part in re.split(r"[:/,@]", word)}

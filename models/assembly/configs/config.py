@@ -11,13 +11,14 @@ from sengu.models.base.files.errors import Mark
 from sengu.models.base.files.programs import ConfiguredProgram
 from sengu.models.kubernetes.pods import PodSet
 
-TEMPLATE_NOTE: Final = "a template, so what it leaves open is assumed; give the file that it makes"
+TEMPLATE_NOTE: Final = "a template, so its variables are assumed; pass the rendered file"
 
 
 class Release(NamedTuple):
-    """The version of a program, and the line that states it; without one, ``--version`` does.
+    """The version of a program, and the line that states it (None for ``--version``).
 
-    ``floating``: it is an image tag such as ``8.0``, which means the newest release of its series.
+    ``floating`` is true for an image tag such as ``8.0``, which means the newest release of that
+    series.
     """
 
     program: str
@@ -31,11 +32,11 @@ class Instance:
     """A process that a Compose file or an Ansible inventory declares.
 
     Attributes:
-        mark: the place of its service or host.
+        mark: the position of its service or host.
         files: the files that it reads.
         release: its version, if the image tag states one.
         is_container: whether it is a container, which may share its machine with others.
-        unread: services beside it that are named like a part of a cluster, and were not read.
+        unread: neighbouring services that look like cluster components but were not read.
         inputs: its Dockerfile and env files.
         uncertain, guesses: what its reader assumed, as in the inventory.
         inventory: the first file of its Ansible inventory, which may have several.
@@ -59,12 +60,12 @@ class Config:
     Attributes:
         program: the program that reads it.
         name: the path as it was given.
-        root: holds its directives, those of included files among them.
+        root: its directives, including those of included files.
         unread: notes on the parts that were not read.
         hosts: the names of its container, pod or Ansible host.
         pod_set: the set of Kubernetes pods that it belongs to.
         perhaps: the root with a template's conditional lines; None for any other file.
-        instance: the declared process that reads it; None for a file that nothing places.
+        instance: the declared process that reads it; None if nothing assigns it to a host.
     """
 
     program: ConfiguredProgram

@@ -38,12 +38,12 @@ class Deployment:
 
     Attributes:
         configs: one for each file or instance.
-        sites: patterns of hosts, such as ``10.1.*``, and their site.
-        versions: of programs, by their lower-case names: ``{"redis": "3.0.6"}``.
+        sites: the site of each host pattern, such as ``10.1.*``.
+        versions: program versions by lower-case name: ``{"redis": "3.0.6"}``.
         unread: files that were left out, and why.
-        mentions: programs after which files in the given folders are named, each with a path.
-        copies: folders with the files of one host each, named after that host.
-        by_login: prefer the host names of folders and /etc/hosts to Patroni's or HAProxy's.
+        mentions: programs whose names appear in file paths, each with one such path.
+        copies: directories that each hold one host's files, and are named after it.
+        by_login: prefer the host names of directories and /etc/hosts to Patroni's or HAProxy's.
         overlooked: timers in files that no reader understood.
         places: the hosts that the user assigned to each program.
         gaps: the parts of the input that were skipped or guessed.
@@ -89,12 +89,14 @@ class Deployment:
         return any(line.mark.gap or is_placeholder(line.value) for line in lines)
 
     def host_in(self, path: str) -> tuple[str, ...]:
-        """The host that a file was copied from, if its folder names one."""
-        folders = (folder.name for folder in self.copies if folder in PurePath(path).parents)
-        return tuple(folders)[:1] or host_in_path(path)
+        """Return the host that a file was copied from, if its directory names one."""
+        directories = (
+            directory.name for directory in self.copies if directory in PurePath(path).parents
+        )
+        return tuple(directories)[:1] or host_in_path(path)
 
     def __post_init__(self) -> None:
-        """Give each container and each pod its files."""
+        """Assign files to containers and pods."""
         configs = choose_platform(place_files(resolve_pods(self.configs)))
         object.__setattr__(self, "configs", apply_unit_options(configs))
 
@@ -109,43 +111,44 @@ class Deployment:
         return [*templates, *(note for note in notes if not note.endswith(TEMPLATE_NOTE))]
 
     def of(self, program: ConfiguredProgram) -> list[Config]:
-        """The configurations of one program, one for each that reads several files together."""
+        """Return a program's configurations, with the files of each multi-file instance merged."""
         return [*self._by_program.get(program, ())]
 
     @cached_property
     def _by_program(self) -> dict[ConfiguredProgram, list[Config]]:
-        found: dict[ConfiguredProgram, list[Config]] = {}
+        grouped: dict[ConfiguredProgram, list[Config]] = {}
         for config in self.configs:
-            found.setdefault(config.program, []).append(config)
+            grouped.setdefault(config.program, []).append(config)
         return {
-            key: merge_parts(configs) if key.in_parts else configs for key, configs in found.items()
+            key: merge_parts(configs) if key.in_parts else configs
+            for key, configs in grouped.items()
         }
 
     def unit_of(self, program: str) -> Directive | None:
-        """The systemd unit that starts a program, such as ``redis-server``."""
+        """Return the systemd unit that starts a program, such as ``redis-server``."""
         units = (config.root for config in self.of(SYSTEMD))
         return next((unit for unit in units if program_started(unit) == program), None)
 
     def site_of(self, host: str) -> str | None:
-        """The site of a host, if the user gave one."""
+        """Return the site of a host, if the user gave one."""
         return next((site for hosts, site in self.sites.items() if fnmatchcase(host, hosts)), None)
 
     def release(self, program: str) -> Release | None:
-        """The version of a program: by ``--version``, else by its own output, else by its image."""
+        """Return a program's version: from ``--version``, else its own output, else its image."""
         return self._releases.get(program)
 
     @cached_property
     def _releases(self) -> dict[str, Release]:
-        found = [Release(program, number) for program, number in self.versions.items()]
+        releases = [Release(program, number) for program, number in self.versions.items()]
         for config in self.configs:
             if line := config.program.release(config.root):
-                found.append(Release(line.words[1], line.value, line))
-        found += (
+                releases.append(Release(line.words[1], line.value, line))
+        releases += (
             config.instance.release
             for config in self.configs
             if config.instance and config.instance.release
         )
-        return {release.program: release for release in reversed(found)}
+        return {release.program: release for release in reversed(releases)}
 
     @cached_property
     def inventory(self) -> Inventory:
@@ -153,14 +156,16 @@ class Deployment:
         return take_inventory(self)
 
     def older(self, program: str, than: str) -> bool | None:
-        """Whether a program is older than a version; None if its version is unknown."""
+        """Return whether a program is older than a version; None if its version is unknown."""
         if program == "redis" and "valkey" in self.versions:
-            return False  # it was made from Redis 7.2.4
+            return False  # Valkey is a fork of Redis 7.2.4
         if (known := self.release(program)) and known.number:
-            own = _numbers(known.number)
-            return own < _numbers(than)[: len(own) if known.floating else None]
-        least = self.needs.get(program)
-        return False if least and _numbers(least.release) >= _numbers(than) else None
+            numbers = _parse_version(known.number)
+            return numbers < _parse_version(than)[: len(numbers) if known.floating else None]
+        minimum = self.needs.get(program)
+        return (
+            False if minimum and _parse_version(minimum.release) >= _parse_version(than) else None
+        )
 
     @cached_property
     def machines(self) -> Machines:
@@ -169,27 +174,27 @@ class Deployment:
 
     @cached_property
     def listening(self) -> Mapping[str, set[Address]]:
-        """The listen addresses of each kind of data store; by default at its usual port."""
-        found: dict[str, set[Address]] = {store: set() for store in STORES}
+        """The listen addresses of each kind of data store, with default ports filled in."""
+        addresses: dict[str, set[Address]] = {store: set() for store in STORES}
         for program in (program for program in PROGRAMS if program.store):
             for address in program.listens(self):
                 if address.port.isdecimal() or is_placeholder(address.port):
-                    found[program.store].add(address)
-        return found
+                    addresses[program.store].add(address)
+        return addresses
 
     @cached_property
     def proxied(self) -> set[str]:
         """The ports of the proxies in front of data stores."""
-        found = (
+        addresses = (
             address
             for program in PROGRAMS
             if not program.store
             for address in program.listens(self)
         )
-        return {address.port for address in found}
+        return {address.port for address in addresses}
 
     def groups_of(self, store: str | None) -> Iterator[Mapping[str, Address]]:
-        """The candidates for primary in each replication group, as the files name them."""
+        """Yield the candidates for primary in each replication group, as the files name them."""
         for program in PROGRAMS:
             if program.store == store:
                 yield from program.groups(self)
@@ -211,39 +216,41 @@ def _conditional_lines(config: Config) -> Iterator[Gap]:
             )
 
 
-def _numbers(version: str) -> tuple[int, ...]:
+def _parse_version(version: str) -> tuple[int, ...]:
     return tuple(int(part) for part in version.split(".") if part.isdigit())
 
 
 def merge_parts(configs: Sequence[Config]) -> list[Config]:
-    """Merge the files of each server into one configuration, in the place of the first.
+    """Merge the files of each server into one configuration, at the position of the first.
 
-    A file in a folder such as ``conf.d`` is a part of the one beside that folder, if that is alone
-    there: ``one.cnf`` and ``two.cnf`` are of two servers.
+    A file in a directory such as ``conf.d`` belongs to the file beside that directory, if there is
+    only one. ``one.cnf`` and ``two.cnf`` configure two servers.
     """
-    homes: dict[str, list[Config]] = {}
-    for place, config in enumerate(configs):
-        homes.setdefault(f"#{place}" if config.instance else _home(config.name), []).append(config)
-    return [config for together in homes.values() for config in _of_home(together)]
+    by_directory: dict[str, list[Config]] = {}
+    for position, config in enumerate(configs):
+        by_directory.setdefault(
+            f"#{position}" if config.instance else _base_directory(config.name), []
+        ).append(config)
+    return [config for group in by_directory.values() for config in _merge_directory(group)]
 
 
-def _home(name: str) -> str:
-    above = PurePath(name).parent
-    return str(above.parent if above.name.endswith(".d") else above)
+def _base_directory(name: str) -> str:
+    parent = PurePath(name).parent
+    return str(parent.parent if parent.name.endswith(".d") else parent)
 
 
-def _of_home(configs: list[Config]) -> Iterator[Config]:
+def _merge_directory(configs: list[Config]) -> Iterator[Config]:
     parts = [config for config in configs if PurePath(config.name).parent.name.endswith(".d")]
-    whole = [config for config in configs if config not in parts]
+    main_files = [config for config in configs if config not in parts]
     if not parts or configs[0].instance:
         yield from configs
-    elif len(whole) > 1:
-        yield from (*whole, _one_of(parts))
+    elif len(main_files) > 1:
+        yield from (*main_files, _concatenate(parts))
     else:
-        yield _one_of([*whole, *parts])
+        yield _concatenate([*main_files, *parts])
 
 
-def _one_of(configs: list[Config]) -> Config:
+def _concatenate(configs: list[Config]) -> Config:
     first = configs[0]
     certain = [line for config in configs for line in config.root.inside]
     perhaps = [line for config in configs for line in (config.perhaps or config.root).inside]
@@ -266,18 +273,18 @@ class MinimumRelease(NamedTuple):
 
 
 def minimum_releases(configs: Iterable[Config]) -> dict[str, MinimumRelease]:
-    """The minimum version of each program, as the option names in its files imply."""
-    found: dict[str, MinimumRelease] = {}
+    """Return the minimum version of each program that the option names in its files imply."""
+    releases: dict[str, MinimumRelease] = {}
     for config in configs:
         if config.program.new_words is not None:
             program, release, names = config.program.new_words
             lines = config.root.everywhere()
-            new = (line for line in lines if names.fullmatch(_name(line)))
-            if program not in found and (line := next(new, None)):
-                found[program] = MinimumRelease(release, line)
-    return found
+            new = (line for line in lines if names.fullmatch(_option_name(line)))
+            if program not in releases and (line := next(new, None)):
+                releases[program] = MinimumRelease(release, line)
+    return releases
 
 
-def _name(line: Directive) -> str:
-    """The name of the option; each command of ``sentinel`` has one of its own."""
+def _option_name(line: Directive) -> str:
+    """Return the name of an option; for ``sentinel``, that of its subcommand."""
     return next((word for word in line.words if word != "sentinel"), "")

@@ -53,7 +53,7 @@ class Image:
     base: str = ""
     files: Files = field(default_factory=lambda: Files(text_or_nothing))
     variables: dict[str, Directive] = field(default_factory=dict)
-    folder: str = "/"
+    directory: str = "/"
     entrypoint: list[Span] = field(default_factory=list)
     command: list[Span] = field(default_factory=list)
     skipped: list[tuple[str, Mark]] = field(default_factory=list)
@@ -83,11 +83,11 @@ def read_dockerfile(file: Path, context: Path, arguments: dict[str, str]) -> Ima
                     shell.assign(name, [value])
                     shell.export(name)
         elif keyword == "WORKDIR" and words:
-            image.folder = posixpath.normpath(posixpath.join(image.folder, words[0]))
+            image.directory = posixpath.normpath(posixpath.join(image.directory, words[0]))
         elif keyword in ("COPY", "ADD") and "--from" not in rest:
             _copy(image, context, _exec_form(rest) or operands)
         elif keyword == "RUN":
-            shell.folder = image.folder
+            shell.directory = image.directory
             with shell.subshell():
                 shell.run(lines_at(rest, mark))
         elif keyword in ("ENTRYPOINT", "CMD"):
@@ -100,12 +100,12 @@ def read_dockerfile(file: Path, context: Path, arguments: dict[str, str]) -> Ima
 
 
 def _instructions(file: Path) -> Iterator[tuple[str, str, Mark]]:
-    """Yield the keyword, the rest and the place of each instruction."""
+    """Yield the keyword, arguments and position of each instruction."""
     # A comment becomes a continuation: it may be inside an instruction, and line numbers stay.
     text = _COMMENT.sub(r"\\", text_or_nothing(file))
-    for found in _INSTRUCTION.finditer(text):
-        mark = Mark(os.path.normpath(file), text.count("\n", 0, found.start()) + 1, 1)
-        yield found["keyword"].upper(), _CONTINUATION.sub("", found["rest"]).strip(), mark
+    for match in _INSTRUCTION.finditer(text):
+        mark = Mark(os.path.normpath(file), text.count("\n", 0, match.start()) + 1, 1)
+        yield match["keyword"].upper(), _CONTINUATION.sub("", match["rest"]).strip(), mark
 
 
 def _assignments(words: list[str]) -> Iterator[tuple[str, str]]:
@@ -119,7 +119,7 @@ def _assignments(words: list[str]) -> Iterator[tuple[str, str]]:
 
 
 def _exec_form(text: str) -> list[str]:
-    """The words of ``["a", "b"]``; empty for the shell form."""
+    """Return the words of ``["a", "b"]``; empty for the shell form."""
     try:
         return [*map(str, json.loads(text))] if text.startswith("[") else []
     except (ValueError, RecursionError):
@@ -129,7 +129,7 @@ def _exec_form(text: str) -> list[str]:
 def _copy(image: Image, context: Path, words: list[str]) -> None:
     """Mount the sources of ``COPY`` at its destination, the last word."""
     for pattern in words[:-1]:
-        target = posixpath.normpath(posixpath.join(image.folder, words[-1]))
+        target = posixpath.normpath(posixpath.join(image.directory, words[-1]))
         path = context / pattern.lstrip("/")
         name = re.sub(r"\*+", "*", path.name)  # pathlib rejects ** inside a name
         sources = sorted(path.parent.glob(name)) if "*" in name else [path]

@@ -1,7 +1,7 @@
-"""Draft a design from an inventory: the block of each system, and the origin of each value.
+"""Draft a design from an inventory, recording the origin of each value.
 
-A value that no file sets gets a plausible one, which is marked. Every option that is neither used
-nor known to be harmless is reported.
+A value that no file sets gets a plausible default, marked as assumed. Every option that is neither
+used nor known to be harmless is reported.
 """
 
 from __future__ import annotations
@@ -29,12 +29,12 @@ class Draft(Inventory):
     """An inventory, extended with the blocks of a design.
 
     Attributes:
-        outline: no option is converted, so no spec is loaded; enough for ``sengu check``.
+        outline: skip the conversion of options, which loads specs; ``sengu check`` uses this.
         blocks: the design's blocks, such as ``redis``, by their keys in the file.
         stores: each data store, and how an application finds its primary.
-        called: each application that the assumed one calls, and its hosts.
+        called: the applications that the assumed application calls, with their hosts.
         client_hosts: the hosts of the assumed application; empty if they are a guess.
-        ways: how it finds those that Consul does not name.
+        ways: how it resolves the applications that are not registered in Consul.
         left_out: by file, settings that are not simulated, with the reason.
         unfilled: options whose values are placeholders, or are not understood.
         zones: the zone of each host that a manifest pins or spreads.
@@ -88,9 +88,9 @@ class Draft(Inventory):
         )
 
     def _drop_unused_groups(self) -> None:
-        """Remove programs that got no block, such as a stray etcd, and the hosts of only these.
+        """Remove programs without a block, such as a stray etcd, and hosts that run nothing else.
 
-        A proxy whose hosts are known stays in the summary, with the guess that nobody uses it.
+        A proxy on known hosts stays in the summary, with the guess that clients bypass it.
         """
         simulated = {
             (block, name): group
@@ -117,12 +117,12 @@ class Draft(Inventory):
 
     @property
     def assumed_hosts(self) -> frozenset[str]:
-        """The hosts that no file names, and that have no file of their own."""
+        """The hosts that no file names and that have no file of their own."""
         assumed = (name for name, origin in self.hosts.items() if origin == ASSUMED)
         return frozenset(name for name in assumed if name not in self.files)
 
     def servers_of(self, store: str) -> list[str]:
-        """Return the hosts of a data store, the first primary before all."""
+        """Return the hosts of a data store, starting with the initial primary."""
         return next(group.hosts for group in self.groups.values() if group.name == store)
 
     def roles(self, hosts: list[str], primary: str, replicas: str) -> dict[str, Any]:
@@ -135,7 +135,7 @@ class Draft(Inventory):
         }
 
     def options(self, options: Options, directives: Iterable[Directive]) -> dict[str, Sourced]:
-        """Convert these directives to options of the design; the last one counts."""
+        """Convert directives to options of the design. The last occurrence wins."""
         values = {}
         for line in () if self.outline else directives:
             if option := options.get(line.words[0]):
@@ -161,7 +161,7 @@ class Draft(Inventory):
         return {"version": Sourced(otherwise, ASSUMED)} if otherwise else {}
 
     def restart(self, program: str) -> dict[str, Any]:
-        """Return the ``restart`` delay of a program: from its systemd unit, else assumed."""
+        """Return a program's ``restart`` delay, from its systemd unit or else assumed."""
         unit = self.deployment.unit_of(program)
         if unit is None:
             return {"restart": Sourced(RESTART, ASSUMED)}
@@ -184,7 +184,7 @@ class Draft(Inventory):
         operator["restore-redundancy"] = Sourced({"after": "1h"}, ASSUMED)
 
     def not_simulated(self) -> list[str]:
-        """List the skipped files and the settings that are not simulated, a line for each file."""
+        """List the skipped files and the settings that are not simulated, one line per file."""
         unfilled = [f"no value that sengu understands: {option}" for option in self.unfilled]
         lines = (*self.deployment.unread, *self.unused_options(), *unfilled, *self.omitted)
         return [*dict.fromkeys(lines)]
@@ -194,7 +194,7 @@ class Draft(Inventory):
         by_file: dict[str, dict[str, None]] = {}
         configs = self.deployment.configs
         lines = [(config.program, line) for config in configs for line in config.root.everywhere()]
-        # A design has one value for all servers, which stands for the same line in other files.
+        # A design has one value for all servers, so it also covers the same line in other files.
         taken = {(program, line.words) for program, line in lines if line.mark in self.used}
         used = self.used | {
             line.mark for program, line in lines if line.value and (program, line.words) in taken

@@ -1,10 +1,10 @@
-"""Configuration embedded in Kubernetes manifests and in the settings of containers.
+"""Configuration embedded in Kubernetes manifests and in container definitions.
 
-A ConfigMap or a Secret holds whole files. A container has settings in its environment or in its
-command. Each is given as the file that the program itself would read, at the lines where it stands.
+A ConfigMap or Secret holds whole files; a container has settings in its environment and command.
+Both are converted to the file that the program would read, and keep their line numbers.
 
-Sources: Kubernetes' API reference (ConfigMap, Secret, EnvVar); the Compose Specification
-(``environment``, interpolation).
+Sources: the Kubernetes API reference (ConfigMap, Secret, EnvVar); the Compose Specification
+(``environment``).
 """
 
 from __future__ import annotations
@@ -27,15 +27,15 @@ from sengu.models.base.files.shell.files import Text, lines_at
 
 @dataclass(frozen=True)
 class EmbeddedConfig:
-    """A file or a container's settings inside another file.
+    """A file, or a container's settings, embedded in another file.
 
     Attributes:
-        name: of the file inside, or of the container.
-        text: of the file, where it is one.
-        program: the one that a container runs.
+        name: the name of the embedded file, or of the container.
+        text: the content of the file; empty for a container.
+        program: the program that the container runs.
         root: its settings, as directives.
-        hosts: what others call the container.
-        mark: where it begins.
+        hosts: the container's host names.
+        mark: its first position.
     """
 
     name: str
@@ -46,22 +46,22 @@ class EmbeddedConfig:
     hosts: tuple[str, ...] = ()
 
     def parse(self, lines: Sequence[str], parse: Parser = parse_plain) -> list[Config]:
-        """Return its configurations; ``lines`` are those of the file around it."""
+        """Return its configurations; ``lines`` are the lines of the enclosing file."""
         if self.program and self.root:
             return [Config(self.program, self.mark.source, self.root, (), self.hosts)]
-        found = parse_lines(block_at(self.text, self.mark, lines), self.name, parse)
-        return [replace(config, hosts=self.hosts or config.hosts) for config in found]
+        configs = parse_lines(block_at(self.text, self.mark, lines), self.name, parse)
+        return [replace(config, hosts=self.hosts or config.hosts) for config in configs]
 
 
 def block_at(text: str, mark: Mark, lines: Sequence[str]) -> Text:
-    """Return the lines of a YAML scalar; those of a literal block have their own numbers."""
+    """Return the lines of a YAML scalar. Each line of a literal block gets its own number."""
     first = text.split("\n", 1)[0].strip()
     in_place = mark.line < len(lines) and lines[mark.line].strip() == first
     return lines_at(text, replace(mark, line=mark.line + in_place), numbered=in_place)
 
 
 def is_manifest(document: Directive) -> bool:
-    """Whether it is an object of Kubernetes."""
+    """Return whether a document is a Kubernetes object."""
     return document.last("apiVersion") is not None and document.last("kind") is not None
 
 
@@ -69,9 +69,9 @@ def find_embedded(document: Directive) -> Iterator[EmbeddedConfig]:
     """Yield the files and the containers in a manifest."""
     entries = entries_of(document)
     variables = [(line.words[0], line) for line in entries if "\n" not in line.value.strip()]
-    connected = [*_connections(variables, document)]
-    yield from connected
-    used = {line.mark for held in connected if held.root for line in held.root.inside}
+    connections = [*_connections(variables, document)]
+    yield from connections
+    used = {line.mark for embedded in connections if embedded.root for line in embedded.root.inside}
     yield from (
         EmbeddedConfig(line.words[0], line.mark, line.value)
         for line in entries
@@ -85,7 +85,7 @@ def find_embedded(document: Directive) -> Iterator[EmbeddedConfig]:
 
 def entries_of(document: Directive) -> list[Directive]:
     """Return the keys and values of a ConfigMap or a Secret."""
-    decode = _plain if document.text("kind") == "Secret" else str
+    decode = _decode_base64 if document.text("kind") == "Secret" else str
     data = (
         replace(line, words=(line.words[0], decode(line.value)))
         for line in document.inside_of("data")
@@ -93,7 +93,7 @@ def entries_of(document: Directive) -> list[Directive]:
     return [*data, *document.inside_of("stringData")]
 
 
-def _plain(encoded: str) -> str:
+def _decode_base64(encoded: str) -> str:
     try:
         return base64.b64decode(encoded).decode("utf-8", "replace")
     except ValueError:
@@ -101,54 +101,66 @@ def _plain(encoded: str) -> str:
 
 
 def settings_of(container: Container, hosts: tuple[str, ...]) -> Iterator[EmbeddedConfig]:
-    """Yield the settings of each program that the container has some of."""
+    """Yield the settings in a container's command and environment, for each program."""
     name = hosts[0] if hosts else "container"
     for program in IN_ORDER:
-        for found in program.from_command(container):
-            if found.words:  # a variable that holds a whole file
-                yield EmbeddedConfig(name, found.mark, found.value, hosts=hosts)
+        for root in program.from_command(container):
+            if root.words:  # a variable that holds a whole file
+                yield EmbeddedConfig(name, root.mark, root.value, hosts=hosts)
             else:
-                yield EmbeddedConfig(name, found.mark, program=program, root=found, hosts=hosts)
+                yield EmbeddedConfig(name, root.mark, program=program, root=root, hosts=hosts)
 
 
-def connections_of(container: Directive, near: Collection[str] = ()) -> Iterator[EmbeddedConfig]:
-    """Yield the connections in a container's environment and command; ``near``: its neighbours."""
+def connections_of(
+    container: Directive, local_hosts: Collection[str] = ()
+) -> Iterator[EmbeddedConfig]:
+    """Yield the database connections in a container's environment and command.
+
+    ``local_hosts`` are the names of other containers on the same machine.
+    """
     words = ((key, line) for key in ("command", "args") for line in container.each(key))
-    return _connections((*environment_of(container), *words), container, near)
+    return _connections((*environment_of(container), *words), container, local_hosts)
 
 
 def _connections(
-    variables: Iterable[tuple[str, Directive]], about: Directive, near: Collection[str] = ()
+    variables: Iterable[tuple[str, Directive]], owner: Directive, local_hosts: Collection[str] = ()
 ) -> Iterator[EmbeddedConfig]:
-    """Yield the database connections in variables; ``near``: hosts on the same machine."""
-    if is_auxiliary("".join(about.words[:1])):
+    """Yield the database connections in variables."""
+    if is_auxiliary("".join(owner.words[:1])):
         return
-    found = connections_in((line.mark, f"{name}={line.value}") for name, line in variables)
-    if found:
-        root = Directive((), about.mark, tuple(_placed(line, near) for line in found))
-        yield EmbeddedConfig("container", about.mark, program=APPLICATION_FILES, root=root)
+    connections = connections_in((line.mark, f"{name}={line.value}") for name, line in variables)
+    if connections:
+        root = Directive(
+            (), owner.mark, tuple(_mark_local(line, local_hosts) for line in connections)
+        )
+        yield EmbeddedConfig("container", owner.mark, program=APPLICATION_FILES, root=root)
 
 
-def _placed(line: Directive, near: Collection[str]) -> Directive:
-    """A connection that says so if it leads to its own machine."""
+def _mark_local(line: Directive, local_hosts: Collection[str]) -> Directive:
+    """Mark a connection as ``near`` if all its hosts are on the same machine."""
     hosts = [host.partition(":")[0] for host in line.inside[0].words[1:]]
-    is_near = bool(hosts) and all(host in near for host in hosts)
+    is_near = bool(hosts) and all(host in local_hosts for host in hosts)
     return (
         replace(line, inside=(*line.inside, Directive(("near",), line.mark))) if is_near else line
     )
 
 
-def environment_of(about: Directive, key: str = "environment") -> Iterator[tuple[str, Directive]]:
-    """Each variable with its value: a mapping, ``NAME=value``, or ``name:`` and ``value:``."""
-    for child in about.each(key):
+def environment_of(
+    container: Directive, key: str = "environment"
+) -> Iterator[tuple[str, Directive]]:
+    """Yield the variables of a mapping, of ``NAME=value`` items, or of ``name``/``value`` pairs."""
+    for child in container.each(key):
         pairs = [(line.words[0], line.value, line.mark) for line in child.inside]
         if child.value:
             name, _, value = child.value.partition("=")
             pairs.append((name, value, child.mark))
         for name, value, mark in pairs:
             yield name, Directive((name, value), mark)
-    for child in about.each("env"):
-        name_, value_ = child.last("name"), child.last("value")
-        if name_ is not None:
-            text = value_.value if value_ else ""
-            yield name_.value, Directive((name_.value, text), (value_ or name_).mark)
+    for child in container.each("env"):
+        name_line, value_line = child.last("name"), child.last("value")
+        if name_line is not None:
+            text = value_line.value if value_line else ""
+            yield (
+                name_line.value,
+                Directive((name_line.value, text), (value_line or name_line).mark),
+            )

@@ -1,7 +1,7 @@
 """Convert a design to configuration files, so that the same lint rules apply to both.
 
-A design has the options of the real programs under their own names. Only what a rule looks at is
-written out, and only if the design says it: a default is the program's own.
+A design uses the real programs' option names. Only options that a rule inspects and that the design
+sets are written; the others keep the program's default.
 """
 
 from __future__ import annotations
@@ -26,24 +26,21 @@ Locator = Callable[[Sequence[str]], Mark]
 
 
 def deployments_of(design: DesignSpec, find: Locator) -> Iterator[Deployment]:
-    """One deployment for each data store: its files and those of its monitors.
-
-    Those that belong to no data store come last.
-    """
+    """Yield a deployment for each data store and its managers, then one for all other programs."""
     files = FilesOfDesign(design, find)
     sites = {name: host.site for name, host in design.hosts.items()}
     stores = (*design.redis, *design.redis_cluster, *design.postgresql, *design.mysql)
     for store in (*stores, *design.group_replication, *design.galera, ""):
-        found = [one for program in PROGRAMS for one in program.written(files, store)]
+        configs = [config for program in PROGRAMS for config in program.written(files, store)]
         versions = {}
-        if of := design.redis.get(store) or design.redis_cluster.get(store):
-            versions["redis"] = REDIS_RELEASES.release(of.version)
-        yield Deployment(found, sites, versions)
+        if redis := design.redis.get(store) or design.redis_cluster.get(store):
+            versions["redis"] = REDIS_RELEASES.release(redis.version)
+        yield Deployment(configs, sites, versions)
 
 
 @dataclass(frozen=True)
 class FilesOfDesign:
-    """Writes the files that a design stands for."""
+    """A builder of the files that are equivalent to a design."""
 
     design: DesignSpec
     find: Locator
@@ -51,22 +48,22 @@ class FilesOfDesign:
     def config(
         self, program: ConfiguredProgram, path: Sequence[str], lines: Sequence[Directive]
     ) -> Config:
-        """A file with these lines, at a path of the design."""
-        at = self.find(path)
-        return Config(program, at.source, Directive((), at, tuple(lines)))
+        """Return a file with these lines, positioned at a path of the design."""
+        mark = self.find(path)
+        return Config(program, mark.source, Directive((), mark, tuple(lines)))
 
     def line(
         self, path: Sequence[str], *words: object, inside: Sequence[Directive] = ()
     ) -> Directive:
-        """A directive, marked with the position of its source in the design."""
+        """Return a directive, positioned at its source in the design."""
         return Directive(tuple(map(str, words)), self.find(path), tuple(inside))
 
     def options(self, spec: StrictModel, path: Sequence[str], table: Options) -> list[Directive]:
-        """The options that the design sets, as lines of the program's file."""
+        """Return the options that the design sets, as lines of the program's file."""
         return [self.line([*path, key], *words) for key, words in file_options(table, spec)]
 
     def unit(self, program: str, spec: Any, path: Sequence[str]) -> Config:
-        """The program's systemd unit, with the design's restart policy."""
+        """Return the program's systemd unit, with the design's restart policy."""
         restart = "no" if spec.restart is None else "always"
         lines = [
             self.line(path, "execstart", f"/usr/bin/{program}"),

@@ -1,8 +1,8 @@
-"""The inventory of a deployment: which program runs on which hosts, and what of that is a guess.
+"""The inventory of a deployment: which program runs on which hosts, and which hosts are guessed.
 
-It is built before any rule runs and before any option is drafted, so both count the same servers.
-Each system's ``locate`` adds its groups: first the instances that Compose, Ansible or Kubernetes
-declare, then each server's own file, then member lists, and last the server lists of proxies.
+It is built before any rule runs or any option is drafted, so that both count the same servers. Each
+system's ``locate`` adds its groups: first the instances that Compose, Ansible or Kubernetes
+declare, then the servers' own files, then member lists, and last the server lists of proxies.
 """
 
 from __future__ import annotations
@@ -47,26 +47,26 @@ class Inventory:
     Attributes:
         deployment: its files, without those of further Kubernetes clusters.
         groups: the instances of each program, by block and name.
-        hosts: each host, and the place that names it.
+        hosts: each host, with the file and line that name it.
         machines: the names and addresses of each host.
         instances: the containers and hosts that Compose or Ansible declares, by each name.
         pods: the hosts that are Kubernetes pods, and how each hands over before it stops.
         shared: the hosts that each run a copy of one Compose file, by that file.
-        files: the own file of a host that it does not name.
+        files: the file of each host whose own file does not name it.
         has_co_primaries: whether several servers take writes where the design has one primary.
             A proxy without a role check would send writes to a simulated replica, so clients
             bypass it.
-        used: the places of the directives that were taken into account.
+        used: the positions of the directives that were used.
         gaps: the parts of the input that were skipped or guessed, and affect the design.
         uncertain: guesses of the kind or size of a data store; ``guesses``: lesser ones.
-        doubts: what the files leave open, and how to settle it.
+        doubts: open questions about the files, and how to settle them.
         omitted: parts of the deployment that are not simulated.
         placeable: the programs that ``--place`` can name in this deployment.
         errors: the reasons why systems refused their files.
     """
 
     def __init__(self, deployment: Deployment) -> None:
-        # Templates of HAProxy have their servers in conditions, so all of these lines count.
+        # HAProxy templates list their servers inside conditions, so all lines count.
         configs, further_clusters = first_clusters([
             replace(config, root=config.perhaps)
             if config.program is HAPROXY_FILES and config.perhaps
@@ -113,7 +113,7 @@ class Inventory:
         self.run(_LOCATORS)
 
     def _describe_clusters(self, further: Iterable[PodSet]) -> Iterator[str]:
-        """Report further clusters; a second one of the same name is mostly a patch."""
+        """Report the clusters that are not simulated. A repeated name usually indicates a patch."""
         first = {pods.group for pods in pod_sets(self.deployment)}
         for name, mark in {pods.group: pods.mark for pods in further}.items():
             reason = f"{name}, another cluster: give it by itself for its own answers"
@@ -122,7 +122,7 @@ class Inventory:
             yield f"{mark.source}:{mark.line}: {reason}"
 
     def run(self, steps: Iterable[Callable[[Self], None]]) -> None:
-        """Run a step of each system; one that refuses its files does not stop the others."""
+        """Run one step of each system. A system that refuses its files does not stop the others."""
         for step in steps:
             try:
                 step(self)
@@ -142,7 +142,7 @@ class Inventory:
         return [group for group in self.groups.values() if group.block in blocks]
 
     def quorums(self, *blocks: str) -> Iterator[tuple[Group, Mark]]:
-        """Yield each voting group of known size, with the place for findings; by default all."""
+        """Yield each voting group of known size, with the position for findings about it."""
         for group in self.groups_of(*blocks) if blocks else self.groups.values():
             if group.voters and group.line:
                 yield group, group.line.mark
@@ -153,7 +153,9 @@ class Inventory:
         lines: dict[str, dict[str, None]] = {}
         for directive in directives:
             lines.setdefault(directive.mark.source, {})[str(directive.mark.line)] = None
-        return "; ".join(f"{self.label(file)}:{','.join(of)}" for file, of in lines.items())
+        return "; ".join(
+            f"{self.label(file)}:{','.join(numbers)}" for file, numbers in lines.items()
+        )
 
     def place(self, directive: Directive) -> str:
         """Return the file and line of a directive."""
@@ -184,20 +186,20 @@ class Inventory:
     def further(
         self, prefix: str, known: Collection[str], wanted: int, first: int = 0
     ) -> list[str]:
-        """Register assumed hosts, numbered on from the known ones or from ``first``."""
+        """Register assumed hosts, numbered after the known ones or from ``first``."""
         names = (f"{prefix}{number}" for number in count(first or len(known) + 1))
-        # A host that has an address in the files is another one.
+        # Skip the names of hosts that the files already know.
         free = (name for name in names if name not in known and self.machines.words(name) == [name])
         return [self.host(name) for name in islice(free, max(wanted, 0))]
 
     def name_members(self, names: Sequence[str], prefix: str, origin: str) -> list[Member]:
-        """Register a member for each name; an empty one gets a host of an assumed name."""
+        """Register a member for each name. An empty name gets an assumed host."""
         free = iter(self.further(prefix, names, names.count(""), first=1))
         hosts = dict.fromkeys(self.host(name, origin) if name else next(free) for name in names)
         return [Member(host, origin) for host in hosts]
 
     def pad(self, members: Sequence[Member], prefix: str, size: int) -> list[Member]:
-        """Return the members, and assumed ones up to this number."""
+        """Return the members, padded to ``size`` with assumed ones."""
         hosts = [member.host for member in members]
         return [*members, *map(Member, self.further(prefix, hosts, size - len(hosts)))]
 
@@ -226,10 +228,12 @@ class Inventory:
         assumed: Sequence[str] = (),
         files: Sequence[Config] = (),
     ) -> Group:
-        """Add a program on its declared hosts, else those of its files' paths, else assumed.
+        """Add a program on its declared hosts, else on the hosts in its paths, else on assumed
+        hosts.
 
-        By default each copy of a file is assumed on a host of its own. Only a single one in a
-        deployment without scripts and declared hosts is assumed beside each application instance.
+        By default, each copy of a file is assumed to be on a separate host. The exception is a
+        single file in a deployment without scripts or declared hosts: that program is assumed to
+        run beside each application instance.
         """
         files = files or self.deployment.of(program)
         files = [config for config in files if config.instance and config.hosts] or files
@@ -240,15 +244,17 @@ class Inventory:
             declared = self.shared.get(mark.source, config.hosts[:1]) if mark else ()
             for member in self.members([home] if home else declared, self.origin(*lines)):
                 members[member.host] = member
-        is_set_up = any(own.instance or own.name.endswith(".sh") for own in self.deployment.configs)
+        is_set_up = any(
+            other.instance or other.name.endswith(".sh") for other in self.deployment.configs
+        )
         names = Counter(re.sub(r"\d", "", Path(config.name).name) for config in files)
         copies = max(names.values(), default=1)  # files of other names are variants
-        apart = [f"proxy{n}" for n in range(1, copies + 1) if is_set_up or copies > 1]
-        found = [*members.values()] or self.members(assumed or apart or ASSUMED_HOSTS)
-        return self.add(Group(program.block, found, name, title=program.name))
+        separate_hosts = [f"proxy{n}" for n in range(1, copies + 1) if is_set_up or copies > 1]
+        located = [*members.values()] or self.members(assumed or separate_hosts or ASSUMED_HOSTS)
+        return self.add(Group(program.block, located, name, title=program.name))
 
     def assumes(self, store: str) -> bool:
-        """Whether a data store is assumed, as the files have only a connection to it."""
+        """Return whether a data store must be assumed, because the files only connect to it."""
         remote = [link for link in self.connections(store) if link.may_fall_silent]
         if not remote or any(map(self.deployment.of, OF_STORES)):
             return False
@@ -270,7 +276,7 @@ class Inventory:
 
 
 def take_inventory(deployment: Deployment) -> Inventory:
-    """Build the inventory for the rules, which warn of unreadable values themselves."""
+    """Build the inventory for the rules, which issue their own warnings about invalid values."""
     with warnings.catch_warnings():
         warnings.simplefilter("ignore")
         return Inventory(deployment)

@@ -1,7 +1,7 @@
 """Host identity: merge the names and addresses that the files use for one machine.
 
-A host is ``db1`` to itself, ``db1.example`` to others and 192.0.2.11 to HAProxy. Each file of a
-server says who it is, each line of HAProxy has a name beside an address, and /etc/hosts has both.
+One host may be ``db1`` to itself, ``db1.example`` to others and 192.0.2.11 to HAProxy. Aliases come
+from each server's own file, from HAProxy's ``server`` lines, and from /etc/hosts.
 """
 
 from __future__ import annotations
@@ -33,75 +33,89 @@ class Machines:
         declared = {
             name for config in deployment.configs if config.instance for name in config.hosts
         }
-        others = (_declared, partial(_copied, deployment), partial(_listed, declared))
-        listed = ([own for config in of for own in who(config)] for who in others for of in files)
-        for aliases in (*map(_own, files), *listed):
-            for words in _certain(aliases):
+        extractors = (
+            _declared_aliases,
+            partial(_copied_aliases, deployment),
+            partial(_listed_aliases, declared),
+        )
+        listed = (
+            [entry for config in group for entry in extract(config)]
+            for extract in extractors
+            for group in files
+        )
+        for aliases in (*map(_own_aliases, files), *listed):
+            for words in _unambiguous(aliases):
                 self.join(*words)
         # Prefer a name such as pg1 to an address.
-        folders = {folder.name for folder in deployment.copies}
+        directories = {directory.name for directory in deployment.copies}
         lines = (line for config in deployment.of(HOSTS) for line in config.root.inside)
         logins = {word for line in lines for word in line.words[1:] if deployment.by_login}
         self._words = {
             word: sorted(
-                of, key=lambda name: (is_address(name), name not in folders, name not in logins)
+                group,
+                key=lambda name: (is_address(name), name not in directories, name not in logins),
             )
-            for word, of in self._words.items()
+            for word, group in self._words.items()
         }
 
     def join(self, *words: str) -> None:
-        """Record that these words name one machine; the earliest one stays its name."""
-        together: dict[str, None] = {}
+        """Record that these words name one machine. The earliest known word remains its name."""
+        merged: dict[str, None] = {}
         for word in sorted(words, key=lambda word: word.lower() not in self._words):
-            together |= dict.fromkeys(self.words(word))
-        for word in together:
-            self._words[word.lower()] = [*together]
+            merged |= dict.fromkeys(self.words(word))
+        for word in merged:
+            self._words[word.lower()] = [*merged]
             self._short.setdefault(_first_label(word), set()).add(word.lower())
 
     def words(self, word: str) -> list[str]:
-        """All aliases of the machine with this name or address."""
+        """Return all aliases of the machine with this name or address."""
         if (known := self._words.get(word.lower())) is not None:
             return known
-        # db1 is db1.example, unless there is another db1 somewhere else.
+        # db1 matches db1.example, unless another domain also has a db1.
         label = _first_label(word)
-        alike = {tuple(self._words[full]) for full in self._short.get(label, ())}
-        if len(alike) == 1 and not is_address(word) and ("." not in word or label in self._words):
-            return [*min(alike), word]
+        candidates = {tuple(self._words[full]) for full in self._short.get(label, ())}
+        if (
+            len(candidates) == 1
+            and not is_address(word)
+            and ("." not in word or label in self._words)
+        ):
+            return [*min(candidates), word]
         return [word]
 
-    def same(self, one: str, other: str) -> bool | None:
-        """Whether both are one machine; None if undecidable, as for a name and an address."""
-        if not one or not other or is_placeholder(one) or is_placeholder(other):
+    def same(self, first: str, other: str) -> bool | None:
+        """Return whether two words name one machine; None if that is unknown."""
+        if not first or not other or is_placeholder(first) or is_placeholder(other):
             return None
-        mine, its = self.words(one), self.words(other)
-        if any(_alike(word, there) for word in mine for there in its):
+        first_aliases, other_aliases = self.words(first), self.words(other)
+        if any(_is_same_name(word, alias) for word in first_aliases for alias in other_aliases):
             return True
-        if {*map(_first_label, mine)} & {*map(_first_label, its)}:
+        if {*map(_first_label, first_aliases)} & {*map(_first_label, other_aliases)}:
             return None  # db1.example and db1.internal
-        # What HAProxy calls a server is no name by which others know it.
-        both = any(map(is_address, mine)) and any(map(is_address, its))
-        return False if both or is_address(one) == is_address(other) else None
+        # HAProxy's label for a server is not a name that other hosts use.
+        have_addresses = any(map(is_address, first_aliases)) and any(map(is_address, other_aliases))
+        return False if have_addresses or is_address(first) == is_address(other) else None
 
-    def find(self, called: HostAliases) -> str:
-        """The name of the machine with these aliases; empty if none identifies it."""
-        words = (*called.addresses, *called.names)
+    def find(self, aliases: HostAliases) -> str:
+        """Return the name of the machine with these aliases; empty if none identifies it."""
+        words = (*aliases.addresses, *aliases.names)
         known = min(
             (word for word in words if word.lower() in self._words), key=is_placeholder, default=""
         )
-        plain = next((word for word in called.addresses if not is_placeholder(word)), "")
+        plain = next((word for word in aliases.addresses if not is_placeholder(word)), "")
         return self.name(known or plain) if known or plain else ""
 
     def name(self, word: str) -> str:
-        """The host name in a design: the first alias that is no placeholder."""
+        """Return a machine's name in a design: its first alias that is not a placeholder."""
         words = self.words(word)
         return next((word for word in words if not is_placeholder(word)), words[0])
 
 
 def hosts_by_path(inventory: Inventory, configs: Sequence[Config]) -> list[str]:
-    """Return the host of each file as its path shows it; all are empty unless all are known.
+    """Infer each file's host from its path. All results are empty unless all are known.
 
-    That is the folder above ``etc``, a known host in the path (``haproxy-db1.cfg``), or the only
-    server whose file is in the same folder. A container goes by the path of its Compose file.
+    The host is the directory above ``etc``, a known host in the path (``haproxy-db1.cfg``), or the
+    only server whose file is in the same directory. For a container, the path of its Compose file
+    is used.
     """
     servers = [
         (PurePath(_source(config)).parents, inventory.machine(aliases))
@@ -117,15 +131,23 @@ def hosts_by_path(inventory: Inventory, configs: Sequence[Config]) -> list[str]:
         return {*map(inventory.machines.name, parts)} & inventory.hosts.keys()
 
     def beside(path: str) -> set[str]:
-        folders = (folder for folder in PurePath(path).parents if not names_site(folder.name))
-        found = ([host for above, host in servers if folder in above] for folder in folders)
-        nearest = next(filter(None, found), [])
+        directories = (
+            directory for directory in PurePath(path).parents if not names_site(directory.name)
+        )
+        candidates = (
+            [host for parents, host in servers if directory in parents] for directory in directories
+        )
+        nearest = next(filter(None, candidates), [])
         return {*nearest} if len(nearest) == 1 < len(servers) else set()
 
     if len(configs) == 1 and configs[0].instance:
         return [""]
     for clue in (copied, named, beside) if len(configs) > 1 else (copied,):
-        hosts = [min(found) for found in map(clue, map(_source, configs)) if len(found) == 1]
+        hosts = [
+            min(candidates)
+            for candidates in map(clue, map(_source, configs))
+            if len(candidates) == 1
+        ]
         if (
             len(hosts) == len(configs)
             and all(hosts)
@@ -139,9 +161,9 @@ def _source(config: Config) -> str:
     return config.instance.mark.source if config.instance else config.name
 
 
-def _alike(one: str, other: str) -> bool:
-    """Whether both are the same word, or one has a domain and the other leaves it out."""
-    short, long = sorted((one.lower(), other.lower()), key=len)
+def _is_same_name(first: str, other: str) -> bool:
+    """Return whether two names are equal, ignoring a domain that only one of them has."""
+    short, long = sorted((first.lower(), other.lower()), key=len)
     return short == long or (not is_address(short) and long.startswith(f"{short}."))
 
 
@@ -149,66 +171,76 @@ def _first_label(word: str) -> str:
     return word.lower() if is_address(word) else word.lower().partition(".")[0]
 
 
-def _certain(seen: Iterable[HostAliases]) -> Iterator[tuple[str, ...]]:
-    """Yield the aliases that identify one machine.
+def _unambiguous(aliases: Iterable[HostAliases]) -> Iterator[tuple[str, ...]]:
+    """Yield the aliases that identify exactly one machine.
 
-    A name with two addresses does not, nor does a placeholder that two hosts share,
-    or an address that is the second one of two.
+    This excludes a name with two addresses, a placeholder that two hosts share, and a secondary
+    address that two hosts share.
     """
-    everybody = [*seen]
+    machines = [*aliases]
     users: dict[str, set[tuple[str, ...]]] = {}
     firsts: dict[str, set[str]] = {}
-    reached: dict[str, set[tuple[str, ...]]] = {}
-    for own in everybody:
-        for word in own.addresses:
-            users.setdefault(word, set()).add((*own.names, own.file))
-            firsts.setdefault(word, set()).add(own.addresses[0])
-        for name in own.names:
-            reached.setdefault(name, set()).update({own.addresses} - {()})
-    for own in everybody:
+    addresses_of: dict[str, set[tuple[str, ...]]] = {}
+    for machine in machines:
+        for word in machine.addresses:
+            users.setdefault(word, set()).add((*machine.names, machine.file))
+            firsts.setdefault(word, set()).add(machine.addresses[0])
+        for name in machine.names:
+            addresses_of.setdefault(name, set()).update({machine.addresses} - {()})
+    for machine in machines:
         addresses = (
             word
-            for word in own.addresses
+            for word in machine.addresses
             if (not is_placeholder(word) or len(users[word]) == 1)
-            and (word == own.addresses[0] or len(firsts[word]) == 1)
+            and (word == machine.addresses[0] or len(firsts[word]) == 1)
         )
-        names = (name for name in own.names if len(reached[name]) < 2 and not is_placeholder(name))
+        names = (
+            name
+            for name in machine.names
+            if len(addresses_of[name]) < 2 and not is_placeholder(name)
+        )
         yield (*addresses, *names)
 
 
-def _own(configs: Sequence[Config]) -> Iterator[HostAliases]:
-    """The aliases in the files of one program, without those that several containers claim.
+def _own_aliases(configs: Sequence[Config]) -> Iterator[HostAliases]:
+    """Yield the aliases in one program's files, except those that several containers claim.
 
-    Files are copied, and the Compose files of several hosts have the same service names.
+    Such duplicates arise from copied files, and from equal service names on several hosts.
     """
     placed = {(_source(c), c.hosts): c for c in configs if c.hosts and not c.pod_set}.values()
     owners = Counter(name for config in placed for name in config.hosts)
-    claims = Counter(w for c in placed for own in calls(c) for w in {*own.addresses, *own.names})
+    claims = Counter(
+        w for c in placed for aliases in calls(c) for w in {*aliases.addresses, *aliases.names}
+    )
     for config in configs:
-        for own in calls(config):
+        for aliases in calls(config):
             addresses, names = (
                 tuple(
                     word for word in words if (owners if word in config.hosts else claims)[word] < 2
                 )
-                for words in own[:2]
+                for words in aliases[:2]
             )
-            yield HostAliases(addresses, names, own.file)
+            yield HostAliases(addresses, names, aliases.file)
 
 
-def _declared(config: Config) -> Iterator[HostAliases]:
-    """The container or host of a program whose file never says where it runs."""
+def _declared_aliases(config: Config) -> Iterator[HostAliases]:
+    """Yield the container or host of a program whose file does not name its machine."""
     if config.instance and config.hosts and not any(calls(config)):
         yield HostAliases((), config.hosts, config.name)
 
 
-def _copied(deployment: Deployment, config: Config) -> Iterator[HostAliases]:
-    """The machine of whose file this is a copy, as its folder is called."""
+def _copied_aliases(deployment: Deployment, config: Config) -> Iterator[HostAliases]:
+    """Yield the machine that a file was copied from, as named by its directory."""
     if names := deployment.host_in(config.name):
-        own = {aliases.addresses for aliases in calls(config)}
-        yield HostAliases(own.pop() if len(own) == 1 else (), names, config.name)
+        addresses = {aliases.addresses for aliases in calls(config)}
+        yield HostAliases(addresses.pop() if len(addresses) == 1 else (), names, config.name)
 
 
-def _listed(declared: set[str], config: Config) -> Iterator[HostAliases]:
-    """The machines that a file lists, as HAProxy's does; its labels join no two containers."""
+def _listed_aliases(declared: set[str], config: Config) -> Iterator[HostAliases]:
+    """Yield the machines that a file lists. HAProxy's labels never merge two containers."""
     listed = config.program.lists(config.root)
-    return (own for own in listed if not (own.names and {*own.addresses, *own.names} <= declared))
+    return (
+        aliases
+        for aliases in listed
+        if not (aliases.names and {*aliases.addresses, *aliases.names} <= declared)
+    )

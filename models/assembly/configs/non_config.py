@@ -1,6 +1,6 @@
-"""Detect files that are no configuration: logs, tables, binaries and empty files.
+"""Detect files that are not configuration: logs, tables, binaries and empty files.
 
-A configuration file never has a time at the beginning of most lines.
+A log is recognised by a timestamp at the start of most lines.
 """
 
 from __future__ import annotations
@@ -12,18 +12,18 @@ from typing import Final
 
 from sengu.models.assembly.configs.programs import PROGRAMS
 
-_LOOKED_AT: Final = 200
-"""Lines: enough to recognise a log, whose first ones may be of another program."""
+_SAMPLE_LINES: Final = 200
+"""Enough lines to recognise a log that starts with another program's output."""
 
-_SAMPLE: Final = 1000
-"""Characters, of which a binary file has many that are not printable."""
+_SAMPLE_CHARACTERS: Final = 1000
+"""The number of characters that are checked for binary content."""
 
-_TIMED: Final = re.compile(
+_TIMESTAMP: Final = re.compile(
     r"[\[({\"' ]*(?:\d{4}[-/]\d\d[-/]\d\d[T ]\d\d:\d\d|[A-Z][a-z]{2} +\d{1,2} \d\d:\d\d:\d\d"
     r"|\S+ \S+ \S+ \[\d\d/[A-Z][a-z]{2}/\d{4}:"
     r"|\d+:[XMSC] \d{1,2} [A-Z][a-z]{2} |\d{6} +\d{1,2}:\d\d:\d\d|(?:level|ts|time)\":)"
 )
-"""ISO 8601, syslog, web servers, Redis, MySQL until 5.6, and JSON."""
+"""The timestamps of ISO 8601, syslog, web servers, Redis, MySQL up to 5.6, and JSON logs."""
 
 _LOGS: Final[Mapping[str, re.Pattern[str]]] = {
     **{program.name: re.compile(program.log) for program in PROGRAMS},
@@ -45,35 +45,35 @@ _SEE: Final = "to see what happened: sengu explain FILES"
 
 
 def describe_non_config(text: str, name: str) -> str:
-    """Describe a file that is no configuration; empty if it may be one, or a design."""
-    lines = [line for line in text.split("\n", _LOOKED_AT)[:_LOOKED_AT] if line.strip()]
+    """Describe a file that is not configuration; empty if it may be configuration or a design."""
+    lines = [line for line in text.split("\n", _SAMPLE_LINES)[:_SAMPLE_LINES] if line.strip()]
     if not text.strip():
         return "the file is empty"
-    if text.count("\ufffd", 0, _SAMPLE) > _SAMPLE // 10:
+    if text.count("\ufffd", 0, _SAMPLE_CHARACTERS) > _SAMPLE_CHARACTERS // 10:
         return "this is a binary file"
     if name.lower().endswith((".csv", ".tsv")) or _is_table(lines):
         return f"this is a CSV file; {_INSTEAD}; for a list of outages: sengu learn FILE"
     if _is_reply(lines):
         return "this is the output of redis-cli; pass redis.conf or sentinel.conf instead"
-    if 2 * sum(_TIMED.match(line) is not None for line in lines) > len(lines):
+    if 2 * sum(_TIMESTAMP.match(line) is not None for line in lines) > len(lines):
         counts = {
             program: sum(words.search(line) is not None for line in lines)
             for program, words in _LOGS.items()
         }
         program = max(counts, key=lambda name: counts[name])
-        of = f" of {program}" if counts[program] else ""
-        return f"this is a log{of}; {_INSTEAD}; {_SEE}"
+        suffix = f" of {program}" if counts[program] else ""
+        return f"this is a log{suffix}; {_INSTEAD}; {_SEE}"
     return ""
 
 
-OF_POSTGRESQL: Final = (
+POSTGRESQL_HINT: Final = (
     "this is a file of PostgreSQL itself; sengu reads that of Patroni, which replaces a failed "
     "primary: patroni.yml; without Patroni, a standby's postgresql.auto.conf"
 )
 
 
-def is_of_postgresql(text: str) -> bool:
-    """Whether it is a ``postgresql.conf`` or a ``pg_hba.conf``, if it is no other program's."""
+def is_postgresql_file(text: str) -> bool:
+    """Return whether a text looks like ``postgresql.conf`` or ``pg_hba.conf``."""
     return _POSTGRESQL.search(text) is not None
 
 
@@ -90,11 +90,11 @@ _REPLY_NAMES: Final = {
 
 
 def _is_table(lines: list[str]) -> bool:
-    """Whether each line has as many values as the first one has names, three at least."""
-    signs = {*re.findall(r"[,;\t]", lines[0])}
-    if len(lines) < 2 or len(signs) != 1 or not _HEAD.fullmatch(lines[0]):
+    """Return whether a header of three or more names is followed by rows of the same length."""
+    delimiters = {*re.findall(r"[,;\t]", lines[0])}
+    if len(lines) < 2 or len(delimiters) != 1 or not _HEADER.fullmatch(lines[0]):
         return False
-    return len({len(row) for row in csv.reader(lines, delimiter=min(signs))}) == 1
+    return len({len(row) for row in csv.reader(lines, delimiter=min(delimiters))}) == 1
 
 
-_HEAD: Final = re.compile(r"[\w \"-]+(?:[,;\t][\w \"-]+){2,}")
+_HEADER: Final = re.compile(r"[\w \"-]+(?:[,;\t][\w \"-]+){2,}")

@@ -1,6 +1,6 @@
-"""Cross-check a reading: search all files for failover timers that no configuration has.
+"""Cross-check a reading by searching all files for failover timers that it lacks.
 
-A script that the readers cannot follow would otherwise leave a default in force without a word.
+Otherwise, a script that the readers cannot follow would silently leave a default in force.
 """
 
 from __future__ import annotations
@@ -17,16 +17,16 @@ _BLOCKS: Final = {
     name: program.block
     for program in PROGRAMS
     for name in program.tuned
-    if "-" in name and name != "parallel-syncs"  # a single word may be anybody's
+    if "-" in name and name != "parallel-syncs"  # a single word is too ambiguous
 }
 _SETTING: Final = re.compile(
     rf"({'|'.join(_BLOCKS).replace('-', '[-_]')})[\"']?(?:[ =:]+[^\s\d=:]\S*)??[ =:\"'\\]+(\d+)\b"
 )
-_MOST_CHARACTERS: Final = 250_000
+_MAX_CHARACTERS: Final = 250_000
 
 
 class Overlooked(NamedTuple):
-    """A timer of the program with this block, and its file and line."""
+    """A timer setting, with its program's block and its file and line."""
 
     block: str
     setting: str
@@ -38,9 +38,9 @@ def find_overlooked(files: Iterable[str], configs: Sequence[Config]) -> Iterator
     lines = (line for config in configs for line in config.root.everywhere())
     known = {(word.replace("_", "-"), line.value) for line in lines for word in line.words[:2]}
     for file in files:
-        text = re.sub(r"(?m)^[ \t]*#.*", "", text_or_nothing(file)[:_MOST_CHARACTERS])
-        for found in _SETTING.finditer(text):
-            if (pair := (found[1].replace("_", "-"), found[2])) not in known:
+        text = re.sub(r"(?m)^[ \t]*#.*", "", text_or_nothing(file)[:_MAX_CHARACTERS])
+        for match in _SETTING.finditer(text):
+            if (pair := (match[1].replace("_", "-"), match[2])) not in known:
                 known.add(pair)
-                number = text.count("\n", 0, found.start()) + 1
-                yield Overlooked(_BLOCKS[pair[0]], f"{found[1]} {found[2]}", f"{file}:{number}")
+                number = text.count("\n", 0, match.start()) + 1
+                yield Overlooked(_BLOCKS[pair[0]], f"{match[1]} {match[2]}", f"{file}:{number}")

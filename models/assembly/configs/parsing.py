@@ -1,4 +1,4 @@
-"""Parse the own file of a program: a plain one, a template, or one that a script writes."""
+"""Parse a program's own file: plain, a template, or written by a script."""
 
 from __future__ import annotations
 
@@ -26,7 +26,7 @@ from sengu.models.mysqlfailover.config import MYSQLFAILOVER_FILES
 from sengu.models.patroni.config import PATRONI_FILES
 
 Parser = Callable[[str, str], list[Config]]
-"""Takes a text and the name of its file."""
+"""A function that parses a text, given the name of its file."""
 
 _Read = list[tuple[Directive, Directive | None]]
 """Parsed files, each with its variant that includes a template's conditional lines."""
@@ -36,21 +36,23 @@ _WITH_TEMPLATES: Final = (CONSUL_TEMPLATE_FILES, HOSTS_TEMPLATES)
 
 
 def parse_plain(text: str, name: str) -> list[Config]:
-    """Detect the program of a text, and parse it; nothing if it is of none."""
+    """Detect the program of a text and parse it; empty if no program matches."""
     program = program_of(text, name)
     return parse_detected(program, text, name) if program else []
 
 
 def parse_lines(lines: Text, name: str, parse: Parser = parse_plain) -> list[Config]:
-    """Parse a file that exists only in memory; each directive gets the place of its line."""
+    """Parse an in-memory file. Each directive gets the position that its line came from."""
     if not lines:
         return []
     source = lines[0].mark.source
-    own = str(Path(source).with_name(Path(name).name or "file")) if Path(source).name else name
+    virtual_name = (
+        str(Path(source).with_name(Path(name).name or "file")) if Path(source).name else name
+    )
 
     def moved(line: Directive) -> Directive:
         mark = line.mark
-        if mark.source == own:
+        if mark.source == virtual_name:
             origin = lines[min(max(mark.line, 1), len(lines)) - 1].mark
             mark = replace(origin, column=mark.column)
         return Directive(line.words, mark, tuple(map(moved, line.inside)))
@@ -61,66 +63,70 @@ def parse_lines(lines: Text, name: str, parse: Parser = parse_plain) -> list[Con
             name=source,
             root=moved(config.root),
             perhaps=config.perhaps and moved(config.perhaps),
-            unread=tuple(note.replace(f"{own}:", f"{source}:") for note in config.unread),
+            unread=tuple(note.replace(f"{virtual_name}:", f"{source}:") for note in config.unread),
         )
-        for config in parse(joined(lines), own)
+        for config in parse(joined(lines), virtual_name)
     ]
 
 
 def parse_synthetic(program: ConfiguredProgram, text: str, mark: Mark) -> tuple[Directive, ...]:
-    """Parse the settings that an operator, image or role implies, all lines at one place."""
-    found = parse_lines(lines_at(text, mark), "pod", partial(parse_as, program))
-    return tuple(line for config in found for line in config.root.inside)
+    """Parse the settings that an operator, image or role implies, all at one position."""
+    configs = parse_lines(lines_at(text, mark), "pod", partial(parse_as, program))
+    return tuple(line for config in configs for line in config.root.inside)
 
 
 def parse_detected(program: ConfiguredProgram, text: str, name: str) -> list[Config]:
     """Parse a text whose program was detected by its content."""
     try:
-        found = parse_as(program, text, name)
+        configs = parse_as(program, text, name)
     except SpecError:
         if is_guess(program, text):
             return []
         raise
     if program in (SYSTEMD, MYSQLFAILOVER_FILES) and is_unit(text):
         further = APPLICATION_FILES if program is SYSTEMD else SYSTEMD  # what it starts, or itself
-        found += parse_as(ETCD_FILES, text, name) if "initial-cluster" in text else []
-        return [*found, *(config for config in parse_as(further, text, name) if config.root.inside)]
-    if program is APPLICATION_FILES:  # many speak of databases without a way to one
-        return [config for config in found if (config.perhaps or config.root).inside]
-    return found
+        configs += parse_as(ETCD_FILES, text, name) if "initial-cluster" in text else []
+        return [
+            *configs,
+            *(config for config in parse_as(further, text, name) if config.root.inside),
+        ]
+    if program is APPLICATION_FILES:  # many mention a database without connecting to it
+        return [config for config in configs if (config.perhaps or config.root).inside]
+    return configs
 
 
 def parse_as(program: ConfiguredProgram, text: str, name: str) -> list[Config]:
-    """The configurations of a text whose program is known."""
+    """Parse a text whose program is known."""
     if program in _WITH_TEMPLATES or not (template := strip_template(text).template):
-        read: _Read = [(root, None) for root in _roots(program, text, name)]
+        read: _Read = [(root, None) for root in _parse_roots(program, text, name)]
         unread: list[str] = []
     else:
-        read = _of_any_branch(program, text, name)
+        read = _parse_template(program, text, name)
         unread = [f"{name}:{template}: {TEMPLATE_NOTE}"]
-    found = []
+    configs = []
     for root, perhaps in read:
         include = Includes(program, [Path(name)])
-        whole = include.into(root, Path(name).parent)
-        found.append(Config(program, name, whole, (*unread, *include.unread), perhaps=perhaps))
-    return found
+        inlined = include.inline(root, Path(name).parent)
+        configs.append(Config(program, name, inlined, (*unread, *include.unread), perhaps=perhaps))
+    return configs
 
 
-def _of_any_branch(program: ConfiguredProgram, template: str, name: str) -> _Read:
+def _parse_template(program: ConfiguredProgram, template: str, name: str) -> _Read:
     """Parse a template twice: without its conditional lines, and with all of them."""
     for text in (template, trim_blocks(template)):
         try:
-            roots = _roots(program, strip_template(text).text, name)
+            roots = _parse_roots(program, strip_template(text).text, name)
         except SpecError as error:
-            wrong = error
+            last_error = error
             continue
-        more: list[Directive] = []
-        with contextlib.suppress(SpecError):  # both branches of a condition may not go together
-            more = _roots(program, strip_template(text, perhaps=True).text, name)
-        return [*zip_longest(roots, more[: len(roots)])]
-    reason = f"a template that is broken or leaves too much open: {wrong.message.partition(';')[0]}"
-    raise SpecError(name, wrong.line, wrong.column, f"{reason}; give the file that it makes")
+        full_roots: list[Directive] = []
+        with contextlib.suppress(SpecError):  # both branches of a condition may conflict
+            full_roots = _parse_roots(program, strip_template(text, perhaps=True).text, name)
+        return [*zip_longest(roots, full_roots[: len(roots)])]
+    problem = last_error.message.partition(";")[0]
+    reason = f"a template that is invalid or has too many unknowns: {problem}"
+    raise SpecError(name, last_error.line, last_error.column, f"{reason}; pass the rendered file")
 
 
-def _roots(program: ConfiguredProgram, text: str, name: str) -> list[Directive]:
+def _parse_roots(program: ConfiguredProgram, text: str, name: str) -> list[Directive]:
     return read_documents(text, name) if program is PATRONI_FILES else [program.read(text, name)]

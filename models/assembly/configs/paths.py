@@ -8,13 +8,17 @@ from pathlib import PurePath
 
 
 def production_first(files: Iterable[str]) -> list[str]:
-    """Sort the files of several environments: that of production, then the least nested."""
+    """Sort the files of several environments: production first, then the least nested."""
     paths = {file: PurePath(file).parts for file in files}
     shared = set.intersection(*map(set, paths.values())) if paths else set()
 
     def rank(file: str) -> tuple[bool, int, str]:
-        own = (part for part in paths[file] if part not in shared)
-        return not any(part.startswith(("prod", "live")) for part in own), len(paths[file]), file
+        distinct = (part for part in paths[file] if part not in shared)
+        return (
+            not any(part.startswith(("prod", "live")) for part in distinct),
+            len(paths[file]),
+            file,
+        )
 
     return sorted(paths, key=rank)
 

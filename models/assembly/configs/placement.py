@@ -17,52 +17,64 @@ from sengu.models.base.files.hosts import calls
 from sengu.models.base.files.placeholders import is_placeholder
 from sengu.models.redis.config import master_line
 
-_USUAL: Final = ("compose", "docker-compose")
+_DEFAULT_STEMS: Final = ("compose", "docker-compose")
 
 
 def place_files(configs: Sequence[Config]) -> list[Config]:
-    """Return the configurations without files that an instance holds; idempotent."""
+    """Drop the loose copies of files that an instance already reads. This is idempotent."""
     if not any(config.instance for config in configs):
         return [*configs]
-    held = {os.path.realpath(file) for config in configs for file in _files_of(config)}
-    kept: list[Config] = []
+    assigned = {os.path.realpath(file) for config in configs for file in _files_of(config)}
+    remaining: list[Config] = []
     seen: set[tuple[str, object, Directive]] = set()
     for config in configs:
         key = os.path.realpath(config.name), config.program, config.root
-        if config.instance or not (key[0] in held or key in seen):
-            kept.append(config)
+        if config.instance or not (key[0] in assigned or key in seen):
+            remaining.append(config)
         seen.add(key)
-    return _without_cache(_without_spare_files(_adopt_files(_by_folder(_first_deployment(kept)))))
+    return _drop_cache(
+        _drop_spare_files(_adopt_files(_split_by_directory(_first_deployment(remaining))))
+    )
 
 
-def _by_folder(configs: list[Config]) -> list[Config]:
-    """A service that numbered folders repeat runs on a host for each folder."""
-    folders = {id(c): PurePath(_source_of(c)).parent for c in configs if c.hosts and _source_of(c)}
-    keys: dict[int, tuple[object, ...]] = {
-        id(config): (config.program, config.hosts[0], re.sub(r"\d", "", str(folders[id(config)])))
-        for config in configs
-        if id(config) in folders
+def _split_by_directory(configs: list[Config]) -> list[Config]:
+    """Give a service that is repeated in numbered directories one host per directory."""
+    directories = {
+        id(c): PurePath(_source_of(c)).parent for c in configs if c.hosts and _source_of(c)
     }
-    counts = Counter(key for key, _ in {(key, folders[own]) for own, key in keys.items()})
+    keys: dict[int, tuple[object, ...]] = {
+        id(config): (
+            config.program,
+            config.hosts[0],
+            re.sub(r"\d", "", str(directories[id(config)])),
+        )
+        for config in configs
+        if id(config) in directories
+    }
+    counts = Counter(
+        key for key, _ in {(key, directories[identity]) for identity, key in keys.items()}
+    )
     return [
-        replace(config, hosts=(folders[id(config)].name,))
+        replace(config, hosts=(directories[id(config)].name,))
         if counts[keys.get(id(config), ())] > 1
         else config
         for config in configs
     ]
 
 
-def _without_cache(configs: list[Config]) -> list[Config]:
-    """Drop a single Redis container beside the cluster of another data store, and report it."""
-    own = [config for config in configs if config.program.store == "redis"]
-    is_single = len(own) == 1 and own[0].instance and not master_line(own[0].root)
+def _drop_cache(configs: list[Config]) -> list[Config]:
+    """Drop a single Redis container beside another data store's cluster, and report it."""
+    redis = [config for config in configs if config.program.store == "redis"]
+    is_single = len(redis) == 1 and redis[0].instance and not master_line(redis[0].root)
     if not is_single or sum(bool(config.program.store) for config in configs) < 3:
         return configs
-    return _leave_out(configs, {id(own[0]): f"{(*own[0].hosts, own[0].name)[0]} (a single Redis)"})
+    return _leave_out(
+        configs, {id(redis[0]): f"{(*redis[0].hosts, redis[0].name)[0]} (a single Redis)"}
+    )
 
 
 def _leave_out(configs: list[Config], reasons: Mapping[int, str]) -> list[Config]:
-    """Drop the configurations with these ids, and pass on what they report as left out."""
+    """Drop the configurations with these ids, but keep their "left out" notes."""
     dropped = (config for config in configs if id(config) in reasons)
     notes = [note for config in dropped for note in config.unread if note.startswith("left out")]
     notes += (f"left out: {reason}" for reason in reasons.values())
@@ -83,7 +95,7 @@ def _is_host(config: Config) -> bool:
 
 
 def choose_platform(configs: list[Config]) -> list[Config]:
-    """Keep one way of running each data store: Ansible before Kubernetes, that before Compose."""
+    """Keep one platform for each data store: Ansible, else Kubernetes, else Compose."""
     pods = {
         config.pod_set.store: config.pod_set.mark.source for config in configs if config.pod_set
     }
@@ -92,11 +104,11 @@ def choose_platform(configs: list[Config]) -> list[Config]:
         if _source_of(config) and config.hosts and (manifest := pods.get(config.program.store)):
             source = _source_of(config)
             others |= {manifest: source} if _is_host(config) else {source: manifest}
-    return _without(configs, others)
+    return _drop_declared(configs, others)
 
 
-def _without(configs: list[Config], others: Mapping[str, str]) -> list[Config]:
-    """Drop what the files in ``others`` declare; their values are the files that count instead."""
+def _drop_declared(configs: list[Config], others: Mapping[str, str]) -> list[Config]:
+    """Drop what the keys of ``others`` declare; each value is the file that is used instead."""
     reasons = {}
     for config in configs:
         file = config.pod_set.mark.source if config.pod_set else _source_of(config) or config.name
@@ -106,7 +118,7 @@ def _without(configs: list[Config], others: Mapping[str, str]) -> list[Config]:
 
 
 def _first_deployment(configs: list[Config]) -> list[Config]:
-    """Of files that each declare the same data store, keep Ansible's or the main Compose file."""
+    """If several files declare one data store, keep Ansible's or the main Compose file."""
     counts = Counter(
         (_source_of(config), config.program)
         for config in configs
@@ -114,8 +126,8 @@ def _first_deployment(configs: list[Config]) -> list[Config]:
     )
     chosen: dict[object, str] = {}
     others: dict[str, str] = {}
-    of_ansible = {_source_of(config) for config in configs if _is_host(config)}
-    ranks = {key: (counts[key] < 2, key[0] not in of_ansible, _rank(key[0])) for key in counts}
+    inventories = {_source_of(config) for config in configs if _is_host(config)}
+    ranks = {key: (counts[key] < 2, key[0] not in inventories, _rank(key[0])) for key in counts}
     for file, program in sorted(counts, key=ranks.__getitem__):
         if file and counts[file, program] > 1:
             chosen.setdefault(program, file)
@@ -134,11 +146,11 @@ def _first_deployment(configs: list[Config]) -> list[Config]:
         for file, main in others.items()
         if file not in chosen.values() or PurePath(file).parent != PurePath(main).parent
     }
-    return _without(configs, others)
+    return _drop_declared(configs, others)
 
 
-def _without_spare_files(configs: list[Config]) -> list[Config]:
-    """Drop examples and old copies: loose files of a program whose instances all have their own."""
+def _drop_spare_files(configs: list[Config]) -> list[Config]:
+    """Drop examples and old copies: loose files of a program whose instances all have files."""
     declared = [config for config in configs if config.instance and config.hosts]
     complete = {config.program for config in declared if config.program.images}
     complete -= {
@@ -157,22 +169,26 @@ def _without_spare_files(configs: list[Config]) -> list[Config]:
 
 def _rank(file: str) -> tuple[bool, int, bool, str]:
     path = PurePath(file)
-    return path.suffix == ".sh", len(path.parts), path.stem not in _USUAL, file
+    return path.suffix == ".sh", len(path.parts), path.stem not in _DEFAULT_STEMS, file
 
 
 def _adopt_files(configs: list[Config]) -> list[Config]:
-    """Give an instance without a file the only loose file of its program: its image holds that."""
+    """Give instances without a file their program's only loose file, as if their image held it."""
     for program in dict.fromkeys(config.program for config in configs if config.instance):
-        own = [config for config in configs if config.program is program]
+        candidate = [config for config in configs if config.program is program]
         loose = [
-            config for config in own if not config.instance and any(program.machines(config.root))
+            config
+            for config in candidate
+            if not config.instance and any(program.machines(config.root))
         ]
         bare = [
-            config for config in own if config.instance and config.hosts and not _files_of(config)
+            config
+            for config in candidate
+            if config.instance and config.hosts and not _files_of(config)
         ]
         if program.in_parts and loose and all(map(_is_template, loose)):  # alternatives
             loose = [max(loose, key=lambda config: len([*config.root.everywhere()]))]
-        names = [name for file in loose for own in calls(file) for name in own.names]
+        names = [name for file in loose for candidate in calls(file) for name in candidate.names]
         is_shared = len(bare) == 1 or all(map(is_placeholder, names))
         if program.images and bare and len(loose) == 1 and not loose[0].hosts and is_shared:
             adopted = {id(config): _with_file(config, loose[0]) for config in bare}
@@ -183,7 +199,7 @@ def _adopt_files(configs: list[Config]) -> list[Config]:
 
 
 def _is_template(config: Config) -> bool:
-    """Whether an option file of MySQL leaves its ``server_id`` to be filled in."""
+    """Return whether a MySQL option file has a placeholder as its ``server_id``."""
     lines = (line for line in config.root.everywhere() if line.words[:1] == ("server-id",))
     return any(not line.value.isdecimal() for line in lines)
 

@@ -1,6 +1,6 @@
-"""Which programs a container runs, and the settings of each.
+"""The programs that a container runs, and their settings.
 
-A program's settings are its files, then what the image derives from variables, then its command.
+Settings are applied in this order: files, what the image derives from variables, the command line.
 """
 
 from __future__ import annotations
@@ -30,17 +30,17 @@ from sengu.models.sentinel.config import SENTINEL_FILES
 TOOLS: Final = re.compile(
     r"exporter|insight|-stat\b|monitor|commander|admin|shell|backup|client|_ui\b|-ui\b"
 )
-"""Images that are named after a program and do not run it."""
+"""Images that are named after a program but do not run it."""
 
 CONFIG_NAME: Final = re.compile(r"\.(?:cnf|conf|cfg|ya?ml|hcl|json|ini)(?:\.\w+)?$")
 
 _RUNNABLE: Final = tuple(program for program in PROGRAMS if program.images)
 _CLIENTS: Final = r"(?:redis|valkey)-(?:cli|trib.rb|benchmark)|mysql(?:sh)?|mariadb|psql|\w+ctl"
-_OWN_START: Final = (
+_IMAGE_LAUNCHER: Final = (
     r".*entrypoint.*|run\.sh|launch\.sh|.*\.conf|supervisord|runsvdir|init|service|systemctl"
     r"|init\.d/.*|galera_new_cluster"
 )
-"""Commands behind which the program of the image starts."""
+"""Commands that start the image's own program."""
 
 _DECISIVE_WORD: Final = re.compile(r"--(?!replicaof|slaveof|\w*(?:auth|pass)).*|.*\.(?:conf|cnf)")
 """An argument that selects settings; those for the role and for passwords do not."""
@@ -50,7 +50,7 @@ _HARMLESS: Final = re.compile(
     r"|^TZ$|LANG|^LC_|^TERM$|^DEBIAN|PATH|HOME|DIR|DATA|FILE|LOG|DEBUG|VERSION|CHARSET|COLLAT",
     re.IGNORECASE,
 )
-"""Variables for credentials, addresses, places and the locale."""
+"""Variables for credentials, addresses, paths and the locale."""
 
 _VERSIONED: Final = {
     "mariadb": re.compile(r"mariadb(?:-galera)?"),
@@ -62,9 +62,9 @@ _VERSIONED: Final = {
 
 def split_image(reference: str) -> tuple[str, str]:
     """Split ``docker.io/bitnami/redis:7.2`` into ``bitnami/redis`` and ``7.2``."""
-    above, _, last = reference.partition("@")[0].rpartition("/")
+    prefix, _, last = reference.partition("@")[0].rpartition("/")
     name, _, tag = last.partition(":")
-    return f"{above.rpartition('/')[2]}/{name}".lstrip("/").lower(), tag
+    return f"{prefix.rpartition('/')[2]}/{name}".lstrip("/").lower(), tag
 
 
 def release_of(reference: str, line: Directive) -> Release | None:
@@ -80,7 +80,7 @@ def release_of(reference: str, line: Directive) -> Release | None:
 
 
 def scripted(commands: Sequence[Command]) -> Iterator[Config]:
-    """Yield what commands such as ``redis-cli --cluster create`` set up, on no certain host."""
+    """Yield the settings made by commands such as ``redis-cli --cluster create``."""
     for program in PROGRAMS:
         if lines := tuple(line for command in commands for line in program.in_script(command)):
             mark = lines[0].mark
@@ -92,61 +92,61 @@ class Processes:
 
     Attributes:
         container: the container.
-        names: what others call it.
-        own: the settings in its command and variables, which need no known image.
+        names: its host names.
+        inline_configs: the settings in its command and variables, whatever the image.
     """
 
     def __init__(self, container: Container, names: tuple[str, ...], lines: Sequence[str]) -> None:
         self.container, self.names = container, names
-        self.own = [
-            config for held in settings_of(container, names) for config in held.parse(lines)
+        self.inline_configs = [
+            config for embedded in settings_of(container, names) for config in embedded.parse(lines)
         ]
         self._parsed: dict[str, list[Config]] = {}
 
     @cached_property
     def programs(self) -> list[ConfiguredProgram]:
-        """Those that its command starts, and that of its image or else of its files."""
-        found = [config.program for config in self.own]
-        # redis-server may be a Sentinel, which the settings of its command tell.
-        found += (p for p in _RUNNABLE if p is not REDIS_FILES and any(self._commands(p)))
+        """The programs that its command starts, and the one that its image or files imply."""
+        programs = [config.program for config in self.inline_configs]
+        # redis-server may be a Sentinel; the settings in its command decide.
+        programs += (p for p in _RUNNABLE if p is not REDIS_FILES and any(self._commands(p)))
         container = self.container
         if TOOLS.search(container.image):
-            return [*dict.fromkeys(found)]
-        is_default = not any(container.started(".*")) or any(container.started(_OWN_START))
-        if not is_default and (found or any(container.started(_CLIENTS))):
-            return [*dict.fromkeys(found)]
+            return [*dict.fromkeys(programs)]
+        is_default = not any(container.started(".*")) or any(container.started(_IMAGE_LAUNCHER))
+        if not is_default and (programs or any(container.started(_CLIENTS))):
+            return [*dict.fromkeys(programs)]
         likely = self._by_image()
         evident = [p for p in likely if self._files(p) or any(p.in_container(container))]
         stores = [program for program in likely if program.store]
-        found += (program for program in evident if not program.store)
+        programs += (program for program in evident if not program.store)
         # The service haproxy runs HAProxy, also in an image that is called haproxy-patroni.
         if named := [p for p in likely if not p.store and re.match(p.images, self.names[0])]:
             stores = [program for program in stores if program in evident] or named
-        if not {*found} & {*(stores or likely)}:
-            found += [p for p in evident if p.store][:1] or (stores or likely)[-1:] * is_default
+        if not {*programs} & {*(stores or likely)}:
+            programs += [p for p in evident if p.store][:1] or (stores or likely)[-1:] * is_default
         mounted = {source for _, source in container.files.mounts}
-        found += (
+        programs += (
             program
             for program in _RUNNABLE
-            if not (program.store and (found or likely))
+            if not (program.store and (programs or likely))
             and any(file.name in mounted for file in self._files(program))
         )
-        return [*dict.fromkeys(found)]
+        return [*dict.fromkeys(programs)]
 
     def _by_image(self) -> list[ConfiguredProgram]:
-        """An image that is built from a plain Linux has the name of its proxy at best."""
+        """Return the programs that the image implies; for a plain Linux, the proxy in its name."""
         base, label = self.container.image.rpartition("/")[2], self.container.service.text("image")
         if not base or re.search(r"[$<]", base):
             base = self.names[0]
-        own = f"{label} {self.names[0]}"
-        by_name = [p for p in _RUNNABLE if not p.store and re.search(p.images, own)]
+        names = f"{label} {self.names[0]}"
+        by_name = [p for p in _RUNNABLE if not p.store and re.search(p.images, names)]
         return [program for program in _RUNNABLE if re.search(program.images, base)] or by_name
 
     def _commands(self, program: ConfiguredProgram) -> Iterator[Command]:
         return self.container.started(rf"(?:{'|'.join(program.started_as) or '(?!)'})(?:\.py)?")
 
-    def _in(self, path: str, program: ConfiguredProgram | None = None) -> list[Config]:
-        """Parse a file, by its content or as one of this program."""
+    def _parse_file(self, path: str, program: ConfiguredProgram | None = None) -> list[Config]:
+        """Parse a file of the container, detecting its program unless that is given."""
         if path not in self._parsed or (program and not self._parsed[path]):
             parse = partial(parse_as, program) if program else parse_plain
             try:
@@ -162,39 +162,50 @@ class Processes:
             include = re.fullmatch(r"\s*!?include(dir)?\s+[\"']?([^\s\"']+)[\"']?\s*", line.text)
             if include and not include[1] and depth < 2 and (other := files.find(include[2])):
                 yield from self._with_includes(other, depth + 1)
-            elif not (include and include[1]):  # all files in such a folder are read anyway
+            elif not (include and include[1]):  # all files in such a directory are read anyway
                 yield line
 
     def _files(self, program: ConfiguredProgram) -> list[Config]:
-        """The files that a program reads: those that a command names, or else all of its kind."""
+        """Return the files that a program reads: those its command names, else all of its type."""
         files = self.container.files
 
-        def of(paths: Iterable[str], forced: ConfiguredProgram | None = None) -> list[Config]:
-            found = (
-                config for path in paths for config in self._in(path) or self._in(path, forced)
+        def parse_all(
+            paths: Iterable[str], forced: ConfiguredProgram | None = None
+        ) -> list[Config]:
+            configs = (
+                config
+                for path in paths
+                for config in self._parse_file(path) or self._parse_file(path, forced)
             )
-            return [c for c in found if c.program is program and any(program.machines(c.root))]
+            return [c for c in configs if c.program is program and any(program.machines(c.root))]
 
         is_redis = program in (REDIS_FILES, SENTINEL_FILES)
-        own = [*self._commands(program), *[*self._commands(REDIS_FILES)] * is_redis]
-        for command in (*own, *self.container.started(_OWN_START)):
+        commands = [*self._commands(program), *[*self._commands(REDIS_FILES)] * is_redis]
+        for command in (*commands, *self.container.started(_IMAGE_LAUNCHER)):
             words = (span.text.rpartition("=")[2] for span in command.spans)
-            paths = (posixpath.normpath(posixpath.join(command.folder, word)) for word in words)
+            paths = (posixpath.normpath(posixpath.join(command.directory, word)) for word in words)
             named = [*filter(None, map(files.find, filter(CONFIG_NAME.search, paths)))]
-            if found := of(named, program if command in own and not is_redis else None):
-                return found
-        paths_ = [*filter(CONFIG_NAME.search, files.paths())]
-        written = [path for path in paths_ if path in files.written]
-        installed = [path for path in paths_ if re.search("/(?:etc|conf)/", path)]
+            if configs := parse_all(
+                named, program if command in commands and not is_redis else None
+            ):
+                return configs
+        config_paths = [*filter(CONFIG_NAME.search, files.paths())]
+        written = [path for path in config_paths if path in files.written]
+        installed = [path for path in config_paths if re.search("/(?:etc|conf)/", path)]
         if program.in_parts:
-            return of(installed) or of(written) or of(paths_)
+            return parse_all(installed) or parse_all(written) or parse_all(config_paths)
         return next(
-            (found for found in map(of, (written, installed, paths_)) if len(found) == 1), []
+            (
+                configs
+                for configs in map(parse_all, (written, installed, config_paths))
+                if len(configs) == 1
+            ),
+            [],
         )
 
     def configs(self, instance: Instance) -> list[Config]:
-        """Return the configuration of each of its programs."""
-        configs = [self._merged(program, instance) for program in self.programs]
+        """Return the configuration of each program in the container."""
+        configs = [self._merge_settings(program, instance) for program in self.programs]
         for config in configs:
             self._report_start(config)
         return with_notes(configs, self._unread_variables(configs))
@@ -232,15 +243,18 @@ class Processes:
             names = ", ".join(sorted(line.words[0] for line in unread))
             yield f"{unread[0].mark.source}: variables that are not read: {names}"
 
-    def _merged(self, program: ConfiguredProgram, instance: Instance) -> Config:
+    def _merge_settings(self, program: ConfiguredProgram, instance: Instance) -> Config:
         files = self._files(program)
         values = {name: line.value for name, line in self.container.variables.items()}
         mark = files[0].root.mark if files else self.container.mark
         lines = (line for file in files for line in interpolated(file.root, values).inside)
         root = Directive((), mark, tuple(lines))
         derived = program.in_container(self.container) if program.in_parts or not files else ()
-        for more in (*derived, *(own.root for own in self.own if own.program is program)):
-            root = overlaid(root, more)
+        for layer in (
+            *derived,
+            *(inline.root for inline in self.inline_configs if inline.program is program),
+        ):
+            root = overlaid(root, layer)
         sources = (line.mark.source for file in files for line in file.root.everywhere())
         return Config(
             program,
@@ -252,13 +266,13 @@ class Processes:
         )
 
 
-def overlaid(base: Directive, more: Directive) -> Directive:
-    """Append settings; a section that both have once is merged."""
+def overlaid(base: Directive, overlay: Directive) -> Directive:
+    """Append settings to others. A section that occurs once in both is merged."""
     inside = [*base.inside]
-    for line in more.inside:
-        same = [n for n, old in enumerate(inside) if old.words == line.words and old.inside]
-        if line.inside and len(same) == len([*more.each(*line.words)]) == 1:
-            inside[same[0]] = overlaid(inside[same[0]], line)
+    for line in overlay.inside:
+        positions = [n for n, old in enumerate(inside) if old.words == line.words and old.inside]
+        if line.inside and len(positions) == len([*overlay.each(*line.words)]) == 1:
+            inside[positions[0]] = overlaid(inside[positions[0]], line)
         else:
             inside.append(line)
     return replace(base, inside=tuple(inside))

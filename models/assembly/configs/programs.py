@@ -52,7 +52,7 @@ HOSTS: Final = ConfiguredProgram(
     re.compile(r"(?!)"),
     lists=lambda root: (host_aliases(line.words) for line in root.inside),
 )
-"""Detected by the whole file: see :func:`program_of`."""
+"""This has no signature word; :func:`program_of` checks every line instead."""
 
 PROGRAMS: Final = (
     SENTINEL_FILES,
@@ -101,7 +101,7 @@ OF_STORES: Final = (
     POSTGRESQL_FILES,
     CONSUL_FILES,
 )
-"""The programs whose files alone are enough for a design."""
+"""The programs whose files alone are enough to draft a design."""
 
 IN_ORDER: Final = tuple(dict.fromkeys((PATRONI_FILES, *OF_STORES, *PROGRAMS)))
 """The programs in order of precedence, for example when they name a host."""
@@ -117,15 +117,15 @@ IN_DESIGN_ORDER: Final = tuple(
 """The programs that have a block, each after those that it depends on."""
 
 STORES: Final = ("postgresql", "redis", "mysql")
-"""The kinds of data stores, each as its block in a design."""
+"""The kinds of data store, named as their blocks in a design."""
 
 MANAGERS: Final = re.compile(
     r"maxscale|orchestrator|patroni|garb|pgpool|repmgr|\bmha|replication.manager"
 )
 """Names of services that decide how a data store fails over, whether supported or not."""
 
-_OWN: Final = keys("title|hosts|network|applications|faults|people|operator|description")
-"""Keys of designs and profiles, which have blocks named after programs."""
+_DESIGN_KEYS: Final = keys("title|hosts|network|applications|faults|people|operator|description")
+"""The keys of designs and profiles, which could otherwise be mistaken for a program's file."""
 
 _ANY_KEY: Final = keys(r"[\w-]+")
 
@@ -137,52 +137,52 @@ _HOST: Final = re.compile(r"[A-Za-z0-9_{$]")
 _SHARED: Final = re.compile(
     "bind|port|dir|timeout|pidfile|logfile|loglevel|include|tcp-keepalive|cluster-[a-z-]+"
 )
-"""Options of Redis that other programs know, too: only a file of nothing else is one of Redis."""
+"""Redis options that other programs have too. They imply Redis only if a file has no others."""
 
 
-_OTHERS: Final = re.compile(
+_LOOKALIKES: Final = re.compile(
     r"^\s*(client|server|plugin|job|listener|storage|seal)\b[^=\n{]*\{[ \t]*$|^baseurl[ \t]*=",
     re.MULTILINE,
 )
 """Blocks of Nomad and Vault, which resemble Consul's; a Yum repository such as ``[mariadb]``."""
 
 
-_SOURCE: Final = re.compile(r"^(?:from [\w.]+ )?import [\w.*({'\"]", re.MULTILINE)
-"""The first lines of Python, Java and JavaScript, in which other programs' words mean nothing."""
+_IMPORT: Final = re.compile(r"^(?:from [\w.]+ )?import [\w.*({'\"]", re.MULTILINE)
+"""An import in Python, Java or JavaScript. Signature words mean nothing in source code."""
 
-_SAMPLE: Final = 250_000
-"""The characters that decide: twice the size of Redis' sample file, and not a whole SQL dump."""
+_SAMPLE_CHARACTERS: Final = 250_000
+"""The number of characters that are inspected: twice the size of Redis' sample file."""
 
 _SOURCE_FILES: Final = (".js", ".jsx", ".ts", ".tsx", ".py", ".java", ".go", ".php", ".rb", ".cs")
 
 
-@lru_cache(maxsize=2)  # each step of reading a file asks
+@lru_cache(maxsize=2)  # called several times for each file
 def program_of(text: str, name: str) -> ConfiguredProgram | None:
-    """Detect the program by its signature keywords; None for a design or anything else."""
-    text = text[:_SAMPLE]
-    if _OTHERS.search(text):
+    """Detect the program by its signature words; None for a design or an unknown file."""
+    text = text[:_SAMPLE_CHARACTERS]
+    if _LOOKALIKES.search(text):
         return None
-    if _SOURCE.search(text) or name.endswith(_SOURCE_FILES):
+    if _IMPORT.search(text) or name.endswith(_SOURCE_FILES):
         in_code = (APPLICATION_FILES, LISTED_FILES)  # MySQL Shell runs JavaScript and Python
         return next((program for program in in_code if program.signature.search(text)), None)
     likely = [program for program in PROGRAMS if program.in_yaml or not is_yaml(name)]
-    found = {program: _number(program.signature, text) for program in likely}
-    if found.get(SENTINEL_FILES):
-        found[REDIS_FILES] = 0  # which refuses such lines, while a Sentinel takes many of its own
-    if found.get(POSTGRESQL_FILES):
-        found[APPLICATION_FILES] = 0  # a standby connects to its primary in the same words
-    best = max(found, key=lambda program: found[program])
-    if _number(_OWN, text) >= 2:
+    scores = {program: _count_words(program.signature, text) for program in likely}
+    if scores.get(SENTINEL_FILES):
+        scores[REDIS_FILES] = 0  # Redis rejects Sentinel's options, but not the reverse
+    if scores.get(POSTGRESQL_FILES):
+        scores[APPLICATION_FILES] = 0  # primary_conninfo looks like an application's connection
+    best = max(scores, key=lambda program: scores[program])
+    if _count_words(_DESIGN_KEYS, text) >= 2:
         return None
-    return best if found[best] else _by_each_line(text)
+    return best if scores[best] else _detect_by_lines(text)
 
 
-def _by_each_line(text: str) -> ConfiguredProgram | None:
-    """The program of a file without a signature word, if each of its lines is of that program."""
+def _detect_by_lines(text: str) -> ConfiguredProgram | None:
+    """Detect the program of a file without signature words, if all its lines fit one."""
     lines = [line.split() for line in text.split("\n") if line.strip() and line.strip()[0] != "#"]
-    if not lines:  # as the sample of Redis, if everything is left at its default
-        shown = re.sub(r"^\s*#+", "", text, flags=re.MULTILINE)
-        return REDIS_FILES if REDIS_FILES.signature.search(shown) else None
+    if not lines:  # such as Redis' sample file with every option commented out
+        uncommented = re.sub(r"^\s*#+", "", text, flags=re.MULTILINE)
+        return REDIS_FILES if REDIS_FILES.signature.search(uncommented) else None
     if all(_SHARED.fullmatch(line[0].lower()) for line in lines):
         return REDIS_FILES
     if all(
@@ -193,29 +193,33 @@ def _by_each_line(text: str) -> ConfiguredProgram | None:
 
 
 def is_guess(program: ConfiguredProgram, text: str) -> bool:
-    """Whether Consul was detected only by one common word, such as ``server``."""
+    """Return whether Consul was detected only by one common word, such as ``server``."""
     is_json = text.lstrip().startswith("{")
-    return program is CONSUL_FILES and not is_json and _number(program.signature, text) == 1
+    return program is CONSUL_FILES and not is_json and _count_words(program.signature, text) == 1
 
 
 def is_unit(text: str) -> bool:
-    """Whether it is a unit of systemd, whatever that starts."""
+    """Return whether a text is a systemd unit."""
     return SYSTEMD.signature.search(text) is not None
 
 
 def may_be_own(text: str, name: str) -> bool:
-    """Whether the file may be a design or a profile."""
-    return is_yaml(name) or name.endswith(".json") or _number(_OWN, text) > 0
+    """Return whether the file may be a design or a profile."""
+    return is_yaml(name) or name.endswith(".json") or _count_words(_DESIGN_KEYS, text) > 0
 
 
 def resembles_design(text: str) -> bool:
-    """Whether most top-level keys are those of a design or a profile, unlike in ``Chart.yaml``."""
-    found = {*_ANY_KEY.findall(text)}
-    own = {*_OWN.findall(text), *found & {"extends", "planned"}}
-    blocks = found & {*_SYSTEMS}
-    return len(own) > 2 or (bool(own) and 2 * len(own | blocks) > len(found))
+    """Return whether most top-level keys are those of a design or a profile, unlike in
+    ``Chart.yaml``.
+    """
+    top_keys = {*_ANY_KEY.findall(text)}
+    design_keys = {*_DESIGN_KEYS.findall(text), *top_keys & {"extends", "planned"}}
+    blocks = top_keys & {*_SYSTEMS}
+    return len(design_keys) > 2 or (
+        bool(design_keys) and 2 * len(design_keys | blocks) > len(top_keys)
+    )
 
 
-def _number(signature: re.Pattern[str], text: str) -> int:
+def _count_words(signature: re.Pattern[str], text: str) -> int:
     """Count the distinct signature words in a text."""
     return len({"".join(words).lower() for words in signature.findall(text)})

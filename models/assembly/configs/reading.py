@@ -16,7 +16,7 @@ from sengu.models.assembly.configs.compose import read_compose
 from sengu.models.assembly.configs.compose_file import is_compose
 from sengu.models.assembly.configs.config import TEMPLATE_NOTE, Config, with_notes
 from sengu.models.assembly.configs.embedded import find_embedded, is_manifest
-from sengu.models.assembly.configs.kubernetes.charts import TELLING, Chart, charts_in
+from sengu.models.assembly.configs.kubernetes.charts import CHART_KEYS, Chart, charts_in
 from sengu.models.assembly.configs.kubernetes.kustomize import Patch, apply_patches
 from sengu.models.assembly.configs.kubernetes.manifests import (
     IS_MANIFEST,
@@ -29,9 +29,9 @@ from sengu.models.assembly.configs.kubernetes.manifests import (
 )
 from sengu.models.assembly.configs.kubernetes.pod_files import pod_config
 from sengu.models.assembly.configs.non_config import (
-    OF_POSTGRESQL,
+    POSTGRESQL_HINT,
     describe_non_config,
-    is_of_postgresql,
+    is_postgresql_file,
 )
 from sengu.models.assembly.configs.parsing import parse_detected
 from sengu.models.assembly.configs.programs import (
@@ -54,7 +54,7 @@ URL: Final = "URL"
 """The file name of a connection URL that was given instead of a file."""
 
 MAX_LINES: Final = 100_000
-_MOST_NAMED: Final = 3
+_MAX_NAMED: Final = 3
 UNKNOWN: Final = "belongs to no supported program"
 SUPPORTED: Final = "sengu reads the files of " + ", ".join(
     program.name for program in PROGRAMS if program.started_as
@@ -62,30 +62,30 @@ SUPPORTED: Final = "sengu reads the files of " + ", ".join(
 NOISE: Final = re.compile(f"{UNKNOWN}|binary file|is empty|has no connection|a script that")
 
 _FENCE: Final = re.compile(r"\s*```[^\n]*\n(.*)\n```\s*", re.DOTALL)
-_OF_PATRONI: Final = re.compile(r"^restapi:", re.MULTILINE)
-_HOLDS: Final = re.compile(
+_PATRONI_KEY: Final = re.compile(r"^restapi:", re.MULTILINE)
+_HAS_CONTAINERS: Final = re.compile(
     r"^[\s{\"]*(?:apiVersion|services|image|build)\"?\s*:|[{,]\"(?:apiVersion|services)\":", re.M
 )
 
 _IN_SCRIPTS: Final = (MYSQLFAILOVER_FILES, APPLICATION_FILES, CONSUL_SCRIPTS, LISTED_FILES)
-"""Programs whose settings are read from scripts; a script for any other one writes its files."""
+"""Programs whose settings are read from scripts. For any other, a script only writes files."""
 
 
 def read_by(configs: Iterable[Config], clients: Iterable[str]) -> list[Config]:
     """Assign these clients to the URLs that do not name their client library."""
-    found = [*configs]
+    assigned = [*configs]
     for client in clients:
-        found = [
+        assigned = [
             replace(config, root=with_client(client, config.root))
             if config.program is APPLICATION_FILES
             else config
-            for config in found
+            for config in assigned
         ]
-    return found
+    return assigned
 
 
 class ForeignFileError(SpecError):
-    """A file of a program that sengu does not know, or without any settings."""
+    """A file of an unknown program, or one without settings."""
 
     @property
     def left_out(self) -> str:
@@ -94,14 +94,14 @@ class ForeignFileError(SpecError):
 
 
 class ForeignManifestError(ForeignFileError):
-    """Manifests without settings; ``unknown`` is what in them could have had some."""
+    """Manifests without settings; ``unknown`` lists the kinds that might have some."""
 
     unknown: Sequence[str] = ()
     manifests: Sequence[Config] = ()
 
 
 def describe_skipped(errors: Iterable[ForeignFileError]) -> list[str]:
-    """Report files that were left out: a line each, or one line for many with the same reason."""
+    """Report skipped files, one per line. Many with the same reason share a line."""
     by_reason: dict[str, list[ForeignFileError]] = {}
     kinds: dict[str, None] = {}
     for error in errors:
@@ -109,16 +109,16 @@ def describe_skipped(errors: Iterable[ForeignFileError]) -> list[str]:
             kinds |= dict.fromkeys(error.unknown)
         else:
             by_reason.setdefault(error.message.partition(";")[0], []).append(error)
-    if sum(map(len, by_reason.values())) > 2 * _MOST_NAMED:  # a repository: one line for the noise
+    if sum(map(len, by_reason.values())) > 2 * _MAX_NAMED:  # a repository: one line for the noise
         noise = [by_reason.pop(reason) for reason in [*by_reason] if NOISE.search(reason)]
-        by_reason |= {UNKNOWN: [error for same in noise for error in same]}
+        by_reason |= {UNKNOWN: [error for group in noise for error in group]}
     lines: list[str] = []
-    for reason, same in by_reason.items():
-        if len(same) <= _MOST_NAMED:
-            lines += (error.left_out for error in same)
+    for reason, group in by_reason.items():
+        if len(group) <= _MAX_NAMED:
+            lines += (error.left_out for error in group)
         else:
-            named = ", ".join(error.file for error in same[:_MOST_NAMED])
-            lines.append(f"left out: {named} and {len(same) - _MOST_NAMED} more (each: {reason})")
+            named = ", ".join(error.file for error in group[:_MAX_NAMED])
+            lines.append(f"left out: {named} and {len(group) - _MAX_NAMED} more (each: {reason})")
     return [*lines, f"not read of the manifests: {', '.join(kinds)}"] if kinds else lines
 
 
@@ -145,15 +145,15 @@ def read_configs(
         text = read_text(Path(path))
     if (reason := describe_non_config(text, path)) and not is_yaml(path):
         raise ForeignFileError(path, 0, 0, reason)
-    found = parse_configs(text, path, patches, overrides)
+    configs = parse_configs(text, path, patches, overrides)
     is_code = is_script(text, path) or text.startswith("#!") or path.endswith(".py")
-    if not found and not is_code and is_of_postgresql(text) and not may_be_own(text, path):
-        raise ForeignFileError(path, 0, 0, OF_POSTGRESQL)
-    if not found and program_of(text, path) is APPLICATION_FILES:
+    if not configs and not is_code and is_postgresql_file(text) and not may_be_own(text, path):
+        raise ForeignFileError(path, 0, 0, POSTGRESQL_HINT)
+    if not configs and program_of(text, path) is APPLICATION_FILES:
         raise ForeignFileError(path, 0, 0, "has no connection to a data store that sengu knows")
-    if not found and not may_be_own(text, path):
+    if not configs and not may_be_own(text, path):
         raise ForeignFileError(path, 0, 0, f"{UNKNOWN}; {SUPPORTED}")
-    return found
+    return configs
 
 
 def parse_configs(
@@ -167,82 +167,92 @@ def parse_configs(
     if fenced := _FENCE.fullmatch(text):
         text = f"\n{fenced[1]}\n"
     is_structured = is_yaml(name) or name.endswith(".json") or is_stream(name)
-    if (is_structured or IS_MANIFEST.search(text) or text.startswith("{")) and _HOLDS.search(text):
-        found = _parse_containers(text, name, patches, overrides)
-        if found is not None:
-            return found
+    if (
+        is_structured or IS_MANIFEST.search(text) or text.startswith("{")
+    ) and _HAS_CONTAINERS.search(text):
+        configs = _parse_containers(text, name, patches, overrides)
+        if configs is not None:
+            return configs
     may_be_values = (
-        (is_yaml(name) or is_stream(name)) and TELLING.search(text) and not _OF_PATRONI.search(text)
+        (is_yaml(name) or is_stream(name))
+        and CHART_KEYS.search(text)
+        and not _PATRONI_KEY.search(text)
     )
-    if may_be_values and (found := _of_values(text, name)):
-        return found
-    found_program = program_of(text, name)
-    if is_script(text, name) and (found := read_script(text, name, parse_configs)):
-        in_words = parse_detected(found_program, text, name) if found_program in _IN_SCRIPTS else []
-        return [*found, *in_words]
-    if found_program is None:
+    if may_be_values and (configs := _parse_values(text, name)):
+        return configs
+    program = program_of(text, name)
+    if is_script(text, name) and (configs := read_script(text, name, parse_configs)):
+        mentioned = parse_detected(program, text, name) if program in _IN_SCRIPTS else []
+        return [*configs, *mentioned]
+    if program is None:
         if is_yaml(name) and "values" in Path(name).name and not may_be_own(text, ""):
             reason = "values of a chart that sengu does not know: give what helm template prints"
             raise ForeignFileError(name, 1, 1, reason)
         return []
     is_code = text.startswith("#!") or Path(name).name.startswith(("Dockerfile", "Vagrantfile"))
-    if is_code and found_program not in _IN_SCRIPTS:
-        reason = f"a script that sengu cannot follow; give the files of {found_program.name}"
+    if is_code and program not in _IN_SCRIPTS:
+        reason = f"a script that sengu cannot follow; give the files of {program.name}"
         raise ForeignFileError(name, 1, 1, reason)
-    return parse_detected(found_program, text, name)
+    return parse_detected(program, text, name)
 
 
 def _parse_containers(
     text: str, name: str, patches: Sequence[Patch], overrides: Sequence[str] | None
 ) -> list[Config] | None:
     """Parse a manifest or a Compose file; None for any other file."""
-    broken: list[SpecError] = []
-    documents, template = rendered_documents(text, name, broken)
+    errors: list[SpecError] = []
+    documents, template = rendered_documents(text, name, errors)
     manifests = [
         item for document in documents if is_manifest(document) for item in items_of(document)
     ]
     manifests = [apply_patches(manifest, patches) for manifest in manifests]
-    if not manifests and broken:
-        first = broken[0]
+    if not manifests and errors:
+        first = errors[0]
         is_foreign = IS_MANIFEST.search(text) or not re.search(r"\b(?:image|build)\"?:", text)
         raise ForeignFileError(*first.args) if is_foreign else first
-    composed = [document for document in documents if is_compose(document)]
-    if not manifests and not composed:
+    compose_documents = [document for document in documents if is_compose(document)]
+    if not manifests and not compose_documents:
         return None
     lines = text.split("\n")
-    if composed:
+    if compose_documents:
         with contextlib.suppress(SpecError):
             exact = read_documents(strip_template(text).text, name, exact=True)
-            composed = exact if any(map(is_compose, exact)) else composed
-    found = read_compose(composed, lines, overrides=overrides) if composed else []
+            compose_documents = exact if any(map(is_compose, exact)) else compose_documents
+    configs = (
+        read_compose(compose_documents, lines, overrides=overrides) if compose_documents else []
+    )
     for manifest in manifests:
-        found += _read_or_collect(broken, partial(_of_resource, manifest))
-        for held in find_embedded(manifest):
-            found += _read_or_collect(broken, partial(held.parse, lines, parse_configs), held.mark)
+        configs += _read_or_collect(errors, partial(_resource_configs, manifest))
+        for embedded in find_embedded(manifest):
+            configs += _read_or_collect(
+                errors, partial(embedded.parse, lines, parse_configs), embedded.mark
+            )
     unread = [f"{name}:{template}: {TEMPLATE_NOTE}"] if template else []
-    unread += (f"{error.file}:{error.line}: not read: {error.message}" for error in broken)
-    if found and (kinds := unknown_kinds(manifests)):
+    unread += (f"{error.file}:{error.line}: not read: {error.message}" for error in errors)
+    if configs and (kinds := unknown_kinds(manifests)):
         unread.append(f"{name}: not read: {', '.join(kinds)}")
-    of_text = program_of(text, name) if composed else None
-    if found or of_text not in (None, APPLICATION_FILES):
-        return with_notes(found and found + pod_manifests(manifests, name, text), unread) or None
-    if broken:
-        raise ForeignFileError(*broken[0].args)
-    raise _without_settings(name, manifests or composed, text)
+    program = program_of(text, name) if compose_documents else None
+    if configs or program not in (None, APPLICATION_FILES):
+        return (
+            with_notes(configs and configs + pod_manifests(manifests, name, text), unread) or None
+        )
+    if errors:
+        raise ForeignFileError(*errors[0].args)
+    raise _no_settings_error(name, manifests or compose_documents, text)
 
 
 def _read_or_collect(
-    broken: list[SpecError], read: Callable[[], Iterable[Config]], at: Mark | None = None
+    errors: list[SpecError], read: Callable[[], Iterable[Config]], mark: Mark | None = None
 ) -> list[Config]:
-    """Call a reader, and add its error to ``broken``; ``at``: the place to report."""
+    """Call a reader, and collect its error; ``mark`` overrides the error's position."""
     try:
         return [*read()]
     except SpecError as error:
-        broken.append(at.error(f"{error.file}, {error.message}") if at else error)
+        errors.append(mark.error(f"{error.file}, {error.message}") if mark else error)
         return []
 
 
-def _without_settings(name: str, documents: Sequence[Directive], text: str) -> ForeignFileError:
+def _no_settings_error(name: str, documents: Sequence[Directive], text: str) -> ForeignFileError:
     place = name, documents[0].mark.line, documents[0].mark.column
     if not is_manifest(documents[0]):
         give = "the file that the program reads, such as patroni.yml"
@@ -262,23 +272,23 @@ def _without_settings(name: str, documents: Sequence[Directive], text: str) -> F
     return error
 
 
-def _of_values(text: str, name: str) -> list[Config]:
-    """The configurations of the pods that a chart makes from these values."""
-    broken: list[SpecError] = []
-    found: list[Config] = []
+def _parse_values(text: str, name: str) -> list[Config]:
+    """Return the configurations of the pods that a known chart creates from these values."""
+    errors: list[SpecError] = []
+    configs: list[Config] = []
     for document in documents_in(text, name, []):
         for chart, values in charts_in(document):
-            found += _read_or_collect(broken, partial(_of_chart, chart, values))
-    if broken and not found:
-        raise ForeignFileError(*broken[0].args)
+            configs += _read_or_collect(errors, partial(_chart_configs, chart, values))
+    if errors and not configs:
+        raise ForeignFileError(*errors[0].args)
     return with_notes(
-        found, [f"{error.file}:{error.line}: not read: {error.message}" for error in broken]
+        configs, [f"{error.file}:{error.line}: not read: {error.message}" for error in errors]
     )
 
 
-def _of_chart(chart: Chart, values: Directive) -> Iterator[Config]:
+def _chart_configs(chart: Chart, values: Directive) -> Iterator[Config]:
     return map(pod_config, chart(values, ""))
 
 
-def _of_resource(resource: Directive) -> Iterator[Config]:
+def _resource_configs(resource: Directive) -> Iterator[Config]:
     return map(pod_config, files_of_pods(resource))

@@ -1,7 +1,8 @@
-"""Tell a deployment's files from the rest of a repository, and note programs that were missed.
+"""Separate a deployment's files from the rest of a repository, and note missed programs.
 
-File type detection goes by content. Among hundreds of other files that gives false matches, so a
-file in a folder must also pass the tests here. A file that the user names is exempt.
+File types are detected by content, which gives false matches among hundreds of unrelated files. A
+file found in a directory must therefore also pass the tests here; a file that the user names is
+exempt.
 """
 
 from __future__ import annotations
@@ -17,7 +18,7 @@ from sengu.models.assembly.configs.programs import PROGRAMS
 from sengu.models.assembly.configs.text import text_or_nothing
 from sengu.models.base.files.programs import ConfiguredProgram
 
-_NEVER: Final = re.compile(
+_IGNORED: Final = re.compile(
     r"\.(?:md|rst|adoc|html|css|svg|png|jpe?g|gif|pdf|ipynb|jar|rpm|deb|lock|tf|tfvars|schema\.json)$"
     r"|\.(?:woff2?|[ot]tf|eot|webp|ico|mp[34]|zip|t?gz|[mp]o|pot|s[ac]ss|less|min\.js|js\.map)$"
     r"|(?:[~#]|\.(?:bak|orig|old|swp|rpmsave|rpmnew|dpkg-\w+))$"
@@ -25,7 +26,7 @@ _NEVER: Final = re.compile(
     r"|(?:^|/)package(?:-lock)?\.json$",
     re.IGNORECASE,
 )
-"""Documents, which quote configuration that nobody runs; web assets; backups; build files."""
+"""Documentation, web assets, backups and build files."""
 
 _SAMPLE: Final = re.compile(r"default|example|sample|\.dist\b", re.IGNORECASE)
 
@@ -63,18 +64,18 @@ def select_files(files: Sequence[str]) -> list[str]:
         name = _KNOWN_CHART.search(text := text_or_nothing(chart))
         if name and (not name["bitnami"] or "bitnami" in text):
             vendored.append(Path(chart).with_name("templates"))
-    own = (file for file in files if not any(map(Path(file).is_relative_to, vendored)))
-    return [file for file in own if not _NEVER.search(file)]
+    remaining = (file for file in files if not any(map(Path(file).is_relative_to, vendored)))
+    return [file for file in remaining if not _IGNORED.search(file)]
 
 
 def is_named_after(path: str, programs: Iterable[ConfiguredProgram] = PROGRAMS) -> bool:
-    """Whether a file or its folder is named after one of these programs."""
+    """Return whether a file or its directory is named after one of these programs."""
     words = {name.split("-")[0] for program in programs for name in program.started_as}
     return any(word in "/".join(Path(path).parts[-3:]).lower() for word in (*words, ".cnf"))
 
 
 def is_false_match(config: Config, text: str) -> bool:
-    """Whether a file has only a few words in common with those of its supposed program."""
+    """Return whether a file has only a few words in common with those of its supposed program."""
     program, known = config.program, config.program.known_options
     if program.name not in _GENERIC or config.hosts or config.instance or known is None:
         return False
@@ -82,13 +83,13 @@ def is_false_match(config: Config, text: str) -> bool:
         return False
     signature = {word.lower() for word in program.signature.findall(text)}
     names = {line.words[0] for line in config.root.inside if line.words}
-    own = [name for name in names if name.lower() in signature or known.is_harmless(name)]
+    recognised = [name for name in names if name.lower() in signature or known.is_harmless(name)]
     is_named = is_named_after(config.name, [program]) or config.name.endswith((".cfg", ".hcl"))
-    return 3 * len(own) < len(names) or (len(signature) < 2 and not is_named)
+    return 3 * len(recognised) < len(names) or (len(signature) < 2 and not is_named)
 
 
 def find_samples(configs: Sequence[Config]) -> list[Config]:
-    """Return files such as ``redis-default.conf`` beside the own files of several servers."""
+    """Return files such as ``redis-default.conf`` that lie beside several servers' own files."""
     loose = [config for config in configs if not (config.hosts or config.program.in_parts)]
     samples = [config for config in loose if _SAMPLE.search(Path(config.name).name)]
     counts = Counter(config.program for config in loose) - Counter(c.program for c in samples)
@@ -96,10 +97,10 @@ def find_samples(configs: Sequence[Config]) -> list[Config]:
 
 
 def find_mentions(paths: Iterable[str]) -> dict[str, str]:
-    """Return each part of a cluster that a path is named after, with the first such path."""
-    every = [*paths]
-    found = {
-        name: next((path for path in every if re.search(pattern, path, re.IGNORECASE)), "")
+    """Return each cluster component that appears in a path, with the first such path."""
+    all_paths = [*paths]
+    mentions = {
+        name: next((path for path in all_paths if re.search(pattern, path, re.IGNORECASE)), "")
         for name, pattern in _PARTS.items()
     }
-    return {name: path for name, path in found.items() if path}
+    return {name: path for name, path in mentions.items() if path}

@@ -44,7 +44,7 @@ _SWITCH: Final = re.compile(r"-[ditP]+|--(?:rm|detach|privileged|init|tty|intera
 
 
 def is_script(text: str, name: str) -> bool:
-    """Whether it is a shell script, or a Makefile or Vagrantfile, which hold scripts."""
+    """Return whether a file is a shell script, or a Makefile or Vagrantfile that may hold one."""
     has_name = name.endswith((".sh", ".bash", "Vagrantfile")) or _is_makefile(name)
     return has_name or re.match(r"#!.*sh\b", text) is not None
 
@@ -54,8 +54,8 @@ def _is_makefile(name: str) -> bool:
 
 
 def _as_script(line: str) -> str:
-    """Translate a line of a Makefile: a recipe or a variable; any other becomes empty."""
-    line = re.sub(r"\$(\$)|\$\((\w+)\)", lambda found: found[1] or f"${{{found[2]}}}", line)
+    """Translate a Makefile's recipe or variable to shell. Any other line becomes empty."""
+    line = re.sub(r"\$(\$)|\$\((\w+)\)", lambda match: match[1] or f"${{{match[2]}}}", line)
     if variable := re.fullmatch(r"(\w+)\s*[:?]?=\s*([^\"']*?)\s*", line):
         return f'{variable[1]}="{variable[2]}"'
     return line.lstrip("\t").lstrip("@") if line[:1].isspace() else ""
@@ -74,20 +74,22 @@ def _inline_scripts(vagrantfile: str) -> Iterator[str]:
 
 
 def read_script(text: str, name: str, parse: Parser) -> list[Config]:
-    """Return the configurations that a script sets up, started in its folder or the one above."""
+    """Return the configurations that a script sets up when run from its directory or the parent."""
     if not _RELEVANT.search(text):
         return []
     if _is_makefile(name):
         text = "\n".join(map(_as_script, text.split("\n")))
     elif name.endswith("Vagrantfile"):
         text = "\n".join(_inline_scripts(text))
-    folder = Path(name).parent
-    mounts = [(_HOME, str(folder))]
-    if folder.name not in ("", ".."):
-        mounts[:0] = [(path, str(folder.parent)) for path in (os.path.dirname(_HOME), _HOME)]
-    own = f"{_HOME}/{Path(name).name}"
+    directory = Path(name).parent
+    mounts = [(_HOME, str(directory))]
+    if directory.name not in ("", ".."):
+        mounts[:0] = [(path, str(directory.parent)) for path in (os.path.dirname(_HOME), _HOME)]
+    script_path = f"{_HOME}/{Path(name).name}"
     shell = Shell(
-        {"PWD": _HOME, "0": own, "BASH_SOURCE": own}, Files(text_or_nothing, mounts), _HOME
+        {"PWD": _HOME, "0": script_path, "BASH_SOURCE": script_path},
+        Files(text_or_nothing, mounts),
+        _HOME,
     )
     shell.run(lines_at(text, Mark(name, 1, 1), numbered=True))
     return configs_of(shell, parse)
@@ -95,12 +97,12 @@ def read_script(text: str, name: str, parse: Parser) -> list[Config]:
 
 def configs_of(shell: Shell, parse: Parser) -> list[Config]:
     """Return the configurations of the containers, files and commands of an evaluated script."""
-    found = [*containers_of(shell), *scripted(shell.commands)]
+    configs = [*containers_of(shell), *scripted(shell.commands)]
     for path, lines in shell.files.written.items():
         if CONFIG_NAME.search(path) or path.startswith("/etc/") or path.endswith(".service"):
             with contextlib.suppress(SpecError):
-                found += parse_lines(lines, path, parse)
-    return found
+                configs += parse_lines(lines, path, parse)
+    return configs
 
 
 def containers_of(shell: Shell) -> list[Config]:
@@ -108,7 +110,11 @@ def containers_of(shell: Shell) -> list[Config]:
     services: dict[str, Directive] = {}
     for command in (command for command in shell.commands if command.name in ("docker", "podman")):
         services |= {entry.words[0]: entry for entry in _service(command)}
-        if command.arguments[:1] in (["kill"], ["stop"], ["rm"]):  # of one that only bootstraps
+        if command.arguments[:1] in (
+            ["kill"],
+            ["stop"],
+            ["rm"],
+        ):  # drop containers that only bootstrap
             helpers = {name for name in command.operands if re.search("boot|init|seed|te?mp", name)}
             services = {name: entry for name, entry in services.items() if name not in helpers}
     if not services:

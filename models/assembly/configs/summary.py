@@ -32,14 +32,14 @@ _PROXIES: Final = (
     *("HAProxy", "ProxySQL", "MySQL Router", "PgBouncer"),
     *("keepalived", "vip-manager", "etcd"),
 )
-"""Programs whose absence leaves the kind of data store as it is."""
+"""Programs that do not affect the kind of data store."""
 
-_MOST_FILES: Final = 3
-_MOST_GAPS: Final = 6
+_MAX_FILES: Final = 3
+_MAX_GAPS: Final = 6
 
 
 class Summary:
-    """How a deployment was read.
+    """The programs that were read from a deployment, and the guesses that were made.
 
     Attributes:
         programs: each group with the name of its program; data stores first.
@@ -59,11 +59,11 @@ class Summary:
         guesses = [*draft.guesses, *describe_gaps(gap for gap in draft.gaps if gap.is_minor)]
         for name, group in self.programs:
             is_store = group.block in _STORES or (group.block == "consul" and not draft.stores)
-            if (guessed := _guessed(group)) and is_store:
+            if (guessed := _guessed_hosts(group)) and is_store:
                 counts = f"the files show {len(group.known)}, simulated are {len(group.hosts)}"
                 uncertain.append(f"the number of servers of {name} ({counts})")
             elif guessed:
-                guesses.append(f"{name} on {_listed(guessed)}")
+                guesses.append(f"{name} on {_format_hosts(guessed)}")
         instances = [config.instance for config in draft.deployment.configs if config.instance]
         for name in (name for instance in instances for name in instance.unread):
             level = uncertain if MANAGERS.search(name) else guesses
@@ -89,7 +89,7 @@ class Summary:
         self.uncertain, self.guesses = (*dict.fromkeys(uncertain),), (*dict.fromkeys(guesses),)
 
     def _store_guesses(self) -> Iterator[str]:
-        """Templates do not show how often they are used, and two stores cannot have one name."""
+        """Yield guesses for stores that come only from templates, or that share a name."""
         draft, configs = self._draft, self._draft.deployment.configs
         templates = {
             draft.label(config.name)
@@ -99,14 +99,14 @@ class Summary:
         stores = [(name, group) for name, group in self.programs if group.block in _STORES]
         for name, group in stores:
             is_open = all(draft.hosts.get(host) == ASSUMED for host in group.hosts)
-            if is_open and not _guessed(group) and templates.issuperset(_sources(group)):
+            if is_open and not _guessed_hosts(group) and templates.issuperset(_sources(group)):
                 yield f"the number of servers of {name} (the files are templates)"
         for (name, group), (other_name, other) in combinations(stores, 2):
             if group.name == other.name:
                 yield f"that {name} and {other_name} are one deployment (give each alone)"
 
     def _missed(self, reported: str) -> Iterator[tuple[str, str]]:
-        """Yield each program that has a file, or lends its name to one, and is not simulated."""
+        """Yield each program that has a file, or appears in a path, but is not simulated."""
         draft = self._draft
         files = {
             config.program.name.removeprefix("Redis "): draft.label(config.name)
@@ -120,24 +120,26 @@ class Summary:
                 yield name, path
 
     def _version(self, group: Group) -> str:
-        """The version that the files or the user state; empty if it is assumed."""
+        """Return the version that the files or the user state; empty if it is assumed."""
         for program, name in _STORES.get(group.block, ("", {}))[1].items():
             if release := self._draft.deployment.release(program):
                 return f"{name} {release.number}".strip()
         return ""
 
     def _version_guesses(self) -> Iterator[str]:
-        """A design has one version for each store, and needs the exact one of Redis."""
+        """Yield guesses for mixed versions, and for a Redis tag without an exact release."""
         deployment = self._draft.deployment
         for program, name in (_MYSQL | _REDIS).items():
             release = deployment.release(program)
             if release is None or release.line is None:
                 continue
             store = "mysql" if program in _MYSQL else "redis"
-            own = (
+            instances = (
                 config.instance for config in deployment.configs if config.program.store == store
             )
-            tags = {instance.release and instance.release.number for instance in own if instance}
+            tags = {
+                instance.release and instance.release.number for instance in instances if instance
+            }
             if len(tags) > 1:
                 yield f"that all run {name} {release.number} ({self._draft.place(release.line)})"
             if release.floating and store == "redis":
@@ -149,11 +151,11 @@ class Summary:
         lines = []
         for name, group in self.programs:
             files = _sources(group)
-            more = ["..."] * (len(files) > _MOST_FILES)
-            facts = (_layout(group), self._version(group), *files[:_MOST_FILES], *more)
+            ellipsis = ["..."] * (len(files) > _MAX_FILES)
+            facts = (_layout(group), self._version(group), *files[:_MAX_FILES], *ellipsis)
             details = ", ".join(filter(None, facts))
             hosts = sorted(group.known, key=natural_key) if name == "Redis Cluster" else group.known
-            line = f"{name} on {_listed(hosts)}" + f" ({details})" * bool(details)
+            line = f"{name} on {_format_hosts(hosts)}" + f" ({details})" * bool(details)
             lines += [line] * bool(group.known)
         return lines
 
@@ -164,7 +166,7 @@ class Summary:
                 "program": name,
                 "version": self._version(group) or None,
                 "hosts": group.hosts,
-                "guessed_hosts": _guessed(group),
+                "guessed_hosts": _guessed_hosts(group),
                 "sources": _sources(group),
             }
             for name, group in self.programs
@@ -174,7 +176,7 @@ class Summary:
 
     @property
     def obstacle(self) -> str:
-        """Why the absence of findings proves little; empty if the deployment was understood."""
+        """The reason why the reading is inconclusive; empty if it is conclusive."""
         draft = self._draft
         if draft.errors:
             return f"sengu cannot simulate this deployment ({draft.errors[0]})"
@@ -186,7 +188,7 @@ class Summary:
         return "" if has_store or not hints else f"sengu found no settings of {hints[0]}"
 
     def __str__(self) -> str:
-        """``Read as: ... Guessed: ...``; empty if the files describe nothing to simulate."""
+        """Return ``Read as: ... Guessed: ...``; empty if there is nothing to simulate."""
         if not self.programs and not self.uncertain:
             return ""
         return describe_reading(self.read, (*self.uncertain, *self.guesses))
@@ -196,17 +198,17 @@ def describe_gaps(gaps: Iterable[Gap]) -> list[str]:
     """Format gaps for the "Guessed" line; each remedy is given once."""
     distinct = [*{(gap.guess, gap.place): gap for gap in gaps}.values()]
     lines, remedies = [], {""}
-    for gap in distinct[:_MOST_GAPS]:
+    for gap in distinct[:_MAX_GAPS]:
         remedy = "" if gap.remedy in remedies else f"; for an exact reading: {gap.remedy}"
         remedies.add(gap.remedy)
         lines.append(f"{gap.guess} ({gap.place}{remedy})")
-    if more := distinct[_MOST_GAPS:]:
-        lines.append(f"{len(more)} more of this kind, such as {more[0].guess} ({more[0].place})")
+    if rest := distinct[_MAX_GAPS:]:
+        lines.append(f"{len(rest)} more of this kind, such as {rest[0].guess} ({rest[0].place})")
     return lines
 
 
 def _name(group: Group) -> str:
-    """PostgreSQL goes by the name of its manager, which is its title."""
+    """Return a group's display name. PostgreSQL is named after its manager."""
     if group.block in _STORES:
         return (group.block == "postgresql" and group.title) or _STORES[group.block][0]
     names = (program.name for program in PROGRAMS if program.block == group.block)
@@ -218,20 +220,20 @@ def _layout(group: Group) -> str:
     if group.block == "redis-cluster":
         return f"{len(group.voters)} masters, {len(group.hosts) - len(group.voters)} replicas"
     if group.block == "galera" and (others := [v for v in group.voters if v not in group.hosts]):
-        return f"garbd on {_listed(others)}"
+        return f"garbd on {_format_hosts(others)}"
     return f"{len(group.known)} processes" if len({*group.known}) < len(group.known) else ""
 
 
-def _guessed(group: Group) -> list[str]:
+def _guessed_hosts(group: Group) -> list[str]:
     return [host for host in group.hosts if host not in group.known]
 
 
 def _sources(group: Group) -> list[str]:
-    """The files that show the members, without line numbers."""
+    """Return the files that name a group's members, without line numbers."""
     evidence = (member.evidence for member in group.members if member.host in group.known)
     places = (place for places in evidence for place in places.split("; ") if place)
     return [*dict.fromkeys(re.sub(r":[\d,]+$", "", place) for place in places)]
 
 
-def _listed(hosts: Sequence[str]) -> str:
+def _format_hosts(hosts: Sequence[str]) -> str:
     return ", ".join(compress_names([*dict.fromkeys(hosts)], min_length=MIN_RANGE_HOSTS))

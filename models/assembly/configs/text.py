@@ -1,6 +1,6 @@
-"""Decode configuration files as they lie on servers.
+"""Decode configuration files in any common encoding.
 
-Comments may be in any encoding, so what is not UTF-8 is taken for Windows-1252; names and numbers
+Comments may use any encoding, so text that is not UTF-8 is read as Windows-1252. Names and numbers
 are ASCII in both.
 """
 
@@ -40,7 +40,7 @@ def read_text(path: Path) -> str:
     data = read_bytes(path, MAX_BYTES)
     if is_yaml(path.name) and len(data) > MAX_YAML_BYTES and b"\nkind:" not in data:
         raise too_big(str(path), f"has {len(data):,} bytes", MAX_YAML_BYTES)
-    if data[:2].count(b"\0") == 1:  # UTF-16 that does not say so
+    if data[:2].count(b"\0") == 1:  # UTF-16 without a byte order mark
         data = data.decode("utf-16-be" if data[0] == 0 else "utf-16-le", "replace").encode()
     try:
         text = decode_text(data)

@@ -27,22 +27,22 @@ _TAKE_OPTIONS: Final = ("mysqld", "redis-server", "redis-sentinel", "consul")
 
 
 def program_started(unit: Directive) -> str:
-    """The program that a unit starts, such as ``redis-server``; empty if it is unknown.
+    """Return the program that a unit starts, such as ``redis-server``; empty if unknown.
 
     With ``--sentinel``, ``redis-server`` is a Sentinel (redis ``src/server.c``,
     ``checkForSentinelMode``).
     """
     line = unit.at("service", "execstart")
-    found = _STARTED.search(line.value) if line is not None else None
-    if line is None or found is None:
+    match = _STARTED.search(line.value) if line is not None else None
+    if line is None or match is None:
         return ""
-    program = _STARTED_AS[found[1]]
+    program = _STARTED_AS[match[1]]
     is_sentinel = program == "redis-server" and "--sentinel" in line.value.split()
     return "redis-sentinel" if is_sentinel else program
 
 
 def supervises_itself(unit: Directive) -> bool:
-    """Whether the program of a unit restarts after a crash, whatever ``Restart=`` says.
+    """Return whether the program of a unit restarts after a crash, whatever ``Restart=`` says.
 
     ProxySQL's parent process does so, except in the foreground or with ``--exit-on-error``
     (``handleProcessRestart`` in ``src/main.cpp``). Its own unit therefore has ``Restart=no``.

@@ -1,10 +1,11 @@
 """The base of all configuration readers: syntax tree, formats, errors, rules and edits.
 
-It knows no system. Each system defines its options in its own ``config.py``, and its lint rules in
-``rules.py``.
+It is independent of any system. Each system defines its options in its own ``config.py``, and its
+lint rules in ``rules.py``.
 
 contents.py       read a file, with a size limit
-errors.py         a place in a file, and the error there
+errors.py         positions in files, and errors at a position
+gaps.py           the parts of the input that were skipped or guessed
 syntax_errors.py  helpful messages for YAML syntax errors
 directives.py     the syntax tree of every configuration file
 formats/          a parser for each file format

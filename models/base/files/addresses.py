@@ -20,7 +20,7 @@ class Address(NamedTuple):
     port: str
 
     def is_host_of(self, other: Address, machines: Machines) -> bool | None:
-        """Whether both addresses are of one host; None if undecidable.
+        """Return whether both addresses are of one host; None if undecidable.
 
         Of two IP addresses with one name, one may be out of date.
         """
@@ -29,11 +29,11 @@ class Address(NamedTuple):
         return machines.same(self.host, other.host)
 
     def may_be(self, other: Address, machines: Machines) -> bool:
-        """Whether both addresses may be the same endpoint."""
+        """Return whether both addresses may be the same endpoint."""
         return self.port == other.port and self.is_host_of(other, machines) is not False
 
     def is_place_of(self, other: Address, machines: Machines) -> bool | None:
-        """Whether both addresses are the same endpoint; None if undecidable.
+        """Return whether both addresses are the same endpoint; None if undecidable.
 
         Another port of the same host may lead to the same server, as that of a pooler does.
         """
@@ -44,10 +44,10 @@ class Address(NamedTuple):
 
 
 def address_of(word: str, port: str = "") -> Address:
-    """The address in ``10.0.0.1:5432``; a placeholder or ``0.0.0.0`` names no host."""
-    host, colon, given = word.strip(" '\"").split("@")[-1].rpartition(":")
-    if not colon or "]" in given:
-        host, given = word, port
+    """Return the address in ``10.0.0.1:5432``; a placeholder or ``0.0.0.0`` names no host."""
+    host, colon, explicit_port = word.strip(" '\"").split("@")[-1].rpartition(":")
+    if not colon or "]" in explicit_port:
+        host, explicit_port = word, port
     host = host.strip("[]")
     known = _HOST.fullmatch(host) is not None and not names_nobody(host)
-    return Address(host.lower() if known else "", given)
+    return Address(host.lower() if known else "", explicit_port)

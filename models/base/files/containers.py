@@ -16,7 +16,7 @@ from sengu.models.base.files.shell.interpreter import Shell
 from sengu.models.base.files.shell.utilities import Command
 
 ENTRYPOINT: Final = "entrypoint"
-"""Stands for the image's own program, which gets a command that begins with a dash."""
+"""A stand-in for the image's own program, which receives a command that starts with a dash."""
 
 _LAUNCHER: Final = re.compile(r".*(?:\.sh|entrypoint|wait.*|python[\d.]*|service|systemctl|ize)")
 """Commands that start the program that their arguments name."""
@@ -30,21 +30,21 @@ class Container:
         service: its entry in the file.
         image: the name of its image, without registry and tag, such as ``bitnami/redis``.
         variables: its environment, each variable with its value and place.
-        files: what it mounts and its image holds; its commands write here, too.
-        folder: its working directory.
-        start: its entrypoint and command, if ``service`` does not have them whole.
+        files: its mounts, the files of its image, and those that its commands write.
+        directory: its working directory.
+        start: its entrypoint and command, if they differ from those in ``service``.
     """
 
     service: Directive
     image: str
     variables: Mapping[str, Directive]
     files: Files = field(default_factory=Files)
-    folder: str = "/"
+    directory: str = "/"
     start: Sequence[Span] = ()
 
     @property
     def mark(self) -> Mark:
-        """The place of the service."""
+        """The position of the service."""
         return self.service.mark
 
     @cached_property
@@ -54,14 +54,14 @@ class Container:
         if words and words[0].text.startswith("-"):
             words.insert(0, Span(ENTRYPOINT, words[0].mark))
         values = {name: line.value for name, line in self.variables.items()}
-        shell = Shell(values, self.files, self.folder)
+        shell = Shell(values, self.files, self.directory)
         shell.call(words)
         if any(command.name == "supervisord" for command in shell.commands):
             paths = (path for path in self.files.paths() if "supervisor" in path)
             for text, mark in (line for path in paths for line in self.files.get(path) or ()):
                 if program := re.fullmatch(r"\s*command\s*=(.*)", text):
                     shell.run(lines_at(program[1], mark))
-        own = len(shell.commands)
+        started = len(shell.commands)
         # docker-entrypoint.sh of docker-library/mysql runs these at the first start.
         for path in self.files.within("/docker-entrypoint-initdb.d"):
             if path.endswith(".sh"):
@@ -69,8 +69,8 @@ class Container:
             elif path.endswith(".sql") and (sql := self.files.get(path)):
                 shell.commands.append(Command((Span("mysql", sql[0].mark),), sql))
         name = "".join(self.service.words[:1])
-        initial = (replace(command, host=name) for command in shell.commands[own:])
-        return [*shell.commands[:own], *initial]
+        initial = (replace(command, host=name) for command in shell.commands[started:])
+        return [*shell.commands[:started], *initial]
 
     def written(self) -> dict[str, Text]:
         """Return its in-memory files, after its commands have been evaluated."""
@@ -78,7 +78,7 @@ class Container:
         return self.files.written
 
     def started(self, executable: str) -> Iterator[Command]:
-        """Yield the commands of an executable, whose name is a pattern."""
+        """Yield the commands whose executable matches a pattern."""
         for command in (command for command in self.commands if not command.host):
             spans = command.spans if _LAUNCHER.fullmatch(command.name) else command.spans[:1]
             for place, span in enumerate(spans):
@@ -97,10 +97,10 @@ class Container:
                 yield Directive((name, value) if value else (name,), mark)
 
     def setting(self, variable: str, *words: str, default: str = "") -> list[Directive]:
-        """Return the line ``words VALUE`` at the place of a variable; none if it has no value."""
-        found = self.variables.get(variable)
-        value = (found.value if found else "") or default
-        return [Directive((*words, value), found.mark if found else self.mark)] if value else []
+        """Return ``words VALUE`` at a variable's position; empty if it has no value."""
+        line = self.variables.get(variable)
+        value = (line.value if line else "") or default
+        return [Directive((*words, value), line.mark if line else self.mark)] if value else []
 
 
 def start_of(entry: Directive, *keys: str) -> list[Span]:
@@ -111,8 +111,8 @@ def start_of(entry: Directive, *keys: str) -> list[Span]:
         is_script = bool(words) and re.fullmatch(r"-\w*c", words[-1].text)
         for line in lines:
             is_whole = len(lines) > 1 and not re.match(r"--[\w-]+ ", line.value)
-            own = [line.value] if is_script or is_whole else _split(line.value)
-            words += (Span(word, line.mark) for word in own)
+            parts = [line.value] if is_script or is_whole else _split(line.value)
+            words += (Span(word, line.mark) for word in parts)
     return words
 
 

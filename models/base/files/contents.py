@@ -76,9 +76,9 @@ def read_bytes(path: Path, most: int) -> bytes:
     return data
 
 
-def too_big(name: str, found: str, most: int) -> SpecError:
-    """The error of a file above the limit of `most` bytes."""
-    return SpecError(name, 0, 0, f"{found}; the limit is {most:,}")
+def too_big(name: str, problem: str, most: int) -> SpecError:
+    """Return the error for a file that exceeds a limit of `most` bytes."""
+    return SpecError(name, 0, 0, f"{problem}; the limit is {most:,}")
 
 
 def _reason(error: OSError | ValueError) -> str:
@@ -90,5 +90,7 @@ def _near_names(path: Path) -> str:
         names = sorted(entry.name for entry in path.parent.iterdir())[:1000]
     except OSError:
         return f" (and no directory {format_value(str(path.parent))})"
-    near = difflib.get_close_matches(path.name, names, n=3, cutoff=0.6)
-    return f"; did you mean {' or '.join(format_value(name) for name in near)}?" if near else ""
+    similar = difflib.get_close_matches(path.name, names, n=3, cutoff=0.6)
+    return (
+        f"; did you mean {' or '.join(format_value(name) for name in similar)}?" if similar else ""
+    )

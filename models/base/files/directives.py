@@ -2,7 +2,7 @@
 
 ``sentinel monitor mymaster 192.0.2.11 6379 2`` is a directive of six words, ``ttl: 30`` one of two.
 A section, a block in braces or a YAML mapping is a directive with others inside; a list is the same
-directive several times. So the rules read all formats in one way.
+directive several times. Rules therefore handle all formats alike.
 """
 
 from __future__ import annotations
@@ -31,28 +31,30 @@ class Directive:
         return (line for line in self.inside if line.words[: len(words)] == words)
 
     def last(self, *words: str) -> Directive | None:
-        """The last of :meth:`each`, which is the one that counts where a setting is repeated."""
+        """Return the last child that begins with these words; a repeated setting overrides."""
         return next(
             (line for line in reversed(self.inside) if line.words[: len(words)] == words), None
         )
 
     def inside_of(self, name: str) -> tuple[Directive, ...]:
-        """The children of the section with this name."""
+        """Return the children of the section with this name."""
         section = self.last(name)
         return section.inside if section is not None else ()
 
     def at(self, *keys: str) -> Directive | None:
         """Look up a path of keys, such as ``at("bootstrap", "dcs", "ttl")``; None if absent."""
-        found: Directive | None = self
+        line: Directive | None = self
         for key in keys:
-            found = found.last(key) if found is not None else None
-        return found
+            line = line.last(key) if line is not None else None
+        return line
 
     def values(self, *keys: str) -> tuple[str, ...]:
-        """The values under the keys, however often the last one is repeated."""
-        above = self.at(*keys[:-1])
+        """Return the values at a path of keys, from every occurrence of the last key."""
+        parent = self.at(*keys[:-1])
         return (
-            tuple(word for line in above.each(keys[-1]) for word in line.words[1:]) if above else ()
+            tuple(word for line in parent.each(keys[-1]) for word in line.words[1:])
+            if parent
+            else ()
         )
 
     def text(self, *keys: str) -> str:
@@ -64,12 +66,12 @@ class Directive:
         return self.at(*keys) or Directive((), self.mark)
 
     def everywhere(self) -> Iterator[Directive]:
-        """This directive, and all that are inside it at any depth."""
+        """Yield this directive and all its descendants."""
         yield self
         for line in self.inside:
             yield from line.everywhere()
 
 
 def placed(line: Directive, mark: Mark) -> Directive:
-    """Move a directive and its children to one place, for settings that an image generates."""
+    """Move a directive and its children to one position, for settings that an image generates."""
     return Directive(line.words, mark, tuple(placed(child, mark) for child in line.inside))

@@ -1,7 +1,7 @@
 """Line edits that change one value and preserve all other formatting.
 
-Each function makes a change: it gets a line, and returns what takes its place, or None if the line
-is not as expected. Then a person has to write it.
+Each function returns an edit: it takes a line and returns its replacement, or None if the line is
+not as expected and must be edited manually.
 """
 
 from __future__ import annotations
@@ -16,7 +16,7 @@ from sengu.sim.clock import NS_PER_S, parse_duration
 
 LineEdit = Callable[[str], str | None]
 
-_BETWEEN: Final = r"""["']?(?:\s*[:=]\s*|\s+)["']?"""
+_SEPARATOR: Final = r"""["']?(?:\s*[:=]\s*|\s+)["']?"""
 """The separator of a name and its value: `ttl: 30`, `"interval": "10s"`, `inter 3s`."""
 
 _KEY: Final = re.compile(r"""\s*(["']?)[\w-]+\1\s*:""")
@@ -26,7 +26,7 @@ _UNITS_NS: Final = {"ms": NS_PER_S // 1000, "s": NS_PER_S, "m": 60 * NS_PER_S}
 
 
 class Edit(NamedTuple):
-    """A change of one line, and the words to be written if it cannot be made."""
+    """An edit of one line, with the text to write manually if the edit fails."""
 
     mark: Mark
     change: LineEdit
@@ -34,7 +34,7 @@ class Edit(NamedTuple):
 
 
 def by_hand(line: str) -> None:
-    """An edit that cannot be automated: an operator has to make it."""
+    """Reject every line, for a change that cannot be automated."""
 
 
 def other_value(words: Sequence[str], value: str) -> LineEdit:
@@ -42,14 +42,14 @@ def other_value(words: Sequence[str], value: str) -> LineEdit:
     *names, old = words
     if is_placeholder(old):
         return by_hand
-    option = _BETWEEN.join(map(re.escape, names))
+    option = _SEPARATOR.join(map(re.escape, names))
     pattern = re.compile(
-        rf"(?<![\w-])({option}{_BETWEEN}){re.escape(old)}(?![\w.-])", re.IGNORECASE
+        rf"(?<![\w-])({option}{_SEPARATOR}){re.escape(old)}(?![\w.-])", re.IGNORECASE
     )
 
     def change(line: str) -> str | None:
-        found = pattern.search(line)
-        return line[: found.end(1)] + value + line[found.end() :] if found else None
+        match = pattern.search(line)
+        return line[: match.end(1)] + value + line[match.end() :] if match else None
 
     return change
 
@@ -60,33 +60,34 @@ def line_before(text: str) -> LineEdit:
 
 
 def entry_before(key: str, value: str, *, alone: bool) -> LineEdit:
-    """A new entry of YAML or JSON above another one, with quotes and a comma if that has them.
+    """Insert a YAML or JSON entry above another, copying its quotes and comma.
 
-    Of a quoted one that is ``alone`` in its section, nobody can tell whether it wants a comma.
+    If a quoted entry is ``alone`` in its section, the edit fails: it is unclear whether a comma is
+    needed.
     """
 
     def change(line: str) -> str | None:
-        found = _KEY.match(line)
+        match = _KEY.match(line)
         comma = "," if line.rstrip()[-1:] in (",", "{", "[") else ""
-        if found is None or (alone and found[1] and not comma):
+        if match is None or (alone and match[1] and not comma):
             return None
-        quote = found[1] if comma else ""
+        quote = match[1] if comma else ""
         return f"{_indentation(line)}{quote}{key}{quote}: {value}{comma}\n{line}"
 
     return change
 
 
 def entry_within(section: str, key: str, value: str) -> LineEdit:
-    """A new entry in the braces of a section that stands on one line: ``dcs: {ttl: 30}``."""
+    """Insert an entry into a one-line section such as ``dcs: {ttl: 30}``."""
     name = rf"""(?<![\w-]){re.escape(section)}["']?\s*:""" if section else "^"
-    opened = re.compile(rf"""{name}\s*\{{\s*(?=(["']?)\w)""")
+    opening = re.compile(rf"""{name}\s*\{{\s*(?=(["']?)\w)""")
 
     def change(line: str) -> str | None:
-        found = opened.search(line)
-        if found is None:
+        match = opening.search(line)
+        if match is None:
             return None
-        entry = f"{found[1]}{key}{found[1]}: {value}, "
-        return f"{line[: found.end()]}{entry}{line[found.end() :]}"
+        entry = f"{match[1]}{key}{match[1]}: {value}, "
+        return f"{line[: match.end()]}{entry}{line[match.end() :]}"
 
     return change
 
@@ -100,8 +101,8 @@ def behind(word: str, text: str) -> LineEdit:
     """Insert words after a given word of the line."""
 
     def change(line: str) -> str | None:
-        found = re.search(rf"(?<!\S){re.escape(word)}(?!\S)|(?<=/){re.escape(word)}(?!\S)", line)
-        return f"{line[: found.end()]} {text}{line[found.end() :]}" if found else None
+        match = re.search(rf"(?<!\S){re.escape(word)}(?!\S)|(?<=/){re.escape(word)}(?!\S)", line)
+        return f"{line[: match.end()]} {text}{line[match.end() :]}" if match else None
 
     return change
 
@@ -109,19 +110,19 @@ def behind(word: str, text: str) -> LineEdit:
 def in_style(value: str, old: str, unit: str) -> str:
     """Format a duration such as ``20s`` in the file's style; bare numbers are in ``unit``.
 
-    Without any unit it is a number, which has none either. No program knows the ``min`` of a
-    design. Raises ValueError if the file can only have whole units, and this is none.
+    A value without a unit is returned unchanged. The design's unit ``min`` is never used, because
+    no program accepts it. Raises ValueError if the value is not a whole number of the file's unit.
     """
     if value.lstrip("-").isdecimal():
         return value
     value_ns = parse_duration(value)
     match = _TIME.fullmatch(old.lower())
-    own = match[2] if match and match[2] in _UNITS_NS else ""
-    if own and value_ns % _UNITS_NS[own]:
-        own = "s" if value_ns % NS_PER_S == 0 else "ms"
-    if value_ns % _UNITS_NS[own or unit]:
-        raise ValueError(f"{value} is not a whole number of {own or unit}")
-    return f"{value_ns // _UNITS_NS[own or unit]}{own}"
+    file_unit = match[2] if match and match[2] in _UNITS_NS else ""
+    if file_unit and value_ns % _UNITS_NS[file_unit]:
+        file_unit = "s" if value_ns % NS_PER_S == 0 else "ms"
+    if value_ns % _UNITS_NS[file_unit or unit]:
+        raise ValueError(f"{value} is not a whole number of {file_unit or unit}")
+    return f"{value_ns // _UNITS_NS[file_unit or unit]}{file_unit}"
 
 
 def _indentation(line: str) -> str:

@@ -1,7 +1,7 @@
-"""`SpecError`, the error of an invalid spec, and `Mark`, its position in a file.
+"""`SpecError`, the error for an invalid file, and `Mark`, a position in a file.
 
-A person who mistyped a key needs four things: the file, the line, the column and one sentence.
-A `SpecError` holds exactly these and prints as compilers do, so that editors can jump to it.
+A `SpecError` has a file, a line, a column and one sentence. It prints like a compiler error, so
+that editors can jump to it.
 """
 
 from __future__ import annotations
@@ -27,16 +27,16 @@ _SECRETS = re.compile(
 
 
 def without_secrets(text: str) -> str:
-    """The text with passwords and tokens as `***`, in case it quotes a file given by mistake."""
-    return _SECRETS.sub(lambda found: f"{found['before'] or found['key']}***", text)
+    """Replace passwords and tokens with ``***``, in case a message quotes a configuration file."""
+    return _SECRETS.sub(lambda match: f"{match['before'] or match['key']}***", text)
 
 
 class SpecError(SenguError):
-    """A spec file, or an override of it, cannot be used.
+    """A file, or an override of it, is invalid.
 
     Attributes:
         file: path as the user gave it, or `--set some.path` for an override.
-        line: counted from 1; 0 when the fault is not at a place in a file.
+        line: counted from 1; 0 if the error has no position.
         column: counted from 1; 0 like `line`.
         message: one sentence on one line.
     """
@@ -53,10 +53,10 @@ class SpecError(SenguError):
         self.message = message
 
     def __str__(self) -> str:
-        # A URL may stand where a file was expected.
+        # The "file" may be a URL with a password.
         file = without_secrets(self.file)
-        where = f"{file}:{self.line}:{self.column}" if self.line else file
-        return f"{where}: {self.message}"
+        position = f"{file}:{self.line}:{self.column}" if self.line else file
+        return f"{position}: {self.message}"
 
 
 @dataclass(frozen=True, slots=True)
@@ -72,5 +72,5 @@ class Mark:
     gap: Gap | None = field(default=None, compare=False, repr=False)
 
     def error(self, message: str) -> SpecError:
-        """A `SpecError` at this place."""
+        """Return a `SpecError` at this position."""
         return SpecError(self.source, self.line, self.column, message)

@@ -14,14 +14,17 @@ if TYPE_CHECKING:
 
 Level = Literal["error", "warning", "notice"]
 LEVELS: Final[tuple[Level, ...]] = ("error", "warning", "notice")
-"""Worst first: redundancy fails or writes are lost; outages are longer or more frequent; a choice
-that one should know to have made."""
+"""The severities, worst first.
+
+An error defeats redundancy or loses writes. A warning makes outages longer or more frequent. A
+notice points out a trade-off.
+"""
 
 
 class Breach(NamedTuple):
-    """A violation of a rule: its place, the offending values, and the fix.
+    """A violation of a rule: its position, the offending values, and the fix.
 
-    ``source``: where it says so of the program at this place, if not that of the rule.
+    ``source`` overrides the rule's source, if another document applies to this program.
     """
 
     mark: Mark
@@ -54,18 +57,18 @@ class Rule:
 
 
 def rule(level: Level, title: str, *, happens: str, source: str) -> Callable[[RuleCheck], Rule]:
-    """Make a rule of the function that looks for breaches; the rule is named after it."""
+    """Turn a function that yields breaches into a rule of the same name."""
 
-    def made(look: RuleCheck) -> Rule:
+    def decorate(look: RuleCheck) -> Rule:
         name = getattr(look, "__name__", "").replace("_", "-")
         return Rule(name, level, title, happens, source, look)
 
-    return made
+    return decorate
 
 
 @dataclass(frozen=True)
 class Finding:
-    """A rule, and one place that breaks it."""
+    """A rule, with one violation of it."""
 
     rule: Rule
     breach: Breach
@@ -77,7 +80,7 @@ class Finding:
 
     @property
     def place(self) -> str:
-        """File and line, as editors jump to them."""
+        """The position as ``file:line``."""
         return f"{self.breach.mark.source}:{self.breach.mark.line}"
 
 
@@ -87,33 +90,37 @@ def find(rules: Sequence[Rule], deployment: Deployment) -> list[Finding]:
     In a template, a missing setting may be inside a condition. A breach counts only if it remains
     when all conditional lines are included.
     """
-    found = _found(rules, deployment)
+    findings = _run_rules(rules, deployment)
     if any(config.perhaps for config in deployment.configs):
         with warnings.catch_warnings():
-            warnings.simplefilter("ignore")  # of lines that may not be there
-            sure = _found(rules, _all(deployment))
-        still = {(finding.rule.name, finding.breach.mark.source) for finding in sure}
-        found = [
-            finding for finding in found if (finding.rule.name, finding.breach.mark.source) in still
+            warnings.simplefilter("ignore")  # they concern lines that may be absent
+            with_conditionals = _run_rules(rules, _with_conditional_lines(deployment))
+        confirmed = {
+            (finding.rule.name, finding.breach.mark.source) for finding in with_conditionals
+        }
+        findings = [
+            finding
+            for finding in findings
+            if (finding.rule.name, finding.breach.mark.source) in confirmed
         ]
-    return sorted(found, key=place_of)
+    return sorted(findings, key=place_of)
 
 
-def _found(rules: Sequence[Rule], deployment: Deployment) -> list[Finding]:
-    found = {
+def _run_rules(rules: Sequence[Rule], deployment: Deployment) -> list[Finding]:
+    findings = {
         (rule.name, breach.values): Finding(rule, breach)
         for rule in rules
         for breach in reversed([*rule.look(deployment)])
     }
-    return [*found.values()]
+    return [*findings.values()]
 
 
-def _all(deployment: Deployment) -> Deployment:
+def _with_conditional_lines(deployment: Deployment) -> Deployment:
     configs = [replace(config, root=config.perhaps or config.root) for config in deployment.configs]
     return replace(deployment, configs=configs)
 
 
 def place_of(finding: Finding) -> tuple[int, str, int, str]:
-    """The sort key of a finding: severity, then file and line."""
+    """Return the sort key of a finding: severity, then file and line."""
     mark = finding.breach.mark
     return LEVELS.index(finding.rule.level), mark.source, mark.line, finding.rule.name

@@ -11,7 +11,7 @@ from sengu.models.base.files.sourced import ASSUMED, Sourced
 
 
 class Member(NamedTuple):
-    """One instance: its host, the place that shows it, and its own settings if it has a file."""
+    """An instance: its host, the file and line that name it, and its settings if it has a file."""
 
     host: str
     evidence: str = ASSUMED
@@ -48,12 +48,12 @@ class Group:
 
     @property
     def known(self) -> list[str]:
-        """The hosts of the members that are no guess."""
+        """The hosts that the files name, as opposed to assumed hosts."""
         return [host for host, evidence, _ in self.members if not evidence.startswith(ASSUMED)]
 
     @property
     def listed(self) -> Sourced:
-        """The hosts as a value of a design."""
+        """The hosts as a value of a design, with their origin."""
         evidence = dict.fromkeys(member.evidence for member in self.members)
         return Sourced(self.hosts, self.origin or "; ".join(evidence))
 

@@ -9,7 +9,7 @@ Each system lists its options in ``options.toml``, with the source that it was c
     Options that matter although a pattern or section above covers them, or that are harmless with
     some values only: each with these values. A name may have two words.
 ``includes``
-    Folders of other programs whose options the file can hold.
+    Directories of other programs whose options the file can hold.
 ``flags_from_depth``
     The nesting depth from which a name without a value is a switch, not an empty section.
 """
@@ -32,10 +32,10 @@ _MODELS: Final = Path(__file__).parents[2]
 
 
 class KnownOptions:
-    """The option list of a program, loaded at its first use from this folder of ``models``."""
+    """The option list of a program, loaded at its first use from this directory of ``models``."""
 
-    def __init__(self, folder: str, file: str = "options.toml") -> None:
-        self._path = _MODELS / folder / file
+    def __init__(self, directory: str, file: str = "options.toml") -> None:
+        self._path = _MODELS / directory / file
 
     @cached_property
     def _table(self) -> dict[str, Any]:
@@ -57,7 +57,7 @@ class KnownOptions:
         return {name: tuple(values) for name, values in self._table["defaults"].items()}
 
     def is_harmless(self, name: str) -> bool:
-        """Whether an option or a section is listed as harmless."""
+        """Return whether an option or a section is listed as harmless."""
         return self._harmless.match(name) is not None
 
     def unaccounted(

@@ -26,13 +26,13 @@ _BYTES: Final = {
     "g": 10**9,
     "gb": 1 << 30,
 }
-"""Units of ``redis.conf``, as its first lines explain them."""
+"""The size units of ``redis.conf``, as defined at the top of that file."""
 
 _OFF: Final = ("no", "false", "off", "0")
 
 
 def is_single(annotation: Any) -> bool:
-    """Whether a field holds a scalar: a number, a string or a Boolean."""
+    """Return whether a field holds a scalar: a number, a string or a Boolean."""
     shape = shape_of(annotation)
     origins: list[Any] = [get_origin(part) for part in shape]
     return all(
@@ -45,31 +45,31 @@ def reader(spec: type[StrictModel], name: str, unit: str) -> Callable[[Directive
     """Build a converter to the first type that the spec's field accepts."""
     is_text = str in shape_of(spec.model_fields[name].annotation)
 
-    def read(found: Directive) -> Any:
-        whole = " ".join(found.words[1:])
-        meanings = [whole] if is_text else _meanings(found, unit)
-        return next((meaning for meaning in meanings if _takes(spec, name, meaning)), None)
+    def read(line: Directive) -> Any:
+        text = " ".join(line.words[1:])
+        meanings = [text] if is_text else _interpretations(line, unit)
+        return next((meaning for meaning in meanings if _accepts(spec, name, meaning)), None)
 
     return read
 
 
-def _meanings(found: Directive, unit: str) -> Iterator[Any]:
-    """The candidate values of the last word; an option without one is switched on."""
-    text, word = found.value, found.value.lower()
-    if not text or on(found):
+def _interpretations(line: Directive, unit: str) -> Iterator[Any]:
+    """Yield the possible values of the last word. An option without a value is switched on."""
+    text, word = line.value, line.value.lower()
+    if not text or on(line):
         yield from ("yes", "on")
     if word in _OFF:
         yield from ("no", "off")
     if _NUMBER.fullmatch(text):
         yield int(text)
-    if (held := duration(text, unit)) is not None:
-        yield held
+    if (as_duration := duration(text, unit)) is not None:
+        yield as_duration
     if size := _SIZE.fullmatch(text):
         yield int(size[1]) * _BYTES[size[2].lower()]
     yield from (text, word, text.upper())
 
 
-def _takes(spec: type[StrictModel], name: str, value: Any) -> bool:
+def _accepts(spec: type[StrictModel], name: str, value: Any) -> bool:
     try:
         _type_of(spec, name).validate_json(json.dumps(value))
     except ValidationError:
@@ -80,7 +80,7 @@ def _takes(spec: type[StrictModel], name: str, value: Any) -> bool:
 @cache
 def _type_of(spec: type[StrictModel], name: str) -> TypeAdapter[Any]:
     field = spec.model_fields[name]
-    whole: Any = field.annotation
+    annotation: Any = field.annotation
     for constraint in field.metadata:
-        whole = Annotated[whole, constraint]
-    return TypeAdapter(whole, config={"strict": True})
+        annotation = Annotated[annotation, constraint]
+    return TypeAdapter(annotation, config={"strict": True})

@@ -1,7 +1,7 @@
 """Map the options of a configuration file to keys of a design; the tables derive from the specs.
 
-The spec has the name, the type and the unit of each option. A table adds what only the file knows:
-how names are written. It serves both ways, from files to a design and back.
+The spec defines each option's name, type and unit. A table adds how the file spells the names, and
+works in both directions.
 """
 
 from __future__ import annotations
@@ -23,30 +23,30 @@ Read = Callable[[Directive], Any]
 
 
 class Option(NamedTuple):
-    """The key of an option in a design, how its value is read, and the unit of its bare number."""
+    """An option's key in a design, its converter, and the unit of a bare number."""
 
     key: str
     read: Read
     unit: str
 
 
-_OF_DESIGNS: Final = ("version", "restart")
+_DESIGN_ONLY: Final = ("version", "restart")
 """Keys of a design that have no option in the program's file."""
 
 
 class Options(Mapping[str, Option]):
-    """The options of a spec that are a single value, by their names in the file.
+    """The scalar options of a spec, by their names in the file.
 
-    The spec is loaded when the table is first read: a check of files waits for no spec, and a
-    draft for those of its own programs only.
+    The spec is imported on first access, so a check loads no spec, and a draft loads only those
+    of its own programs.
 
     Args:
-        spec: has the options as its fields; its folder and class, such as ``etcd.EtcdSpec``. A time
-            that is a number alone is in seconds, unless its ``units`` say otherwise.
-        sign: stands between the words of a name.
-        also: words that older or newer versions have in place of others, in all names.
-        but: fields that are no option of the file, or that are read elsewhere.
-        by_hand: readers of single options whose values are written in a way of their own.
+        spec: the package and class of the spec, such as ``etcd.EtcdSpec``. A bare number is a
+            duration in seconds, unless the spec's ``units`` say otherwise.
+        sign: the separator between the words of a name.
+        also: synonyms that other versions use, such as ``slave`` for ``replica``.
+        but: fields to exclude, because the file lacks them or they are read elsewhere.
+        by_hand: custom converters for options with a special syntax.
     """
 
     def __init__(
@@ -59,7 +59,7 @@ class Options(Mapping[str, Option]):
         **by_hand: Read,
     ) -> None:
         self._spec, self._sign = spec, sign
-        self._also, self._but, self._by_hand = also or {}, (*_OF_DESIGNS, *but), by_hand
+        self._also, self._but, self._by_hand = also or {}, (*_DESIGN_ONLY, *but), by_hand
 
     def __getitem__(self, name: str) -> Option:
         return self._table[name]
@@ -72,10 +72,10 @@ class Options(Mapping[str, Option]):
 
     @property
     def spec(self) -> type[StrictModel]:
-        """The class whose fields the options are."""
-        folder, name = self._spec.split(".")
-        found: type[StrictModel] = resolve_name(f"sengu.models.{folder}.spec:{name}")
-        return found
+        """The spec class whose fields are the options."""
+        directory, name = self._spec.split(".")
+        model: type[StrictModel] = resolve_name(f"sengu.models.{directory}.spec:{name}")
+        return model
 
     @cached_property
     def _table(self) -> dict[str, Option]:
@@ -102,16 +102,16 @@ def file_options(options: Options, spec: StrictModel) -> Iterator[tuple[str, tup
     names = {option.key: (name, option.unit) for name, option in reversed([*options.items()])}
     for key, (name, unit) in names.items():
         if values.get(key) is not None:
-            value = _written(values[key], unit)
+            value = _format_value(values[key], unit)
             yield key, (name, value) if value else (name,)
 
 
-def _written(value: Any, unit: str) -> str:
-    """A time as a number alone, and a switch in the word that all programs take."""
+def _format_value(value: Any, unit: str) -> str:
+    """Format a duration as a bare number, and a switch as ``true`` or ``false``."""
     if isinstance(value, bool):
         return str(value).lower()
     try:
-        held_s = to_seconds(parse_duration(str(value)))
+        value_s = to_seconds(parse_duration(str(value)))
     except ValueError:
         return str(value)
-    return f"{held_s * 1000 if unit == 'ms' else held_s:.15g}"
+    return f"{value_s * 1000 if unit == 'ms' else value_s:.15g}"

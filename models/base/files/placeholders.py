@@ -1,8 +1,8 @@
 """Detect placeholders, and strip the tags of Jinja, Go, ERB and Terraform templates.
 
-``${QUORUM}``, ``{{ aof }}``, ``<db1_ip>`` or ``x.x.x.x`` are no numbers and no hosts: what they
-stand for is not in the file. Of a template, what stands in a condition is not certain either. All
-other lines are in each file that is made of it.
+``${QUORUM}``, ``{{ aof }}``, ``<db1_ip>`` and ``x.x.x.x`` are placeholders: their values are not in
+the file. A template's conditional lines are uncertain too. All its other lines appear in every
+rendered file.
 
 Sources: the manuals of Jinja (Ansible, Salt), of Go's text/template (Helm, consul-template), of ERB
 (Puppet, Chef), of Terraform's string templates, and of Mustache.
@@ -26,16 +26,16 @@ _PLACEHOLDER: Final = re.compile(
     re.IGNORECASE,
 )
 
-_LONGEST: Final = 2000
-"""Letters of one tag; without a limit, many open ones would take hours."""
+_MAX_TAG: Final = 2000
+"""The maximum length of a tag. Without a limit, many unclosed tags would take hours to scan."""
 
 _TAG: Final = re.compile(
-    rf"\{{\{{\{{(?P<whole>[^{{}}]{{0,{_LONGEST}}})\}}\}}\}}"
-    rf"|\{{\{{[-+]?(?P<go>.{{0,{_LONGEST}}}?)[-+]?\}}\}}"
-    rf"|\{{%[-+]?(?P<jinja>.{{0,{_LONGEST}}}?)[-+]?%\}}"
-    rf"|<%(?P<ruby>(?!=).{{0,{_LONGEST}}}?)%>|<%=(?P<shown>.{{0,{_LONGEST}}}?)%>"
-    rf"|%\{{~?(?P<terraform>\s*(?:if|for|else|endif|endfor)\b.{{0,{_LONGEST}}}?)~?\}}"
-    rf"|(?P<remark>\{{\#.{{0,{_LONGEST}}}?\#\}})",
+    rf"\{{\{{\{{(?P<whole>[^{{}}]{{0,{_MAX_TAG}}})\}}\}}\}}"
+    rf"|\{{\{{[-+]?(?P<go>.{{0,{_MAX_TAG}}}?)[-+]?\}}\}}"
+    rf"|\{{%[-+]?(?P<jinja>.{{0,{_MAX_TAG}}}?)[-+]?%\}}"
+    rf"|<%(?P<ruby>(?!=).{{0,{_MAX_TAG}}}?)%>|<%=(?P<shown>.{{0,{_MAX_TAG}}}?)%>"
+    rf"|%\{{~?(?P<terraform>\s*(?:if|for|else|endif|endfor)\b.{{0,{_MAX_TAG}}}?)~?\}}"
+    rf"|(?P<remark>\{{\#.{{0,{_MAX_TAG}}}?\#\}})",
     re.DOTALL,
 )
 _HIDES: Final = {
@@ -62,22 +62,22 @@ _ENDS: Final = {
 }
 
 
-_OF_CONSUL: Final = re.compile(r"\s*Get[A-Z]\w+")
+_SOCKADDR: Final = re.compile(r"\s*Get[A-Z]\w+")
 """``{{ GetPrivateIP }}``: Consul finds such an address itself (hashicorp/go-sockaddr)."""
 
 
 def is_placeholder(word: str) -> bool:
-    """Whether the word, or a part of it, is to be replaced before a program reads it."""
+    """Return whether the word, or a part of it, is to be replaced before a program reads it."""
     return _PLACEHOLDER.search(word) is not None
 
 
-def is_filled_in(found: Directive | None) -> bool:
-    """Whether a setting, or the default in its place, has the value that the program will read."""
-    return found is None or not is_placeholder(found.value)
+def is_filled_in(line: Directive | None) -> bool:
+    """Return whether a setting is absent or has a literal value."""
+    return line is None or not is_placeholder(line.value)
 
 
 class StrippedTemplate(NamedTuple):
-    """A template reduced to its unconditional lines; ``template`` marks where it is one."""
+    """A template reduced to its unconditional lines; ``template`` is the line of its first tag."""
 
     text: str
     template: int | None
@@ -87,14 +87,14 @@ _TAG_LINE: Final = re.compile(r"(?P<indent>[ \t]*)(?P<tag>\{%[^\n]*%\})")
 
 
 def strip_template(text: str, *, perhaps: bool = False) -> StrippedTemplate:
-    """The text without conditions, with loops once, and with ``{{ a.name }}`` as ``<a_name>``.
+    """Drop conditional blocks, keep loop bodies once, and turn ``{{ a.name }}`` into ``<a_name>``.
 
-    So no format takes a placeholder for several words or for a bracket of its own. With
-    ``perhaps``, the lines in conditions stay: each may be in a file that is made of it.
+    No format then mistakes a placeholder for several words or for its own brackets. With
+    ``perhaps``, conditional lines are kept.
     """
-    kept: list[str] = []
-    at = opened = 0
-    hidden: list[bool] = []  # of each block that is open
+    parts: list[str] = []
+    position = block_start = 0
+    hidden: list[bool] = []  # one entry for each open block
     template: int | None = None
     for tag in _TAG.finditer(text):
         kind = tag.lastgroup or ""
@@ -104,20 +104,24 @@ def strip_template(text: str, *, perhaps: bool = False) -> StrippedTemplate:
         ends = kind in _ENDS and _ENDS[kind].match(inside) is not None
         is_value = kind in ("go", "shown", "whole") and not (hides or shows or ends)
         if not any(hidden):
-            kept.append(text[at : tag.start()])
-            at = opened = tag.start()
-        if not (is_value and _OF_CONSUL.match(inside)):
+            parts.append(text[position : tag.start()])
+            position = block_start = tag.start()
+        if not (is_value and _SOCKADDR.match(inside)):
             template = template or text.count("\n", 0, tag.start()) + 1
         if hides or (shows and kind != "remark"):
-            hidden.append(hides and not (perhaps and _alone(text, tag.start(), tag.end())))
+            hidden.append(hides and not (perhaps and _is_alone(text, tag.start(), tag.end())))
         elif ends and hidden:
             shows = not hidden.pop()
         if not any(hidden):
-            word = "" if shows else _instead(text, opened, tag.end(), inside if is_value else "")
-            kept.append(word or _blank(text[opened : tag.end()]))
-            at = tag.end()
-    kept.append(_blank(text[at:]) if any(hidden) else text[at:])
-    return StrippedTemplate("".join(kept), template)
+            word = (
+                ""
+                if shows
+                else _replacement(text, block_start, tag.end(), inside if is_value else "")
+            )
+            parts.append(word or _blank(text[block_start : tag.end()]))
+            position = tag.end()
+    parts.append(_blank(text[position:]) if any(hidden) else text[position:])
+    return StrippedTemplate("".join(parts), template)
 
 
 def trim_blocks(text: str) -> str:
@@ -135,16 +139,16 @@ def trim_blocks(text: str) -> str:
     return "\n".join(lines)
 
 
-def _instead(text: str, start: int, end: int, asked: str) -> str:
-    """The replacement of ``text[start:end]``: one word, or nothing if none is missing."""
-    goes_on = not asked and not text[start - 1 : start].isspace()
-    if _alone(text, start, end) or goes_on or "\n" in text[start:end]:
+def _replacement(text: str, start: int, end: int, expression: str) -> str:
+    """Return the replacement of ``text[start:end]``: one placeholder, or only its line breaks."""
+    is_continuation = not expression and not text[start - 1 : start].isspace()
+    if _is_alone(text, start, end) or is_continuation or "\n" in text[start:end]:
         return _blank(text[start:end])
-    return f"<{re.sub(r'[^A-Za-z0-9]+', '_', asked).strip('_')[:40] or 'value'}>"
+    return f"<{re.sub(r'[^A-Za-z0-9]+', '_', expression).strip('_')[:40] or 'value'}>"
 
 
-def _alone(text: str, start: int, end: int) -> bool:
-    """Whether nothing but tags stands on the lines around ``text[start:end]``."""
+def _is_alone(text: str, start: int, end: int) -> bool:
+    """Return whether the lines around ``text[start:end]`` contain only tags."""
     first, last = text.rfind("\n", 0, start) + 1, text.find("\n", end)
     around = text[first:start] + text[end : last if last >= 0 else len(text)]
     return not _TAG.sub("", around).strip()

@@ -51,7 +51,7 @@ class ConfiguredProgram:
         signature: finds words that are typical of its files; by default it has no file of its own.
         in_yaml: whether a YAML file can be its file, or hold it.
         include: the directives that name further files.
-        in_parts: whether it reads all files of a folder such as ``conf.d``.
+        in_parts: whether it reads all files of a directory such as ``conf.d``.
         started_as: its executables, the canonical one first.
         log: a pattern of its log lines, to recognise a log that was given by mistake.
         from_command: the settings that a container's command or variables give it, in any image.
@@ -127,7 +127,7 @@ class ConfiguredProgram:
         return self.known_options.defaults if self.known_options else {}
 
     def that_matters(self, one: Directive) -> str:
-        """Return the name of an option that is known to change the answer; else nothing."""
+        """Return the name of an option that is known to change a result; else an empty string."""
         name, *values = one.words[one.words[:1] == ("sentinel",) :] or ("",)
         harmless = self.not_simulated.get(name)
         return "" if harmless is None or " ".join(values).lower() in harmless else name
@@ -141,20 +141,20 @@ class ConfiguredProgram:
         return self.from_command(Container(about, "", variables))
 
     def voters(self, deployment: Deployment) -> Iterator[Group]:
-        """Yield its groups of which a majority must be up."""
+        """Yield the program's groups that need a majority."""
         return (group for group, _ in deployment.inventory.quorums(self.block))
 
 
 def lines(words: str) -> re.Pattern[str]:
-    """Lines that begin with one of these words."""
+    """Return a pattern for lines that begin with one of these words."""
     return re.compile(rf"^[ \t]*({words})(?=[ \t{{]|$)", re.MULTILINE | re.IGNORECASE)
 
 
 def keys(words: str) -> re.Pattern[str]:
-    """Keys of YAML at the top level, and quoted ones of JSON at any."""
+    """Return a pattern for top-level YAML keys, and for quoted JSON keys at any depth."""
     return re.compile(rf"(?:^[\"']?|(?:^|[{{,])\s*\")({words})[\"']?[ \t]*:(?!//)", re.MULTILINE)
 
 
 def names(words: str) -> re.Pattern[str]:
-    """Names in HCL, and in JSON that may be one long line."""
+    """Return a pattern for names in HCL, and in JSON that may be a single line."""
     return re.compile(rf"(?:^|[{{,])\s*\"?({words})\"?\s*(?=[:={{\"])", re.MULTILINE)

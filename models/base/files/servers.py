@@ -1,7 +1,7 @@
 """Count the servers of a data store, and match the files and lists that name each.
 
-The file of a server is one server, whatever it says of itself. Others list servers: HAProxy, a
-Sentinel, the URL of an application.
+Each server's own file counts as one server. Lists of servers come from HAProxy, Sentinel and
+applications' URLs.
 """
 
 from __future__ import annotations
@@ -42,28 +42,30 @@ class Server:
 
     @property
     def addresses(self) -> tuple[str, ...]:
-        """The addresses that are no placeholders."""
+        """The addresses that are not placeholders."""
         return tuple(word for word in self.called.addresses if not is_placeholder(word))
 
 
 class Roster:
-    """The servers of one data store, collected from their own files and then from others' lists.
+    """The servers of one data store, collected from their own files and then from lists.
 
-    It is ``closed`` if Compose or Ansible declares them: a list then adds no server.
+    It is ``closed`` if Compose or Ansible declares the servers. A list then cannot add one.
     """
 
-    def __init__(self, inventory: Inventory, own: Iterable[Server]) -> None:
+    def __init__(self, inventory: Inventory, from_files: Iterable[Server]) -> None:
         self.inventory = inventory
         self.servers: list[Server] = []
         self._listed: set[int] = set()
         self._unknown: set[str] = set()
-        servers = [(server, self._declare(server)) for server in own]
+        servers = [(server, self._declare(server)) for server in from_files]
         self.closed = sum(is_declared for _, is_declared in servers) > 1
         for entry, is_declared in servers:
             if self.closed and not is_declared:
                 continue
             known = (
-                self._same(entry, self.servers) if inventory.machines.find(entry.called) else None
+                self._find_same(entry, self.servers)
+                if inventory.machines.find(entry.called)
+                else None
             )
             if known is not None and self.closed and known.lines[0] != entry.lines[0]:
                 known = None  # two containers, whose files were copied with the same address
@@ -74,58 +76,61 @@ class Roster:
                 self.servers.append(entry)
 
     def _declare(self, server: Server) -> bool:
-        """Whether it is a declared container or host; its name then counts as an address."""
+        """Return whether it is a declared container or host; its name then counts as an address."""
         names = [name for name in server.called.names if name in self.inventory.instances]
         if names:
             server.lines.insert(0, Directive((), self.inventory.instances[names[0]].mark))
             server.called = server.called._replace(addresses=(*server.addresses, *names))
         return bool(names)
 
-    def _same(self, server: Server, among: Iterable[Server]) -> Server | None:
-        """The server that is certainly this one."""
+    def _find_same(self, server: Server, among: Iterable[Server]) -> Server | None:
+        """Return the known server that is certainly the same as this one."""
         name = self.inventory.machines.find(server.called)
-        there = [
+        candidates = [
             other
             for other in among
             if self.inventory.machines.find(other.called) == name
-            and (name or _may_share(server, other))
+            and (name or _may_be_same(server, other))
         ]
-        at_port = (other for other in there if other.port == server.port != "")
-        return next(at_port, next(iter(there), None) if name else None)
+        at_port = (other for other in candidates if other.port == server.port != "")
+        return next(at_port, next(iter(candidates), None) if name else None)
 
     def knows(self, listed: Iterable[Server]) -> bool:
-        """Whether one of these is certainly one of its own."""
+        """Return whether any of these servers is certainly in the roster."""
         return any(
-            self.inventory.machines.find(server.called) and self._same(server, self.servers)
+            self.inventory.machines.find(server.called) and self._find_same(server, self.servers)
             for server in listed
         )
 
     def add(self, listed: Iterable[Server]) -> None:
-        """Take over a list of servers; a line that comes again speaks of the same one."""
-        met: list[Server] = []
+        """Merge a list of servers. Repeated entries refer to the same server."""
+        matched: list[Server] = []
         new: list[Server] = []
         for entry in listed:
-            left = [other for other in self.servers if other not in met]
-            known, again = self._same(entry, left), self._same(entry, [*met, *new])
-            if again is not None and (known is None or again.port == entry.port):
-                again.lines += entry.lines
+            unmatched = [other for other in self.servers if other not in matched]
+            known, repeated = (
+                self._find_same(entry, unmatched),
+                self._find_same(entry, [*matched, *new]),
+            )
+            if repeated is not None and (known is None or repeated.port == entry.port):
+                repeated.lines += entry.lines
             elif known is None:
                 new.append(entry)
             else:
                 self._join(known, entry)
-                met.append(known)
-        size = len(met) + len(new)
+                matched.append(known)
+        size = len(matched) + len(new)
         for entry in new:
-            left = [other for other in self.servers if other not in met]
-            alike = next((other for other in left if not _differ(entry, other)), None)
-            if alike is None and self.closed:
+            unmatched = [other for other in self.servers if other not in matched]
+            compatible = next((other for other in unmatched if not _differ(entry, other)), None)
+            if compatible is None and self.closed:
                 self._report_unknown(entry, size)
-            elif alike is None:
+            elif compatible is None:
                 self.servers.append(entry)
             else:
-                self._report_match(alike, entry)
-                self._join(alike, entry)
-            met.append(alike or entry)
+                self._report_match(compatible, entry)
+                self._join(compatible, entry)
+            matched.append(compatible or entry)
 
     def _report_unknown(self, listed: Server, size: int) -> None:
         """Report a listed server that nothing declares; ``size`` is the length of its list."""
@@ -140,7 +145,9 @@ class Roster:
 
     def _join(self, known: Server, entry: Server) -> None:
         names = [
-            name for both in (entry, known) if (name := self.inventory.machines.find(both.called))
+            name
+            for server in (entry, known)
+            if (name := self.inventory.machines.find(server.called))
         ]
         if not any(map(is_placeholder, names)):
             self.inventory.machines.join(*names)
@@ -150,30 +157,30 @@ class Roster:
         known.lines += entry.lines
         known.port = known.port or entry.port
         known.first = known.first if entry.first is None else entry.first
-        reached = (*known.addresses, *entry.addresses) or entry.called.addresses
+        addresses = (*known.addresses, *entry.addresses) or entry.called.addresses
         known.called = HostAliases(
-            reached, (*known.called.names, *entry.called.names), known.called.file
+            addresses, (*known.called.names, *entry.called.names), known.called.file
         )
 
-    def _report_match(self, own: Server, listed: Server) -> None:
-        """Report two names that were taken for one server."""
-        names = [self.inventory.machines.find(server.called) for server in (own, listed)]
+    def _report_match(self, known: Server, listed: Server) -> None:
+        """Report two names that were assumed to be one server."""
+        names = [self.inventory.machines.find(server.called) for server in (known, listed)]
         is_named = all(names) and not any(map(is_placeholder, names))
-        if is_named and own.lines and listed.lines:
+        if is_named and known.lines and listed.lines:
             first, second = (
                 f"{name} ({self.inventory.place(server.lines[0])})"
-                for name, server in zip(names, (own, listed), strict=True)
+                for name, server in zip(names, (known, listed), strict=True)
             )
             self.inventory.guesses.append(f"that {names[0]} is {names[1]}")
             self.inventory.doubts.append(
-                f"No file says whether {first} is {second}; it is taken for that. A file like "
-                "/etc/hosts, with all names of a host on its line, would tell"
+                f"No file says whether {first} is {second}; sengu assumes so. To settle it, "
+                "add a file like /etc/hosts, with all names of a host on one line"
             )
 
     def members(self, prefix: str) -> Iterator[Member]:
-        """Give each server a host; one that no file names is called ``prefix`` and a number.
+        """Yield a member for each server, starting with the initial primary.
 
-        The first primary comes first.
+        A host that no file names is called ``prefix`` plus a number.
         """
         used: set[str] = set()
         unlisted = [server for server in self.servers if id(server) not in self._listed]
@@ -185,15 +192,15 @@ class Roster:
             self.inventory.guesses.append("that each server has a host of its own")
             self.inventory.doubts.append(
                 f"Your files name no hosts, but ports ({', '.join(sorted(ports))}). If these "
-                "servers share a host, its loss takes them all. Here each has a host of its own"
+                "servers share a host, they fail together. The design gives each its own host"
             )
         named = {as_name(self.inventory.machine(server.called)) for server in self.servers}
-        for number, entry in enumerate(sorted(self.servers, key=_place), 1):
+        for number, entry in enumerate(sorted(self.servers, key=_role_order), 1):
             origin = self.inventory.origin(*entry.lines) or ASSUMED
             name = self.inventory.machines.find(entry.called)
             if is_placeholder(name):
-                (own,) = self.inventory.further(prefix, named | used, 1, number)
-                self.inventory.machines.join(name, own)
+                (assumed,) = self.inventory.further(prefix, named | used, 1, number)
+                self.inventory.machines.join(name, assumed)
                 name = ""
             host = self.inventory.host(name, origin) if name else ""
             if host in used:
@@ -201,7 +208,7 @@ class Roster:
                     f"that each server has a host of its own (the files put several on {host})"
                 )
                 self.inventory.doubts.append(
-                    f"{host} has several servers in your files. Here each has a host of its own"
+                    f"{host} has several servers in your files. The design gives each its own host"
                 )
             if not host or host in used:
                 (host,) = self.inventory.further(prefix, named | used, 1, number)
@@ -217,7 +224,7 @@ ROLE: Final = re.compile(
 
 
 def server_configs(inventory: Inventory, configs: Sequence[Config]) -> Iterator[Config]:
-    """The files of one server each: not those that containers read, which have no address."""
+    """Yield the files that each represent a server, except address-less files of containers."""
     containers = any(config.hosts for config in configs)
     for config in configs:
         addresses = next(calls(config)).addresses
@@ -225,8 +232,8 @@ def server_configs(inventory: Inventory, configs: Sequence[Config]) -> Iterator[
             yield config
 
 
-def _place(server: Server) -> tuple[int, int]:
-    """Sort key: the first primary, then unknown roles, then replicas; names break ties."""
+def _role_order(server: Server) -> tuple[int, int]:
+    """Return a sort key: the initial primary, unknown roles, then replicas; names break ties."""
     roles = [
         *ROLE.finditer(
             " ".join((server.called.file, *server.called.addresses, *server.called.names))
@@ -236,14 +243,14 @@ def _place(server: Server) -> tuple[int, int]:
     return {True: 0, None: 1, False: 2}[server.first], hint
 
 
-def _may_share(server: Server, other: Server) -> bool:
-    """Whether two servers without an address may be one: not with a name each."""
-    mine, its = server.called.names, other.called.names
-    return not (mine and its) or bool({*mine} & {*its})
+def _may_be_same(server: Server, other: Server) -> bool:
+    """Return whether two servers without addresses may be one; not if their names differ."""
+    names, other_names = server.called.names, other.called.names
+    return not (names and other_names) or bool({*names} & {*other_names})
 
 
-def _differ(one: Server, other: Server) -> bool:
-    """Whether these are two servers for certain: two addresses, two names, or two roles."""
-    kinds = [{is_address(word) for word in server.addresses} for server in (one, other)]
-    roles = {one.first, other.first} == {True, False}
+def _differ(first: Server, other: Server) -> bool:
+    """Return whether two servers certainly differ, by address, name or role."""
+    kinds = [{is_address(word) for word in server.addresses} for server in (first, other)]
+    roles = {first.first, other.first} == {True, False}
     return roles or bool(kinds[0] & kinds[1])

@@ -8,10 +8,10 @@ from dataclasses import dataclass
 from typing import Any, Final
 
 Values = Mapping[tuple[str, ...], str]
-"""Time-outs by their paths in a design, such as ``("patroni", "pg", "ttl")``."""
+"""Timeouts by their paths in a design, such as ``("patroni", "pg", "ttl")``."""
 
 MOST_HOSTS: Final = 500
-"""Of one design: more come from a number that is too high."""
+"""The limit of hosts in a drafted design; more indicate a wrong number in the files."""
 
 ASSUMED: Final = "assumed"
 PLACED: Final = "--place"
@@ -21,13 +21,15 @@ RESTART: Final = "*restart"
 """YAML alias of the assumed restart delay, which the top of the design defines."""
 
 ASSUMED_HOSTS: Final = ("app1", "app2")
-"""The hosts of the assumed application. With one alone, its own failures would be most of a
-year's downtime, and hide those of the data store."""
+"""The hosts of the assumed application.
+
+With a single host, its own failures would dominate the downtime and hide the data store's.
+"""
 
 
 @dataclass(frozen=True)
 class Sourced:
-    """A value of the design, and the file and line that say it, or that it is assumed."""
+    """A value of a design with its origin: a file and line, or "assumed"."""
 
     value: Any
     origin: str

@@ -1,7 +1,7 @@
 """Translate YAML syntax errors into messages with the cause and the fix.
 
-The parser speaks of block mappings and flow sequences; the reader knows indentation, quotes and
-brackets.
+The parser's messages mention block mappings and flow sequences; users think in indentation, quotes
+and brackets.
 """
 
 from __future__ import annotations
@@ -15,7 +15,7 @@ from ruamel.yaml.events import ScalarEvent
 from sengu.models.base.files.errors import Mark, SpecError
 
 MAX_CHARACTERS = 1_000_000
-"""Of a YAML file, aliases written out."""
+"""The limit of a YAML file, with its aliases expanded."""
 
 _CONTROL = re.compile("[\x00-\x08\x0b\x0c\x0e-\x1f\x7f\ud800-\udfff\ufffe\uffff]")
 
@@ -30,7 +30,7 @@ _INDENT = "not valid here; check the indentation, and quote text that holds spec
 
 
 def check_text(text: str, name: str) -> None:
-    """Raises `SpecError` at the first control character (NUL and the like)."""
+    """Raise `SpecError` at the first control character, such as NUL."""
     if bad := _CONTROL.search(text):
         line, column = _line_and_column(text, bad.start())
         message = f"character U+{ord(bad.group()):04X} is not allowed in a file"
@@ -38,20 +38,21 @@ def check_text(text: str, name: str) -> None:
 
 
 def odd_space(text: str, name: str) -> SpecError | None:
-    """A `SpecError` at the first space that only looks like one, where YAML needs a plain one."""
-    found = _ODD_SPACE.search(text)
-    if found is None:
+    """Return a `SpecError` for the first no-break space where YAML needs a plain one."""
+    match = _ODD_SPACE.search(text)
+    if match is None:
         return None
-    line, column = _line_and_column(text, found.end() - 1)
-    character = f"U+{ord(found.group()[-1]):04X}"
+    line, column = _line_and_column(text, match.end() - 1)
+    character = f"U+{ord(match.group()[-1]):04X}"
     message = f"a no-break space ({character}) stands here; type a plain space"
     return SpecError(name, line, column, message)
 
 
 def is_half_a_number(before: Any, key: Any, value: Any) -> bool:
-    """Whether a key without a value is what a decimal comma has cut off from the value before it.
+    """Return whether a decimal comma has split a number into a value and an empty key.
 
-    All three are events of the parser: `{log-sd: 0,8}` is the key `8`, with nothing behind it.
+    The arguments are parser events. In ``{log-sd: 0,8}``, the parser sees the key ``8`` without a
+    value.
     """
     return (
         all(isinstance(event, ScalarEvent) and not event.style for event in (before, key, value))
@@ -63,33 +64,30 @@ def is_half_a_number(before: Any, key: Any, value: Any) -> bool:
 
 
 def syntax_error(error: Exception, last: Mark, text: str) -> SpecError:
-    """A `SpecError` for whatever the YAML parser raised about `text`.
-
-    `last` is the last place that it reached.
-    """
+    """Convert any error of the YAML parser to a `SpecError`; ``last`` is its last position."""
     mark = getattr(error, "problem_mark", None) or getattr(error, "context_mark", None)
     if isinstance(error, OverflowError) or str(error).startswith("chr()"):
-        # What Python says of it is different from version to version.
+        # Python's message for this differs between versions.
         return last.error("not valid YAML after this: \\U has the number of no character")
     if not isinstance(error, MarkedYAMLError) or mark is None:
         return last.error(f"not valid YAML after this: {_one_line(str(error))}")
     context, problem = error.context or "", error.problem or ""
-    message = _sentence(problem)
+    message = _describe_problem(problem)
     line = text.splitlines()[mark.line] if "\\t" in problem else ""
     if line[: mark.column].strip():
         message = "a tab is not allowed here; type a space"
-    if opened := _opened(context, problem, mark):
-        # Where it was opened is where the reader must look; it shows only where it went wrong.
-        mark, message = error.context_mark, opened
+    if unclosed := _describe_unclosed(context, problem, mark):
+        # Point to the opening bracket or quote, not to where parsing failed.
+        mark, message = error.context_mark, unclosed
     return SpecError(last.source, mark.line + 1, mark.column + 1, message)
 
 
-def _line_and_column(text: str, at: int) -> tuple[int, int]:
-    before = text[:at]
-    return before.count("\n") + 1, at - (before.rfind("\n") + 1) + 1
+def _line_and_column(text: str, offset: int) -> tuple[int, int]:
+    before = text[:offset]
+    return before.count("\n") + 1, offset - (before.rfind("\n") + 1) + 1
 
 
-def _opened(context: str, problem: str, mark: Any) -> str:
+def _describe_unclosed(context: str, problem: str, mark: Any) -> str:
     if "unexpected end of stream" in problem:
         return "this quote is never closed"
     if context.startswith("while parsing a flow"):
@@ -98,7 +96,7 @@ def _opened(context: str, problem: str, mark: Any) -> str:
     return ""
 
 
-def _sentence(problem: str) -> str:
+def _describe_problem(problem: str) -> str:
     if "\\t" in problem:
         return "a tab is not allowed here; indent with spaces"
     if "cannot start any token" in problem:

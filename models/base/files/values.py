@@ -12,8 +12,8 @@ from sengu.models.base.files.errors import Mark
 from sengu.sim.clock import format_duration, from_seconds, parse_duration
 
 _SECONDS: Final = {"us": 1e-6, "ms": 1e-3, "s": 1.0, "m": 60.0, "h": 3600.0, "d": 86400.0}
-_WHOLE: Final = re.compile(r"(-?\d{1,18})(?:\.0+)?")
-_LEFT_OPEN: Final = re.compile(r"<\w+>")
+_INTEGER: Final = re.compile(r"(-?\d{1,18})(?:\.0+)?")
+_TEMPLATE_VALUE: Final = re.compile(r"<\w+>")
 """A placeholder, to which ``{{ ttl }}`` of a template is reduced."""
 
 _TIME: Final = re.compile(r"(\d+(?:\.\d+)?)\s*([a-z]*)")
@@ -21,9 +21,9 @@ _TIME: Final = re.compile(r"(\d+(?:\.\d+)?)\s*([a-z]*)")
 
 @dataclass(frozen=True)
 class TimeSetting:
-    """A setting in seconds; ``mark`` is None where the program's default holds.
+    """A duration setting in seconds; ``mark`` is None if the program's default applies.
 
-    It is not ``sure`` if the file has a placeholder, or anything else that is no time.
+    ``sure`` is false if the file has a placeholder or another invalid value.
     """
 
     name: str
@@ -36,62 +36,64 @@ class TimeSetting:
         return f"{self.name} {seconds(self.held_s)}{default}"
 
 
-def time(name: str, found: Directive | None, default_s: float, *, unit: str = "s") -> TimeSetting:
-    """The time that a directive sets; a number alone is in ``unit``."""
-    if found is None or not found.value:
+def time(name: str, line: Directive | None, default_s: float, *, unit: str = "s") -> TimeSetting:
+    """Read the duration that a directive sets; a bare number is in ``unit``."""
+    if line is None or not line.value:
         return TimeSetting(name, default_s, None)
-    held_s = read_time(found.value, unit)
-    if held_s is None:
-        _not_read(found, "time")
+    value_s = read_time(line.value, unit)
+    if value_s is None:
+        _warn_invalid(line, "time")
         return TimeSetting(name, default_s, None, sure=False)
-    return TimeSetting(name, held_s, found.mark)
+    return TimeSetting(name, value_s, line.mark)
 
 
 def read_time(text: str, unit: str) -> float | None:
-    """Seconds, of a number that may have its own unit; None for anything else."""
+    """Convert a number with an optional unit to seconds; None if it is invalid."""
     match = _TIME.fullmatch(text.strip().lower())
     if match is None or (match[2] or unit) not in _SECONDS:
         return None
     return float(match[1]) * _SECONDS[match[2] or unit]
 
 
-def seconds(held_s: float) -> str:
+def seconds(value_s: float) -> str:
     """Format seconds: ``20 s``, ``0.5 s``."""
-    return f"{held_s:g} s"
+    return f"{value_s:g} s"
 
 
-def number(found: Directive | None, default: int) -> int:
-    """A whole number, or the default where there is none."""
-    if found is None or not found.value:
+def number(line: Directive | None, default: int) -> int:
+    """Read an integer, or return the default if there is none."""
+    if line is None or not line.value:
         return default
-    match = _WHOLE.fullmatch(found.value)
+    match = _INTEGER.fullmatch(line.value)
     if match is None:
-        _not_read(found, "number")
+        _warn_invalid(line, "number")
         return default
     return int(match[1])
 
 
-def _not_read(found: Directive, kind: str) -> None:
+def _warn_invalid(line: Directive, kind: str) -> None:
     """Warn that a value such as ``${TTL}`` is not understood, without quoting it.
 
     A template gets one note for all its placeholders instead.
     """
-    if _LEFT_OPEN.fullmatch(found.value):
+    if _TEMPLATE_VALUE.fullmatch(line.value):
         return
-    at, name = found.mark, " ".join(found.words[:-1][:2])
-    warnings.warn(f"{at.source}:{at.line}: '{name}' is no {kind}; its default counts", stacklevel=4)
+    mark, name = line.mark, " ".join(line.words[:-1][:2])
+    warnings.warn(
+        f"{mark.source}:{mark.line}: '{name}' is not a {kind}; using its default", stacklevel=4
+    )
 
 
-def on(found: Directive | None) -> bool:
-    """Whether a switch is on, in any program's words for it."""
-    return found is not None and found.value.lower() in ("yes", "true", "on", "1")
+def on(line: Directive | None) -> bool:
+    """Return whether a switch is on, in any program's spelling."""
+    return line is not None and line.value.lower() in ("yes", "true", "on", "1")
 
 
 def duration(text: str, unit: str) -> str | None:
     """Convert a word to a duration such as ``20s``; a bare number is in this unit."""
-    held_s = read_time(text, unit)
+    value_s = read_time(text, unit)
     try:
-        held_ns = parse_duration(text) if held_s is None else from_seconds(held_s)
+        value_ns = parse_duration(text) if value_s is None else from_seconds(value_s)
     except ValueError:
         return None
-    return format_duration(held_ns)
+    return format_duration(value_ns)

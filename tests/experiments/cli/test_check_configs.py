@@ -1,4 +1,4 @@
-"""``sengu check`` on the files that people have, as servers and editors leave them."""
+"""``sengu check`` on real-world files, as servers and editors save them."""
 
 from __future__ import annotations
 
@@ -27,7 +27,7 @@ def _here(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
 
 
 def checked(capsys: pytest.CaptureFixture[str], *words: str) -> tuple[int, str, str]:
-    """Exit code, output below "Read as" and errors of ``sengu check``; none has the password."""
+    """Run ``sengu check``; return its exit code, output and errors, which hold no password."""
     code = main(["check", *words])
     out, err = capsys.readouterr()
     assert SECRET not in out + err
@@ -53,8 +53,8 @@ def test_any_encoding_and_line_end(
     assert (code, out.startswith(FOUND)) == (1, True)
 
 
-def test_a_sound_file_has_no_findings(capsys: pytest.CaptureFixture[str]) -> None:
-    """A check for a pull request could never pass."""
+def test_a_correct_file_has_no_findings(capsys: pytest.CaptureFixture[str]) -> None:
+    """A check in CI could never pass."""
     others = "sentinel known-sentinel shop 192.0.2.13 26379 0c\nsentinel known-replica shop b 6379"
     Path("watch").write_text(f"{SENTINEL}{others}\n")
     code, out, _ = checked(capsys, "watch")
@@ -70,8 +70,8 @@ def test_designs_are_checked_beside(capsys: pytest.CaptureFixture[str]) -> None:
     assert FOUND in out
 
 
-def test_weak_points_of_a_design_fail_no_build(capsys: pytest.CaptureFixture[str]) -> None:
-    """Who asks what two Sentinels cost could not keep that design; nor would it be called sound."""
+def test_design_findings_do_not_fail_a_build(capsys: pytest.CaptureFixture[str]) -> None:
+    """A deliberately weak design would fail the build, or be reported as correct."""
     title = "error: No failover once one host is lost"
     code, out, err = checked(capsys, "sentinel-2-hosts")
     assert (code, out.startswith("design sentinel-2-hosts"), title in out) == (0, True, True)
@@ -85,7 +85,7 @@ def test_weak_points_of_a_design_fail_no_build(capsys: pytest.CaptureFixture[str
 
 
 def test_notices_fail_a_build_only_if_asked(capsys: pytest.CaptureFixture[str]) -> None:
-    """A choice that somebody has made would stop every pull request."""
+    """A deliberate trade-off would block every pull request."""
     Path("patroni.yml").write_text("scope: a\nname: b\nwatchdog: {mode: off}\n")
     code, out, _ = checked(capsys, "patroni.yml")
     assert (code, "1 notice in" in out) == (0, True)
@@ -93,7 +93,7 @@ def test_notices_fail_a_build_only_if_asked(capsys: pytest.CaptureFixture[str]) 
 
 
 def test_json_and_workflow_commands(capsys: pytest.CaptureFixture[str]) -> None:
-    """Other programs could not use what is found, or a code host would show it nowhere."""
+    """Other programs could not parse the findings, or GitHub would not show them."""
     Path("sentinel.conf").write_text(SENTINEL)
     code, out, _ = checked(capsys, "sentinel.conf", "--json")
     (row,) = json.loads(out)["findings"]
@@ -103,8 +103,8 @@ def test_json_and_workflow_commands(capsys: pytest.CaptureFixture[str]) -> None:
     assert out.startswith("::error file=sentinel.conf,line=2,title=No failover once one host is")
 
 
-def test_a_rule_can_be_left_out(capsys: pytest.CaptureFixture[str]) -> None:
-    """Who has decided to live with something could not use the check any more."""
+def test_a_rule_can_be_ignored(capsys: pytest.CaptureFixture[str]) -> None:
+    """A team that accepts one finding could no longer use the check."""
     Path("sentinel.conf").write_text(SENTINEL)
     code, _, _ = checked(capsys, "sentinel.conf", "--ignore", "too-few-sentinels-left")
     assert code == 0
@@ -122,16 +122,16 @@ def test_included_files_are_read(capsys: pytest.CaptureFixture[str]) -> None:
 
 
 @pytest.mark.filterwarnings("default")
-def test_a_value_that_is_not_understood_is_told(capsys: pytest.CaptureFixture[str]) -> None:
-    """A template would be checked with a default that nobody has chosen, without a word."""
-    for value, told in {
-        "${TTL}": "note: patroni.yml:3: 'ttl' is no time; its default counts",
-        "'{{ ttl }}'": "patroni.yml:3: a template, so what it leaves open is assumed",
+def test_an_invalid_value_is_reported(capsys: pytest.CaptureFixture[str]) -> None:
+    """A template would silently be checked with a default value."""
+    for value, note in {
+        "${TTL}": "note: patroni.yml:3: 'ttl' is not a time; using its default",
+        "'{{ ttl }}'": "patroni.yml:3: a template, so its variables are assumed",
     }.items():
         Path("patroni.yml").write_text(f"scope: a\nloop_wait: 5\nttl: {value}\n")
         _, out, err = checked(capsys, "patroni.yml")
         assert out.startswith("inconclusive: sengu had to guess the value of ttl")
-        assert (err.count("patroni.yml:3:"), err.startswith(f"sengu: {told}")) == (1, True)
+        assert (err.count("patroni.yml:3:"), err.startswith(f"sengu: {note}")) == (1, True)
 
 
 @pytest.mark.parametrize(
@@ -153,10 +153,10 @@ def test_a_value_that_is_not_understood_is_told(capsys: pytest.CaptureFixture[st
         ),
     ],
 )
-def test_broken_files_are_told_without_quoting_them(
+def test_errors_do_not_quote_the_file(
     name: str, text: str, message: str, capsys: pytest.CaptureFixture[str]
 ) -> None:
-    """A password would end up in the log of a build, or nobody would know where to look."""
+    """A password would reach a build log, or the error would have no position."""
     Path(name).write_text(text)
     code, out, err = checked(capsys, name)
     assert (code, out) == (2, "")
@@ -171,8 +171,8 @@ def test_a_huge_file_is_refused_at_once(capsys: pytest.CaptureFixture[str]) -> N
     assert (code, err) == (2, "redis.conf: has 10,000,001 bytes; the limit is 10,000,000\n")
 
 
-def test_a_broken_file_costs_no_findings_of_others(capsys: pytest.CaptureFixture[str]) -> None:
-    """One quote that is never closed would hide what is wrong everywhere else."""
+def test_an_invalid_file_hides_no_other_findings(capsys: pytest.CaptureFixture[str]) -> None:
+    """One unclosed quote would hide the findings in all other files."""
     Path("sentinel.conf").write_text(SENTINEL)
     Path("redis.conf").write_text('requirepass "a\n')
     Path("other.conf").write_text("sentinel monitor shop\n")
@@ -182,15 +182,15 @@ def test_a_broken_file_costs_no_findings_of_others(capsys: pytest.CaptureFixture
     assert err.startswith("redis.conf:1:1: a quote is never closed")
 
 
-def test_a_folder_is_no_file(capsys: pytest.CaptureFixture[str]) -> None:
-    """People would be told that there is no design of that name."""
+def test_an_empty_directory_is_reported(capsys: pytest.CaptureFixture[str]) -> None:
+    """The error would claim that there is no design of that name."""
     Path("redis").mkdir()
     code, _, err = checked(capsys, "redis/")
     assert (code, err) == (2, "redis/: this directory has no readable file\n")
 
 
-def test_folders_stand_for_their_files_and_sites(capsys: pytest.CaptureFixture[str]) -> None:
-    """Who has copied the files of his hosts would have to name each, and say where it stands."""
+def test_directories_supply_files_and_sites(capsys: pytest.CaptureFixture[str]) -> None:
+    """Users would have to name each copied file and its site."""
     for site, host in (("dc-a", "db1"), ("dc-a", "db2"), ("dc-b", "db3")):
         folder = Path(site, host, "etc")
         folder.mkdir(parents=True)
@@ -202,7 +202,7 @@ def test_folders_stand_for_their_files_and_sites(capsys: pytest.CaptureFixture[s
 
 
 def test_the_last_line_says_what_to_do_next(capsys: pytest.CaptureFixture[str]) -> None:
-    """People would be sent to a command that refuses their files."""
+    """The suggested command would refuse the user's files."""
     for text, last in {
         SENTINEL: "to see what each failure does: sengu a.conf --version=redis=7.0",
         "vrrp_script a {\n}": "keepalived alone cannot be simulated; add a file of Redis",
@@ -213,25 +213,25 @@ def test_the_last_line_says_what_to_do_next(capsys: pytest.CaptureFixture[str]) 
         assert err.splitlines()[-1].startswith(f"sengu: {last}")
 
 
-def test_a_configuration_file_is_no_design(capsys: pytest.CaptureFixture[str]) -> None:
-    """Whoever simulates `patroni.yml` itself would be told that 18 keys are missing."""
+def test_a_configuration_file_is_not_a_design(capsys: pytest.CaptureFixture[str]) -> None:
+    """Simulating `patroni.yml` directly would report 18 missing keys."""
     Path("patroni.yml").write_text("scope: shop\nname: db1\nbootstrap: {dcs: {ttl: 30}}\n")
     assert main(["faults", "patroni.yml"]) == 2
-    said = "patroni.yml: is a configuration file of Patroni, not a design; to convert it, run: "
-    assert capsys.readouterr().err == f"{said}sengu design patroni.yml > my-design.yaml\n"
+    message = "patroni.yml: is a configuration file of Patroni, not a design; to convert it, run: "
+    assert capsys.readouterr().err == f"{message}sengu design patroni.yml > my-design.yaml\n"
 
 
 @pytest.mark.slow
-def test_a_profile_that_spares_the_data_store_is_told(capsys: pytest.CaptureFixture[str]) -> None:
-    """A year without a crash of PostgreSQL would be taken for the downtime of its design."""
+def test_a_profile_without_store_faults_is_reported(capsys: pytest.CaptureFixture[str]) -> None:
+    """A year without PostgreSQL crashes would be mistaken for the design's downtime."""
     noted = "PostgreSQL never crashes in patroni-3-hosts: no fault of cloud-2015 kills it"
-    for profile, times in {"cloud-2015": 1, "cloud-2026": 0, "no-faults": 0}.items():
+    for profile, count in {"cloud-2015": 1, "cloud-2026": 0, "no-faults": 0}.items():
         main(["run", "patroni-3-hosts", "--profile", profile, "--years", "1", "--horizon", "1d"])
-        assert capsys.readouterr().err.count(noted) == times
+        assert capsys.readouterr().err.count(noted) == count
 
 
-def test_an_unknown_file_leaves_the_others_alone(capsys: pytest.CaptureFixture[str]) -> None:
-    """`sengu check config/*` would always fail, as somebody's notes are in the folder, too."""
+def test_an_unknown_file_is_skipped(capsys: pytest.CaptureFixture[str]) -> None:
+    """`sengu check config/*` would fail whenever the directory also holds notes."""
     Path("sentinel.conf").write_text(SENTINEL)
     Path("safe.env").write_text("DATABASE_URL=postgres://db1/shop?tcp_user_timeout=30000")
     Path("notes.txt").write_text("Buy milk")
@@ -247,7 +247,7 @@ def test_an_unknown_file_leaves_the_others_alone(capsys: pytest.CaptureFixture[s
 
 
 def test_a_client_may_be_named(capsys: pytest.CaptureFixture[str]) -> None:
-    """Most URLs do not say who reads them, and each client has an option of its own."""
+    """Most URLs do not name their client library, and each library has its own options."""
     Path("a.env").write_text(f"A=postgres://a:{SECRET}@db1/shop\nB=redis://r1/0\n")
     _, out, _ = checked(capsys, "a.env")
     assert out.count("of an unknown client") == 2
@@ -262,7 +262,7 @@ def test_a_client_may_be_named(capsys: pytest.CaptureFixture[str]) -> None:
 
 
 def test_a_url_needs_no_file(capsys: pytest.CaptureFixture[str]) -> None:
-    """Whoever has only a URL would be told that there is no design of that name."""
+    """A URL as the argument would be rejected as an unknown design."""
     url = f"postgresql://shop:{SECRET}@db1,db2/shop"
     code, out, err = checked(capsys, url, "--client", "pgx")
     assert code == 1
@@ -279,25 +279,28 @@ def test_a_url_needs_no_file(capsys: pytest.CaptureFixture[str]) -> None:
     [
         (["design", "a.conf", "--version", "nonsense=3"], "--version: expected one of redis, "),
         (["design", "a.conf", "--version", "redis=new"], "redis=new: expected a number"),
-        (["check", "a.conf", "--version", "patroni=3"], "patroni=3: no file here is of patroni"),
+        (
+            ["check", "a.conf", "--version", "patroni=3"],
+            "patroni=3: none of these files belongs to patroni",
+        ),
         (["a.conf", "--client", "jedis"], "--client: there is no URL"),
         (["design", "a.conf", "--site", "mars=10.9.*"], "--site mars=10.9.*: no host"),
         (["design", "--template", "mysql", "--site", "a=b"], "an example takes no other"),
         *(
-            ([*command, "sentinel-3-hosts", *told], "is for configuration files")
+            ([*command, "sentinel-3-hosts", *message], "is for configuration files")
             for command in (["check"], ["tune"], [])
-            for told in (["--version", "redis=5"], ["--site", "a=b"], ["--client", "jedis"])
+            for message in (["--version", "redis=5"], ["--site", "a=b"], ["--client", "jedis"])
         ),
         (["sentinel-3-hosts", "--out", "b.yaml"], "--out: applies to configuration files"),
     ],
 )
-def test_what_changes_nothing_is_refused(
-    words: list[str], told: str, capsys: pytest.CaptureFixture[str]
+def test_an_option_without_effect_is_refused(
+    words: list[str], message: str, capsys: pytest.CaptureFixture[str]
 ) -> None:
-    """A mistyped word would leave people with the answer for another version or another site."""
+    """A typo would silently give the result for another version or site."""
     Path("a.conf").write_text(SENTINEL)
     assert main(words) == 2
-    assert told in capsys.readouterr().err
+    assert message in capsys.readouterr().err
 
 
 def test_a_version_reaches_every_kind_of_redis(capsys: pytest.CaptureFixture[str]) -> None:

@@ -1,4 +1,4 @@
-"""Designs that are made from configuration files, and those to begin with."""
+"""Designs drafted from configuration files, and the templates."""
 
 from __future__ import annotations
 
@@ -29,7 +29,7 @@ REDIS = "requirepass hunter2\nsave 900 1\nsave 60 1000\nrepl-backlog-size 64mb\n
 REDIS += "aof-load-truncated no\nstop-writes-on-bgsave-error yes\ntcp-backlog 511\n"
 
 DESIGN = """\
-# From your files, and the lines that say it.
+# From your files; each comment gives the source.
 redis:
   shop:
     master: 192.0.2.11           # sentinel.conf:2
@@ -52,12 +52,12 @@ def draft(**files: str) -> str:
 
 
 def deployment(files: dict[str, str], sites: dict[str, str] | None = None) -> Deployment:
-    read = [one for name, text in files.items() for one in parse_configs(text, name)]
+    read = [entry for name, text in files.items() for entry in parse_configs(text, name)]
     return Deployment(read, sites or {})
 
 
 def test_each_value_has_its_line() -> None:
-    """Nobody could tell what was read from what was assumed, or what was left out."""
+    """Users could not distinguish values that were read from assumed or omitted ones."""
     text = draft(sentinel=SENTINEL, redis=REDIS)
     assert text.endswith(DESIGN)
     left_out = 'not-simulated:\n  - "redis.conf: aof-load-truncated"\n'
@@ -85,12 +85,12 @@ def test_each_value_has_its_line() -> None:
     ],
 )
 def test_one_hosts_files_are_enough(files: dict[str, str]) -> None:
-    """The first design that somebody makes would not run."""
+    """A user's first draft would not run."""
     assert sengu.parse_design(draft(**files)).spec.redis
 
 
 def test_the_assumed_application_survives_its_host() -> None:
-    """Its only host would be down for an hour a year, and the data store for a minute."""
+    """A single application host would dominate the downtime: an hour a year, against a minute."""
     sites = {"192.0.2.11": "east", "192.0.2.12": "west", "192.0.2.13": "west"}
     text = drafted(deployment({"sentinel.conf": SENTINEL}, sites))
     spec = sengu.parse_design(text).spec
@@ -99,14 +99,14 @@ def test_the_assumed_application_survives_its_host() -> None:
     assert (spec.hosts["app1"].site, spec.hosts["app2"].site) == ("east", "west")
 
 
-def test_without_sentinels_people_promote_the_replica() -> None:
-    """Redis would be down until its host is repaired, though somebody is on call."""
+def test_without_sentinels_an_operator_promotes() -> None:
+    """Redis would be down until its host is repaired, although an operator is on call."""
     operator = sengu.parse_design(draft(redis=REDIS)).spec.operator
     assert operator is not None and operator.promote_by_hand == ("redis",)
 
 
 def test_redis_cluster_is_not_taken_for_replicas() -> None:
-    """A design would answer for a system that works in another way."""
+    """The design would describe a different system."""
     with pytest.raises(SpecError, match=r"redis\.conf:2:1: .* CLUSTER NODES"):
         draft(redis="appendonly yes\ncluster-enabled yes")
 
@@ -121,8 +121,8 @@ vars currentEpoch 3 lastVoteEpoch 0
 """
 
 
-def test_a_redis_cluster_is_read_from_its_own_answer() -> None:
-    """Shards would have other masters than in truth, or a node without slots would be one."""
+def test_a_redis_cluster_is_read_from_cluster_nodes() -> None:
+    """Shards would get the wrong masters, or a node without slots would count as a master."""
     conf = "cluster-enabled yes\ncluster-node-timeout 5000\ncluster-slave-validity-factor 0\n"
     text = draft(redis=conf, nodes=NODES)
     cluster = sengu.parse_design(text).spec.redis_cluster["cache"]
@@ -153,16 +153,16 @@ def test_mysql_is_read_from_its_options_and_its_monitors() -> None:
     assert spec.operator.promote_by_hand == ()
 
 
-def test_a_whole_unit_tells_of_mysqlfailover() -> None:
-    """Nobody would watch the master in the design, and no rule would look at the monitor."""
+def test_mysqlfailover_is_read_from_its_unit() -> None:
+    """The design would have no monitor, and no rule would check it."""
     unit = f"[Unit]\nAfter=network.target\n{MONITOR}[Install]\nWantedBy=multi-user.target\n"
     text = draft(server=f"{OPTIONS}read_only = 1\n", monitor=unit)
     assert sengu.parse_design(text).spec.mysqlfailover
     assert "server.conf: read-only (after a failover, writes really fail until" in text
 
 
-def test_without_a_monitor_people_promote_the_slave() -> None:
-    """A pair with somebody on call would be down until the master's host is repaired."""
+def test_without_a_monitor_an_operator_promotes() -> None:
+    """The pair would be down until the master's host is repaired, despite an on-call operator."""
     server = "[mysqld]\nreport_host = {}\n{}"
     stand_by, master = server.format("db-b", "read_only\n"), server.format("db-a", "")
     spec = sengu.parse_design(draft(stand_by=stand_by, master=master)).spec
@@ -185,8 +185,8 @@ SHOWN = "loop_wait: 5\nttl: 20\nretry_timeout: 5\n"
 """What `patronictl show-config` prints."""
 
 
-def test_what_patroni_goes_by_now_comes_before_bootstrap() -> None:
-    """A design would have the timers that the cluster was once begun with."""
+def test_dynamic_settings_override_bootstrap() -> None:
+    """The design would have the cluster's initial timers instead of its current ones."""
     spec = sengu.parse_design(draft(shown=SHOWN, patroni=PATRONI)).spec
     assert spec.postgresql["shop"].primary == "db1"
     assert spec.postgresql["shop"].wal_sender_timeout == 5_000_000_000
@@ -197,8 +197,8 @@ def test_what_patroni_goes_by_now_comes_before_bootstrap() -> None:
     assert spec.etcd.members == ("db1", "192.0.2.12", "192.0.2.13")
 
 
-def test_etcd_knows_its_members_best() -> None:
-    """Patroni may name one of three, and the loss of that host would seem to end everything."""
+def test_etcd_member_list_takes_precedence() -> None:
+    """If Patroni names one of three members, losing that host would appear fatal."""
     text = draft(
         patroni=PATRONI.replace("192.0.2.11:2379,192.0.2.12:2379,", ""),
         etcd="ETCD_INITIAL_CLUSTER='a=http://192.0.2.13:2380,b=http://e2:2380,c=http://e3:2380'\n"
@@ -223,7 +223,7 @@ listen writes
 
 
 def test_an_application_reaches_postgresql_through_haproxy() -> None:
-    """The checks of a proxy would be read, and then decide nothing."""
+    """The proxy's health checks would be read but have no effect."""
     spec = sengu.parse_design(draft(patroni=PATRONI, proxy=PROXY)).spec
     section = spec.haproxy["proxy"].listen["writes"]
     assert (section.check, section.uri, section.fall) == ("httpchk", "/primary", 3)
@@ -251,8 +251,8 @@ vrrp_instance VI_1
 """
 
 
-def test_load_balancers_stand_apart() -> None:
-    """Both would be in one room of two, and its loss end what is meant to survive it."""
+def test_load_balancers_are_spread_over_sites() -> None:
+    """Both would be at one of two sites, and fail with it."""
     files = {"patroni": PATRONI, "proxy": PROXY, "address": ADDRESS}
     sites = {"192.0.2.11": "a", "192.0.2.12": "b"}
     hosts = sengu.parse_design(drafted(deployment(files, sites))).spec.hosts
@@ -264,8 +264,8 @@ def test_load_balancers_stand_apart() -> None:
     }
 
 
-def test_an_address_leads_to_two_proxies() -> None:
-    """A pair of proxies would be simulated as one, which is a single point of failure."""
+def test_a_virtual_ip_routes_to_two_proxies() -> None:
+    """A pair of proxies would be simulated as a single point of failure."""
     files = {"patroni": PATRONI, "proxy": PROXY, "address": ADDRESS}
     spec = sengu.parse_design(draft(**files)).spec
     assert spec.haproxy["proxy"].hosts == ("proxy1", "proxy2")
@@ -275,8 +275,8 @@ def test_an_address_leads_to_two_proxies() -> None:
 
 
 @pytest.mark.parametrize(("state", "keeps"), [("MASTER", False), ("BACKUP", True)])
-def test_a_host_that_begins_as_master_takes_the_address_back(state: str, keeps: bool) -> None:
-    """The address would stay where it went, although keepalived does not heed nopreempt there."""
+def test_state_master_preempts(state: str, keeps: bool) -> None:
+    """The address would not return, although keepalived ignores nopreempt with state MASTER."""
     address = ADDRESS.replace("state MASTER", f"state {state}\n    nopreempt")
     spec = sengu.parse_design(draft(patroni=PATRONI, proxy=PROXY, address=address)).spec
     assert spec.keepalived["address"].nopreempt is keeps
@@ -294,10 +294,10 @@ dcs-type: etcd3
 
 
 @pytest.mark.parametrize("scope", ["pg", "shop"])
-def test_vip_manager_leads_to_patroni(scope: str) -> None:
-    """Clients would be simulated without the address by which they connect.
+def test_vip_manager_follows_patroni(scope: str) -> None:
+    """Clients would be simulated without their virtual IP.
 
-    Who waits for the key of another cluster never has the address: the draft says so.
+    A vip-manager that watches another cluster's key never gets the address; the draft reports that.
     """
     files = {
         "patroni.yml": "scope: pg\netcd3: {hosts: 'e1:2379,e2:2379,e3:2379'}\n",
@@ -313,7 +313,7 @@ def test_vip_manager_leads_to_patroni(scope: str) -> None:
 
 
 def test_vip_manager_that_asks_patroni_counts_in_milliseconds() -> None:
-    """It would look every 2000 s, and a failover would take half an hour."""
+    """It would poll every 2000 s, and a failover would take half an hour."""
     files = {
         "patroni.yml": "scope: pg\netcd3: {hosts: 'e1:2379,e2:2379,e3:2379'}\n",
         "vip.yml": "interval: 2000\ndcs-type: patroni\ntrigger-key: /leader\ntrigger-value: 200\n",
@@ -322,8 +322,8 @@ def test_vip_manager_that_asks_patroni_counts_in_milliseconds() -> None:
     assert (address["interval"], address["trigger-key"]) == ("2s", "/leader")
 
 
-def test_proxies_stand_beside_consul() -> None:
-    """Patroni with Consul, HAProxy and keepalived ended in a traceback."""
+def test_proxies_work_with_consul() -> None:
+    """Patroni with Consul, HAProxy and keepalived would end in a traceback."""
     keys = PATRONI.replace("etcd3:", "x:") + "consul: {host: '127.0.0.1:8500'}\n"
     spec = sengu.parse_design(draft(patroni=keys, proxy=PROXY, address=ADDRESS)).spec
     assert spec.keepalived["address"].track_script["chk_haproxy"].of == "proxy"
@@ -360,7 +360,7 @@ def test_no_password_is_in_a_design(text: str) -> None:
 
 
 def test_services_of_consul_become_applications() -> None:
-    """Who has only Consul would have nothing to simulate."""
+    """A deployment with only Consul would have nothing to simulate."""
     spec = sengu.parse_design(draft(agent=AGENT)).spec
     assert spec.consul is not None
     assert spec.consul.servers == ("192.0.2.11", "192.0.2.12", "consul1")
@@ -386,14 +386,14 @@ def test_services_of_consul_become_applications() -> None:
     ids=["quorum", "semi-sync", "MariaDB", "show-config"],
 )
 def test_values_are_read_as_the_programs_read_them(text: str, lines: list[str]) -> None:
-    """A setting would be passed over, and the program's default decide what a failure costs."""
-    found = draft(file=text)
-    assert [line for line in lines if line not in found] == []
+    """A setting would be ignored, and the program's default would decide the outcome."""
+    actual = draft(file=text)
+    assert [line for line in lines if line not in actual] == []
 
 
 @pytest.mark.parametrize("name", templates())
-def test_templates_are_sound(name: str, capsys: pytest.CaptureFixture[str]) -> None:
-    """A design to begin with would begin with an error."""
+def test_templates_are_valid(name: str, capsys: pytest.CaptureFixture[str]) -> None:
+    """A template would fail validation."""
     assert main(["design", "--template", name]) == 0
     assert capsys.readouterr().out == template(name)
     assert sengu.parse_design(template(name)).title
@@ -416,7 +416,7 @@ def test_templates_are_sound(name: str, capsys: pytest.CaptureFixture[str]) -> N
 def test_the_version_that_runs_is_simulated(
     program: str, text: str, version: str, blocks: list[str], tmp_path: Path
 ) -> None:
-    """If this fails, somebody sees the faults of another release than his own."""
+    """The design would have the behaviour of another release."""
     file = tmp_path / "its.conf"
     file.write_text(text, encoding="utf-8")
     design = yaml.safe_load(sengu.draft(file, versions={program: version}))
@@ -425,8 +425,8 @@ def test_the_version_that_runs_is_simulated(
         assert spec["version"] == version
 
 
-def test_a_proxy_keeps_its_retries_and_all_that_it_asks_for() -> None:
-    """If this fails, a proxy in the design gives up sooner, or sends readers to a late replica."""
+def test_a_proxy_keeps_its_retries_and_check_parameters() -> None:
+    """The simulated proxy would give up sooner, or send readers to a lagging replica."""
     haproxy = """
 defaults
   retries 7
@@ -443,7 +443,7 @@ listen readers
 
 
 def test_a_server_is_one_however_many_sections_it_reads() -> None:
-    """Three servers with the files of Debian would become two, with names that nobody has."""
+    """Three servers with Debian's option files would become two, with invented names."""
     files = {
         f"db{number}": f"[mysqld]\nserver-id={number}\nreport-host=192.0.2.1{number}\n[mariadb]\n"
         for number in (1, 2, 3)
@@ -453,17 +453,17 @@ def test_a_server_is_one_however_many_sections_it_reads() -> None:
 
 
 def test_each_server_of_mysqld_multi_counts() -> None:
-    """A slave beside its master would be left out of the design."""
+    """A replica on its master's host would be missing from the design."""
     text = "[mysqld]\ngtid_mode=ON\n[mysqld1]\nserver-id=1\nport=3306\n[mysqld2]\nserver-id=2\n"
     text += "port=3307\n[mysqld3]\nserver-id=3\nport=3308\n"
     (group,) = sengu.parse_design(draft(file=text)).spec.mysql.values()
     assert len(group.slaves) == 2
 
 
-def vrrp(priority: int, more: str = "state BACKUP") -> str:
-    """The file of one host with a moving address."""
+def vrrp(priority: int, extra: str = "state BACKUP") -> str:
+    """Return the keepalived file of one host."""
     address = "virtual_ipaddress {\n 192.0.2.9/24\n }\n"
-    return f"vrrp_instance a {{\n virtual_router_id 5\n priority {priority}\n {more}\n {address}}}"
+    return f"vrrp_instance a {{\n virtual_router_id 5\n priority {priority}\n {extra}\n {address}}}"
 
 
 @pytest.mark.parametrize(
@@ -478,17 +478,17 @@ def vrrp(priority: int, more: str = "state BACKUP") -> str:
     ],
 )
 def test_the_address_is_where_keepalived_has_it(
-    one: tuple, two: tuple, priorities: tuple[int, int], *, stays: bool
+    entry: tuple, two: tuple, priorities: tuple[int, int], *, stays: bool
 ) -> None:
-    """The address would begin at the replica, or stay where the real one moves."""
-    found = draft(sentinel=SENTINEL, one=vrrp(*one), two=vrrp(*two))
-    (address,) = sengu.parse_design(found).spec.keepalived.values()
+    """The virtual IP would start at the replica, or stay where the real one moves."""
+    actual = draft(sentinel=SENTINEL, one=vrrp(*entry), two=vrrp(*two))
+    (address,) = sengu.parse_design(actual).spec.keepalived.values()
     assert (tuple(address.priority.values()), address.nopreempt) == (priorities, stays)
-    assert found.count("nopreempt") == int("nopreempt" in str((one, two)))
+    assert actual.count("nopreempt") == int("nopreempt" in str((entry, two)))
 
 
-def test_a_version_is_one_that_knows_the_words_of_the_file() -> None:
-    """A server of MySQL 8 would be called 5.7, as if a file said nothing of it."""
+def test_the_version_supports_the_options_in_the_file() -> None:
+    """A MySQL 8 server would be drafted as 5.7, although its options show otherwise."""
     text = draft(server="[mysqld]\nserver-id=1\nrpl_semi_sync_source_enabled=1\n")
     (line,) = (line for line in text.split("\n") if "version:" in line)
     assert "8.0.26 or later (server.conf:3)" in line
@@ -526,8 +526,8 @@ BALANCER = "vrrp_instance VI {{\n  priority {}\n  virtual_ipaddress {{ 10.40.0.1
 ROOM_PROXY = "listen erp\n  option httpchk /primary\n  server pg1 10.40.1.11:5432 check port 8008\n"
 
 
-def test_sites_are_the_folders_of_the_files() -> None:
-    """Two rooms would be one, whose loss nobody can help: the answer for which people ask."""
+def test_sites_come_from_directories() -> None:
+    """Two rooms would be merged, so the loss of one could not be simulated."""
     files = {
         f"{room}/{name}": text
         for number, room in ((1, "room-a"), (2, "room-b"))
@@ -538,9 +538,11 @@ def test_sites_are_the_folders_of_the_files() -> None:
         )
     }
     hosts = sengu.parse_design(drafted(deployment(files))).spec.hosts
-    there = {"pg1", "10.40.1.21", "10.40.1.22", "proxy1"}
-    assert {name for name, one in hosts.items() if one.site == "room-a"} == there | {"app1"}
-    assert {name for name, one in hosts.items() if one.site == "room-b"} >= {"pg2", "proxy2"}
+    site_hosts = {"pg1", "10.40.1.21", "10.40.1.22", "proxy1"}
+    assert {name for name, entry in hosts.items() if entry.site == "room-a"} == site_hosts | {
+        "app1"
+    }
+    assert {name for name, entry in hosts.items() if entry.site == "room-b"} >= {"pg2", "proxy2"}
 
 
 NAMES = {
@@ -554,8 +556,8 @@ NAMES = {
 }
 
 
-def test_names_that_scripts_give_are_in_the_design() -> None:
-    """The talk's own files would show none of its failures: a name that stays wrong."""
+def test_names_from_scripts_are_in_the_design() -> None:
+    """The talk's files would not reproduce its failure: a name that stays wrong."""
     text = drafted(deployment(NAMES))
     spec = sengu.parse_design(text).spec
     use, (group,) = spec.applications["app"].stores["shop"], spec.redis.values()
@@ -570,16 +572,16 @@ def test_a_name_follows_the_master_only_with_a_consul_leader() -> None:
     design = sengu.parse_design(drafted(deployment(NAMES)))
     down = "down redis@192.0.2.11 at 60s"
     alone = [f"down consul@{host} at 50s for 5min" for host in ("a", "b")]
-    found = [
+    actual = [
         sengu.inject(design, faults, until="4min").rows[0]["down_s"]
         for faults in ([down], [down, *alone])
     ]
-    assert found[0] < 60
-    assert found[1] > 150
+    assert actual[0] < 60
+    assert actual[1] > 150
 
 
-def test_a_folder_of_files_is_a_design(tmp_path: Path) -> None:
-    """Who compares two folders would be refused, or two rooms be taken for one."""
+def test_a_directory_of_files_is_a_design(tmp_path: Path) -> None:
+    """Comparing two directories would be refused, or two rooms would be merged."""
     for number in (1, 2):
         (tmp_path / f"pg{number}.yml").write_text(ROOM.format(number))
     (tmp_path / "my-design.yaml").write_text("# Made from others\ntitle: old\n")

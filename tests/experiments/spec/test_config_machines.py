@@ -57,7 +57,7 @@ services:
 
 
 def draft(*texts: str) -> str:
-    """The design of these files, each named after its place."""
+    """Draft a design from these texts, each saved under its index."""
     named = [(text, f"f{place}") for place, text in enumerate(texts, 1)]
     endings = {"{": ".json", "scope": ".yml", "ttl": ".yml", "services": ".yml"}
     configs = []
@@ -68,18 +68,20 @@ def draft(*texts: str) -> str:
 
 
 def machines(spec: Any) -> dict[str, list[str]]:
-    """The hosts of each kind of server, the first primary before all."""
-    found = {
-        "postgresql": [(one.primary, *one.replicas) for one in spec.postgresql.values()],
-        "redis": [(one.master, *one.replicas) for one in spec.redis.values()],
-        "mysql": [(one.master, *one.slaves) for one in spec.mysql.values()],
-        "group": [one.members for one in spec.group_replication.values()],
-        "galera": [one.members for one in spec.galera.values()],
-        "sentinel": [one.processes.values() for one in spec.sentinel.values()],
+    """Return the hosts of each kind of server, starting with the initial primary."""
+    hosts_of = {
+        "postgresql": [(entry.primary, *entry.replicas) for entry in spec.postgresql.values()],
+        "redis": [(entry.master, *entry.replicas) for entry in spec.redis.values()],
+        "mysql": [(entry.master, *entry.slaves) for entry in spec.mysql.values()],
+        "group": [entry.members for entry in spec.group_replication.values()],
+        "galera": [entry.members for entry in spec.galera.values()],
+        "sentinel": [entry.processes.values() for entry in spec.sentinel.values()],
         "etcd": [spec.etcd.members] if spec.etcd else [],
         "consul": [spec.consul.servers] if spec.consul else [],
     }
-    hosts = {name: [host for one in groups for host in one] for name, groups in found.items()}
+    hosts = {
+        name: [host for entry in groups for host in entry] for name, groups in hosts_of.items()
+    }
     return {name: [host.removeprefix("192.0.2.") for host in hosts[name]] for name in hosts}
 
 
@@ -168,9 +170,9 @@ def machines(spec: Any) -> dict[str, list[str]]:
     ],
 )
 def test_the_machines_are_those_of_the_files(texts: list[str], wanted: dict[str, str]) -> None:
-    """An outage that exists would be missing, or one be shown that does not."""
-    found = machines(sengu.parse_design(draft(*texts)).spec)
-    assert {name: " ".join(found[name]) for name in wanted} == wanted
+    """A real outage would be missed, or an impossible one reported."""
+    expected = machines(sengu.parse_design(draft(*texts)).spec)
+    assert {name: " ".join(expected[name]) for name in wanted} == wanted
 
 
 def test_the_file_of_another_cluster_is_left_out() -> None:
@@ -196,12 +198,12 @@ listen {0}
 
 
 def test_writes_go_through_the_first_section_for_the_leader() -> None:
-    """A template has its servers in a loop: the proxy would be left out, or the wrong section."""
+    """With servers in a template's loop, the proxy would be missing or use the wrong section."""
     pages = {"writes": "OPTIONS/master", "direct": "/primary", "reports": "/replica"}
     text = draft(FIRST, "".join(LOOP.format(*item) for item in pages.items()))
     spec = sengu.parse_design(text).spec
     assert spec.applications["app"].stores["shop"].haproxy == "writes"
-    assert [one.uri for one in spec.haproxy["proxy"].listen.values()] == [
+    assert [entry.uri for entry in spec.haproxy["proxy"].listen.values()] == [
         "/master",
         "/primary",
         "/replica",
@@ -209,8 +211,8 @@ def test_writes_go_through_the_first_section_for_the_leader() -> None:
     assert machines(spec)["postgresql"] == ["db1", "db2", "db3"]
 
 
-def test_a_proxy_that_leads_elsewhere_is_told() -> None:
-    """A file would be passed over without a word, and its address be given to the servers."""
+def test_a_proxy_for_other_servers_is_reported() -> None:
+    """Its file would be skipped silently, and its virtual IP assigned to the servers."""
     text = draft(FIRST, "listen web\n  server a 192.0.2.31:80 check\n", ADDRESS.format(100))
     assert "that clients bypass HAProxy (f2.conf leads to no server above)" in text
     app = sengu.parse_design(text).spec.applications["app"]
@@ -218,15 +220,15 @@ def test_a_proxy_that_leads_elsewhere_is_told() -> None:
     assert (app.calls["web"].resolver, app.calls["web"].haproxy) == ("keepalived", "web")
 
 
-def test_a_url_may_lead_to_a_proxy() -> None:
-    """An application that reaches a proxy would stay with the first primary for ever."""
+def test_a_url_may_point_to_a_proxy() -> None:
+    """An application behind a proxy would never leave the initial primary."""
     text = draft(FIRST, "url=jdbc:postgresql://proxy:5000/shop")
     assert "f2.conf:1: proxy is no server of your files" in text
     assert sengu.parse_design(text).spec.applications["app"].stores["shop"].resolver == "hosts"
 
 
 def test_an_address_moves_between_two_mysql() -> None:
-    """An address before MySQL would be left out, and people be thought to move clients."""
+    """A virtual IP in front of MySQL would be omitted, and an operator would move the clients."""
     servers = [SERVERS.format(1), SERVERS.format(2)]
     spec = sengu.parse_design(draft(*servers, ADDRESS.format(150), ADDRESS.format(100))).spec
     assert spec.keepalived["address"].priority == {"db1": 150, "db2": 100}
@@ -240,8 +242,8 @@ def test_an_address_moves_between_two_mysql() -> None:
         ("scope: a\nname: b\nbootstrap: {dcs: {standby_cluster: {host: c}}}\n", "standby cluster"),
     ],
 )
-def test_another_system_is_refused_by_its_name(text: str, name: str) -> None:
-    """A design would answer for a system that works in another way."""
+def test_an_unsupported_system_is_refused_by_name(text: str, name: str) -> None:
+    """The design would describe a different system."""
     with pytest.raises(SpecError, match=f"{name}.* is not simulated"):
         draft(text)
 
@@ -253,15 +255,15 @@ def test_another_system_is_refused_by_its_name(text: str, name: str) -> None:
         ("sentinel monitor {{ name }} {{ master }} 6379 2", "master: redis1 *# assumed"),
     ],
 )
-def test_a_placeholder_is_no_value(text: str, line: str) -> None:
-    """An assumed value would be shown with a line as if the file said it."""
-    found = draft(text)
-    assert sengu.parse_design(found).spec.redis
-    assert re.search(line, found)
+def test_a_placeholder_is_not_a_value(text: str, line: str) -> None:
+    """An assumed value would cite a line as if the file set it."""
+    expected = draft(text)
+    assert sengu.parse_design(expected).spec.redis
+    assert re.search(line, expected)
 
 
 def test_a_host_is_one_in_two_domains() -> None:
-    """The members beside PostgreSQL would get hosts of its own, which do not fail together."""
+    """Members on PostgreSQL's hosts would get separate hosts, which fail independently."""
     patroni = "scope: a\nname: pg1\netcd3: {hosts: 'pg1.int:2379,pg2.int:2379,pg3.int:2379'}\n"
     patroni += "postgresql: {connect_address: 'pg1.int:5432'}\n"
     haproxy = "listen a\noption httpchk GET /primary\n" + "".join(

@@ -1,4 +1,4 @@
-"""A repository has all kinds of files: those of no known program never stop the others."""
+"""Files of unknown programs in a repository never prevent the others from being read."""
 
 from __future__ import annotations
 
@@ -36,7 +36,7 @@ def _repository(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
 
 @pytest.mark.parametrize("name", [*OTHERS, "dump.sql"])
 def test_an_unknown_file_stops_no_command(name: str, capsys: pytest.CaptureFixture[str]) -> None:
-    """A playbook, a chart or a dump beside the configuration would cost the whole answer."""
+    """A playbook, chart or dump beside the configuration would make the command fail."""
     Path(name).parent.mkdir(parents=True, exist_ok=True)
     with Path(name).open("wb") as file:
         file.write(OTHERS[name]) if name in OTHERS else file.truncate(MAX_BYTES + 1)
@@ -52,7 +52,7 @@ def test_an_unknown_file_stops_no_command(name: str, capsys: pytest.CaptureFixtu
     [("redis.conf", 'requirepass "a\n'), ("shop.yaml", "hosts: {a: east}\nredis: {shop: 3}\n")],
 )
 def test_a_broken_file_of_a_known_kind_is_an_error(name: str, text: str) -> None:
-    """A typing error in a configuration or a design would pass the check of a pull request."""
+    """A typo in a configuration or design would pass the check in CI."""
     Path(name).write_text(text)
     assert main(["check", "."]) == 2
 

@@ -1,4 +1,4 @@
-"""Ansible repositories: each host gets what the tasks of its plays give it."""
+"""Ansible repositories: each host gets the files and programs that its tasks install."""
 
 from __future__ import annotations
 
@@ -290,7 +290,7 @@ def test_an_external_role_installs_the_program_of_its_name(tmp_path):
     assert "what acme.mariadb-galera does on a, b, c (it is not here)" in summary.uncertain
 
 
-def test_the_address_of_the_database_counts_before_that_of_the_web_tier(tmp_path):
+def test_the_database_virtual_ip_takes_precedence(tmp_path):
     """The database would lose its virtual IP to that of hosts which are not simulated."""
     vrrp = "vrrp_instance a {{\n virtual_ipaddress {{\n 192.0.2.{}\n }}\n}}\n"
     play = "- hosts: {0}\n  tasks:\n  - template: src={0}.j2 dest=/etc/keepalived.conf\n"
@@ -310,8 +310,10 @@ def test_regex_replace_keeps_its_group_references(tmp_path):
 
 def test_a_condition_on_an_unknown_host_name_is_reported(tmp_path: Path) -> None:
     """The settings of a host whose own name is not in the inventory would vanish in silence."""
-    own = "{% if ansible_hostname == 'prod-1' %}\nwsrep_provider_options=pc.weight=2\n{% endif %}\n"
-    summary = summarise(read(tmp_path, CLUSTER | {"my.cnf.j2": GALERA + own}))
+    condition = (
+        "{% if ansible_hostname == 'prod-1' %}\nwsrep_provider_options=pc.weight=2\n{% endif %}\n"
+    )
+    summary = summarise(read(tmp_path, CLUSTER | {"my.cnf.j2": GALERA + condition}))
     assert "that no host is called prod-1 (a condition in my.cnf.j2)" in summary.guesses
 
 

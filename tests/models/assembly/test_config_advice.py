@@ -1,4 +1,4 @@
-"""Each remedy of a rule has been tried, and ends what the rule found."""
+"""Each fix that a rule suggests has been tried, and removes the finding."""
 
 from __future__ import annotations
 
@@ -27,12 +27,12 @@ ELSEWHERE |= {kubernetes.__name__}
 
 
 @pytest.mark.parametrize("name", TRIALS)
-def test_a_remedy_ends_what_the_rule_found(name: str) -> None:
-    """People would write what changes nothing, or get the next finding for it."""
+def test_a_fix_removes_its_finding(name: str) -> None:
+    """The suggested fix would have no effect, or cause another finding."""
     rule, trial = name.partition(",")[0], TRIALS[name]
     before, after = trial.breaches(trial.files), trial.breaches(trial.followed)
     remedy = before[rule].instead
-    written = [line for one in trial.changes if not one.in_words for line in one.added]
+    written = [line for finding in trial.changes if not finding.in_words for line in finding.added]
     assert [line for line in written if line not in remedy] == [], remedy
     if rule != "sentinel-forgets-to-ping":  # which ends with another version
         assert rule not in after, after[rule]
@@ -40,43 +40,43 @@ def test_a_remedy_ends_what_the_rule_found(name: str) -> None:
 
 
 def places() -> set[tuple[str, int]]:
-    """Where rules name a remedy."""
-    found = set()
+    """Return the source positions at which rules suggest a fix."""
+    positions = set()
     for name in {rule.look.__module__ for rule in every.RULES} - ELSEWHERE:
         for node in ast.walk(ast.parse(inspect.getsource(sys.modules[name]))):
             if isinstance(node, ast.Call) and getattr(node.func, "id", "") == "Breach":
-                found.add((name, node.lineno))
-    return found
+                positions.add((name, node.lineno))
+    return positions
 
 
 def test_every_remedy_is_tried(monkeypatch: pytest.MonkeyPatch) -> None:
-    """A rule could tell people to write what their program refuses: four did."""
-    reached = set()
+    """A rule could suggest a setting that the real program rejects."""
+    covered = set()
 
     def noted(*values: object) -> Breach:
         frame = sys._getframe(1)
-        reached.add((frame.f_globals["__name__"], frame.f_lineno))
+        covered.add((frame.f_globals["__name__"], frame.f_lineno))
         return Breach(*values)
 
     for name in {rule.look.__module__ for rule in every.RULES}:
         monkeypatch.setattr(sys.modules[name], "Breach", noted)
     for trial in TRIALS.values():
         trial.breaches(trial.files)
-    assert places() - reached == set(), "add a trial to tests/validation/advice"
+    assert places() - covered == set(), "add a trial to tests/validation/advice"
 
 
 def test_all_that_tune_writes_is_tried() -> None:
-    """A patch could hold what a program refuses, as `inter 1min` did."""
+    """A patch could contain a value that the program rejects, such as `inter 1min`."""
     assert {*TUNED} == {*PROGRAMS}
     for name, tuned in TUNED.items():
-        again = Tuned(tuned.followed, tuned.values)
-        assert again.followed == again.files, f"{name}: the values are not where they are read"
+        patched = Tuned(tuned.followed, tuned.values)
+        assert patched.followed == patched.files, f"{name}: the values are not where they are read"
 
 
-def test_the_real_programs_took_what_is_said_today() -> None:
-    """A remedy would be changed and not tried again."""
+def test_the_current_fixes_were_tried_with_real_programs() -> None:
+    """A fix could change without being tried again."""
     with TABLE.open(encoding="utf-8") as file:
         tried = {row["trial"]: row["remedy"] for row in csv.DictReader(file)}
-    said = {name: trial.breaches(trial.files) for name, trial in TRIALS.items()}
-    today = {name: found[name.partition(",")[0]].instead for name, found in said.items()}
+    advice = {name: trial.breaches(trial.files) for name, trial in TRIALS.items()}
+    today = {name: recorded[name.partition(",")[0]].instead for name, recorded in advice.items()}
     assert {name: tried.get(name) for name in today} == today, "run `sengu validate advice`"

@@ -1,4 +1,4 @@
-"""Whose section of HAProxy it is, and whom its check lets pass."""
+"""Which data store a section of HAProxy belongs to, and which servers pass its check."""
 
 from __future__ import annotations
 
@@ -20,15 +20,15 @@ GALERA = "[mysqld]\nwsrep_on = ON\nwsrep_cluster_address = gcomm://192.0.2.11"
 
 
 def sections(haproxy: str, **files: str) -> list[Backend]:
-    """The sections of a file, beside the files of other programs."""
+    """Parse the sections of a file, given the files of other programs."""
     texts = {"haproxy": haproxy, **files}
-    configs = [one for name, text in texts.items() for one in parse_configs(text, name)]
+    configs = [entry for name, text in texts.items() for entry in parse_configs(text, name)]
     return [*backends(Deployment(configs))]
 
 
 def section(lines: str, **files: str) -> Backend:
-    (found,) = sections(f"listen shop\n{lines}", **files)
-    return found
+    (parsed,) = sections(f"listen shop\n{lines}", **files)
+    return parsed
 
 
 @pytest.mark.parametrize(
@@ -108,33 +108,33 @@ def section(lines: str, **files: str) -> Backend:
         ("mode http\noption httpchk\nserver a db1:5433 check port 8008", "postgresql", "leader"),
     ],
 )
-def test_a_section_is_of_whom_it_checks_or_lists(lines: str, store: str, passes: str) -> None:
-    """Writes would be sent through the section of readers, or Galera be told to ask Patroni."""
-    found = section(lines, patroni=PATRONI, sentinel=SENTINEL, mysql=MYSQL, galera=GALERA)
-    assert (found.store, found.check.passes) == (store, passes)
+def test_a_section_belongs_to_the_store_it_checks(lines: str, store: str, passes: str) -> None:
+    """Writes would use the readers' section, or Galera would be advised to check Patroni."""
+    actual = section(lines, patroni=PATRONI, sentinel=SENTINEL, mysql=MYSQL, galera=GALERA)
+    assert (actual.store, actual.check.passes) == (store, passes)
 
 
 def test_default_servers_add_up_for_those_below() -> None:
-    """HAProxy would seem to have options that hold for other servers, or to lack those it has."""
+    """``default-server`` options would apply to the wrong servers, or be lost."""
     first, last, template = section(
         "default-server check inter 3s\nserver check a:1\ndefault-server inter 5s rise 4\n"
         "server b b:1 no-check rise 5\nserver-template c 2-4 c.example:1"
     ).servers
     values = [
-        [found.value if (found := one.option(name)) else "" for name in ("inter", "rise")]
-        for one in (first, last, template)
+        [parsed.value if (parsed := entry.option(name)) else "" for name in ("inter", "rise")]
+        for entry in (first, last, template)
     ]
     assert values == [["3s", ""], ["5s", "5"], ["5s", "4"]]
-    assert [one.checked for one in (first, last, template)] == [True, False, True]
+    assert [entry.checked for entry in (first, last, template)] == [True, False, True]
     assert (template.count, template.address) == (3, ("c.example", "1"))
 
 
-def test_a_backend_without_a_way_to_it_does_not_count() -> None:
-    """What nobody can reach would be checked, and simulated as the way of the writes."""
+def test_an_unreachable_backend_is_ignored() -> None:
+    """An unreachable backend would be checked, and simulated as the path of writes."""
     text = "frontend f\n{way}\nbackend old\nserver a a:1\nbackend new\nserver a a:1"
     for way, names in {
         "default_backend new": ["backend new"],
         "use_backend %[req.hdr(host)]": ["backend old", "backend new"],
         "bind :1": ["backend old", "backend new"],
     }.items():
-        assert [one.name for one in sections(text.format(way=way))] == names
+        assert [entry.name for entry in sections(text.format(way=way))] == names

@@ -1,4 +1,4 @@
-"""What a rule warns of happens in the simulator, and no longer once its advice is written down."""
+"""The simulator reproduces what each rule warns of, and following the advice prevents it."""
 
 from __future__ import annotations
 
@@ -33,16 +33,16 @@ from tests.support.parameters import one_in
 
 
 def findings(files: Mapping[str, str]) -> dict[str, Breach]:
-    return {one.rule.name: one.breach for one in check_configs(read(files), SITES)}
+    return {finding.rule.name: finding.breach for finding in check_configs(read(files), SITES)}
 
 
-def harm_s(fault: str, made: sengu.Design, given: tuple[str, ...] = ()) -> float:
-    """Seconds of 15 minutes without service or with two masters, and those whose writes are lost.
+def harm_s(fault: str, drafted: sengu.Design, inputs: tuple[str, ...] = ()) -> float:
+    """Return the seconds, out of 15 minutes, of downtime, split brain or lost writes.
 
-    So a master that refuses writes does as much harm as one that loses them.
+    A master that rejects writes thus does as much harm as one that loses them.
     """
     _, orders = ordered_trials(
-        made, fault.split("; "), trials=1, until="15min", seed=0, settings=given
+        drafted, fault.split("; "), trials=1, until="15min", seed=0, settings=inputs
     )
     trial = run_trial(orders[0])
     lasted = dict(trial.class_seconds())
@@ -51,8 +51,8 @@ def harm_s(fault: str, made: sengu.Design, given: tuple[str, ...] = ()) -> float
 
 
 @pytest.mark.parametrize("name", one_in(3, ADVICE))
-def test_advice_ends_what_it_warns_of(name: str) -> None:
-    """People would follow advice that changes nothing, or brings the next outage."""
+def test_advice_prevents_the_harm(name: str) -> None:
+    """Following the advice would have no effect, or cause another outage."""
     rule, advice = name.partition(",")[0], ADVICE[name]
     followed = {**advice.files, **advice.write}
     before, after = findings(advice.files), findings(followed)
@@ -70,15 +70,15 @@ def test_advice_ends_what_it_warns_of(name: str) -> None:
 @pytest.mark.slow
 def test_without_a_unit_file_redis_is_back_before_a_failover() -> None:
     """A crash would seem to lose nothing: Debian's Redis returns with its last snapshot at once."""
-    made = design({"watch": WATCH, "server": "save 900 1"})
-    found = sengu.inject(made, f"kill redis@{A} at 60s", until="5min").milestones.iloc[0]
-    assert found["failover"] == 0
-    assert found["lost_before_fault"] > 5000
+    drafted = design({"watch": WATCH, "server": "save 900 1"})
+    result = sengu.inject(drafted, f"kill redis@{A} at 60s", until="5min").milestones.iloc[0]
+    assert result["failover"] == 0
+    assert result["lost_before_fault"] > 5000
 
 
 @pytest.mark.filterwarnings("ignore:Patroni needs")
-def test_a_short_lease_ends_in_a_short_silence() -> None:
-    """``lease-shorter-than-loop`` would ask for a longer outage in return for nothing."""
+def test_a_short_lease_fails_on_a_short_silence() -> None:
+    """``lease-shorter-than-loop`` would demand a longer outage for no benefit."""
     moved = {}
     for ttl in (20, 30):
         old = design({"db": patroni(f"ttl: {ttl}", "automatic")}, {"patroni": "3.0.2"})
@@ -88,8 +88,8 @@ def test_a_short_lease_ends_in_a_short_silence() -> None:
     assert moved[30] == 0
 
 
-def test_a_log_that_is_not_synced_parts_slaves_from_their_master() -> None:
-    """``log-not-synced`` would ask for slower writes in return for nothing."""
+def test_an_unsynced_log_makes_replicas_diverge() -> None:
+    """``log-not-synced`` would demand slower writes for no benefit."""
     alone_s = {}
     for synced in (0, 1):
         server = f"[mysqld]\nlog-bin = b\nreport-host = {A}\nsync_binlog = {synced}"
@@ -106,8 +106,8 @@ def test_a_log_that_is_not_synced_parts_slaves_from_their_master() -> None:
     assert alone_s[0] > alone_s[1] + 200
 
 
-def test_a_failover_loses_what_no_slave_has_acknowledged() -> None:
-    """``nobody-acknowledges`` would ask for slower commits in return for nothing."""
+def test_a_failover_loses_unacknowledged_writes() -> None:
+    """``nobody-acknowledges`` would demand slower commits for no benefit."""
     lost = {}
     for acknowledges in (False, True):
         group = {
@@ -115,7 +115,7 @@ def test_a_failover_loses_what_no_slave_has_acknowledged() -> None:
             "rpl-semi-sync-master-enabled": True,
             "rpl-semi-sync-slave-enabled": acknowledges,
         }
-        made = sengu.design(
+        drafted = sengu.design(
             {
                 "hosts": dict.fromkeys("abcd", "lan"),
                 "mysql": {"db": group},
@@ -123,27 +123,27 @@ def test_a_failover_loses_what_no_slave_has_acknowledged() -> None:
                 "applications": {"shop": {"instances": ["d"], "stores": ["db"]}},
             }
         )
-        found = {one.rule.name for one in check_design(made)}
-        assert ("nobody-acknowledges" in found) != acknowledges
+        results = {entry.rule.name for entry in check_design(drafted)}
+        assert ("nobody-acknowledges" in results) != acknowledges
         death = {"trials": 1, "until": "40min", "seed": 0, "settings": []}
-        _, orders = ordered_trials(made, ["down a at 60s"], **death)
+        _, orders = ordered_trials(drafted, ["down a at 60s"], **death)
         lost[acknowledges] = run_trial(orders[0]).writes_lost
     assert lost[False] > lost[True] == 0
 
 
 @pytest.mark.slow
 def test_an_old_sentinel_may_never_notice() -> None:
-    """``sentinel-forgets-to-ping`` would ask for an upgrade in return for nothing."""
+    """``sentinel-forgets-to-ping`` would demand an upgrade for no benefit."""
     missed = {}
     for version, trials in (("3.0.6", 60), ("7.0", 15)):
-        made = design({"watch": WATCH, "server": "appendonly yes"}, {"redis": version})
-        found = sengu.inject(made, f"down {A} at 60s for 10min", until="80s", trials=trials)
-        missed[version] = sum(found.milestones["failover"] == 0)
+        drafted = design({"watch": WATCH, "server": "appendonly yes"}, {"redis": version})
+        results = sengu.inject(drafted, f"down {A} at 60s for 10min", until="80s", trials=trials)
+        missed[version] = sum(results.milestones["failover"] == 0)
     assert missed["3.0.6"] > missed["7.0"] == 0
 
 
 def test_servers_without_their_group_take_writes_of_their_own() -> None:
-    """``writes-without-a-group`` would ask for an option in return for nothing."""
+    """``writes-without-a-group`` would demand an option for no benefit."""
     alone = {}
     for value in ("OFF", "ON"):
         files = {"my.cnf": group(super_read_only=value)}
@@ -194,16 +194,16 @@ POD_KINDS = {
 
 
 @pytest.mark.parametrize("rule", POD_KINDS)
-def test_advice_on_pods_ends_what_it_warns_of(rule: str) -> None:
-    """People would change a manifest for nothing."""
+def test_advice_on_pods_prevents_the_harm(rule: str) -> None:
+    """The suggested change to a manifest would have no effect."""
     *texts, fault = POD_KINDS[rule]
     assert [rule in findings({"db.yaml": text}) for text in texts] == [True, False]
     harms_s = []
-    for text in texts:  # without sites of the user's, which would end the zones
-        made = sengu.parse_design(drafted(Deployment(read({"db.yaml": text}))))
-        (host,) = masters_of(made.spec)
-        struck = fault.format(host=host, site=made.spec.hosts[host].site)
-        harms_s.append(harm_s(f"{struck} at 60s for 10min", made))
+    for text in texts:  # without --site, which would override the zones
+        result = sengu.parse_design(drafted(Deployment(read({"db.yaml": text}))))
+        (host,) = masters_of(result.spec)
+        struck = fault.format(host=host, site=result.spec.hosts[host].site)
+        harms_s.append(harm_s(f"{struck} at 60s for 10min", result))
     assert harms_s[0] - harms_s[1] > 60
 
 
@@ -266,6 +266,6 @@ NOT_SIMULATED = {
 
 
 def test_the_advice_of_each_rule_is_tried() -> None:
-    """A rule would be added whose advice nobody has followed."""
+    """A rule could be added without a test of its advice."""
     tried = {name.partition(",")[0] for name in ADVICE}
     assert tried | ELSEWHERE | {*chain(*NOT_SIMULATED.values())} == {rule.name for rule in RULES}

@@ -1,4 +1,4 @@
-"""Ordinary files that are right get no finding, and the traps in others get theirs."""
+"""Correct files get no findings, and files with a known pitfall get the right one."""
 
 from __future__ import annotations
 
@@ -42,28 +42,28 @@ sentinel known-sentinel shop 192.0.2.33 26379 bb
 
 
 def section(lines: str, port: int = 5432, options: str = "check") -> str:
-    """A section with two servers."""
+    """Return a section of HAProxy with two servers."""
     servers = "".join(
         f"    server s{host} 192.0.2.{host}:{port} {options}\n" for host in ("11", "12")
     )
     return f"listen further\n{lines}\n{servers}"
 
 
-def address(more: str, vip: str = "192.0.2.100", router: int = 51) -> str:
-    """A host of keepalived; ``more`` are lines of its instance."""
+def address(extra: str, vip: str = "192.0.2.100", router: int = 51) -> str:
+    """Return a keepalived file with extra lines in its instance."""
     return (
         'vrrp_script alive { script "killall -0 haproxy"\n weight {weight}\n }\n'
         f"vrrp_instance VI {{\n virtual_router_id {router}\n track_script {{ alive }}\n"
-        f" virtual_ipaddress {{ {vip}/24 dev e0 }}\n {more}\n}}"
+        f" virtual_ipaddress {{ {vip}/24 dev e0 }}\n {extra}\n}}"
     ).replace("{weight}", "0")
 
 
 def found(versions: dict[str, str] | None = None, **files: str) -> set[str]:
-    """The rules that errors and warnings are of."""
+    """Return the names of the rules that report errors or warnings."""
     read = [parse_configs(text, name) for name, text in files.items()]
     assert all(read), "a file is taken for nothing that sengu knows"
-    findings = check_configs([config for one in read for config in one], versions=versions)
-    return {one.rule.name for one in findings if one.rule.level != "notice"}
+    findings = check_configs([config for finding in read for config in finding], versions=versions)
+    return {finding.rule.name for finding in findings if finding.rule.level != "notice"}
 
 
 ROLE = (
@@ -173,10 +173,10 @@ RIGHT = {
 }
 
 
-@pytest.mark.filterwarnings("ignore:.*its default counts")
+@pytest.mark.filterwarnings("ignore:.*using its default")
 @pytest.mark.parametrize("name", RIGHT)
-def test_what_is_right_gets_no_finding(name: str) -> None:
-    """A build would fail for nothing, and people would change what is right."""
+def test_correct_files_get_no_finding(name: str) -> None:
+    """A false positive would fail a build, and users would change correct settings."""
     assert found(**{"patroni": PATRONI, **RIGHT[name]}) == set()
 
 
@@ -291,8 +291,8 @@ TRAPS = {
 
 
 @pytest.mark.parametrize("name", TRAPS)
-def test_a_trap_is_found(name: str) -> None:
-    """Somebody would learn of it in an outage."""
+def test_a_pitfall_is_found(name: str) -> None:
+    """The problem would first show in an outage."""
     rule, files = TRAPS[name]
     assert rule in found(**files)
 
@@ -300,7 +300,9 @@ def test_a_trap_is_found(name: str) -> None:
 def test_hosts_without_a_priority_have_the_same() -> None:
     """Two of three hosts would take the address at the same moment."""
     texts = {"one": "priority 150", "two": "", "three": ""}
-    configs = [one for name, more in texts.items() for one in parse_configs(address(more), name)]
+    configs = [
+        entry for name, extra in texts.items() for entry in parse_configs(address(extra), name)
+    ]
     (finding,) = check_configs(configs)
     assert (finding.rule.name, finding.place) == ("equal-priority", "three:4")
 
@@ -312,41 +314,43 @@ def test_a_version_brings_its_defaults() -> None:
     assert found({"mysql": "5.6.51"}, server=server) == {"log-not-synced"}
 
 
-def test_an_old_redis_is_told_its_own_words() -> None:
-    """Redis before 5 would end with "Bad directive" once the advice is written down."""
+def test_advice_uses_the_option_names_of_the_version() -> None:
+    """Redis before 5 would exit with "Bad directive" after the advice is applied."""
     configs = [*parse_configs(WATCH, "watch"), *parse_configs("appendonly yes", "redis")]
     for version, word in {
         "3.0.6": "min-slaves-to-write 1",
         "7.0": "min-replicas-to-write 1",
     }.items():
         (finding,) = (
-            one
-            for one in check_configs(configs, versions={"redis": version})
-            if one.rule.name == "cut-off-master-takes-writes"
+            entry
+            for entry in check_configs(configs, versions={"redis": version})
+            if entry.rule.name == "cut-off-master-takes-writes"
         )
         assert word in finding.breach.instead
 
 
-def test_a_value_that_is_not_understood_is_told_once() -> None:
-    """Several rules ask for it, and the same note would come again and again."""
+def test_an_invalid_value_is_reported_once() -> None:
+    """Several rules read the value, and each would repeat the same note."""
     with pytest.warns(UserWarning, match="'ttl' is no time") as noted:
         found(patroni="scope: a\nttl: ${TTL}\nconsul: {host: a}", haproxy=HAPROXY)
     assert len(noted) == 1
 
 
 def test_a_name_cannot_colour_the_terminal(tmp_path: Path) -> None:
-    """A file of a stranger could write over what the terminal shows."""
+    """An untrusted file could inject terminal escape sequences."""
     path = tmp_path / "sentinel.conf"
     path.write_text(WATCH.replace("shop", "\x1b[31mshop").replace(" 2\n", " 3\n", 1))
-    told = str(sengu.check(path))
-    assert "[31mshop: 3 known" in told and "\x1b" not in told
+    output = str(sengu.check(path))
+    assert "[31mshop: 3 known" in output and "\x1b" not in output
 
 
 @pytest.mark.parametrize("net", ["192.0.2.", "fd00:1::"])
 def test_a_site_with_the_majority_is_found_by_any_address(net: str) -> None:
-    """Its loss would end all failover, and only users of IPv4 would be told."""
+    """The finding would be reported only for IPv4 addresses."""
     servers = ", ".join(f'"{net}{number}"' for number in (11, 12, 21))
     agent = f"server = true\nbootstrap_expect = 3\nretry_join = [{servers}]\n"
     sites = {f"{net}1*": "east", f"{net}2*": "west"}
-    names = {one.rule.name for one in check_configs(parse_configs(agent, "consul.hcl"), sites)}
+    names = {
+        finding.rule.name for finding in check_configs(parse_configs(agent, "consul.hcl"), sites)
+    }
     assert "majority-at-one-site" in names

@@ -1,4 +1,4 @@
-"""No option that a design knows is lost between a real program's file and the design."""
+"""Every option that a design supports survives the import from a real program's file."""
 
 from __future__ import annotations
 
@@ -295,31 +295,31 @@ ELSEWHERE = {"read-only", "super-read-only", "daemon"}
 
 
 def block(spec: DesignSpec, path: tuple[str, ...]) -> Any:
-    found: Any = spec
+    section: Any = spec
     for key in path:
-        found = found[key] if isinstance(found, dict) else getattr(found, key)
-    return found
+        section = section[key] if isinstance(section, dict) else getattr(section, key)
+    return section
 
 
 @pytest.mark.parametrize("name", FILES)
-def test_each_option_reaches_the_design_and_finds_back(name: str) -> None:
-    """A setting would be passed over in silence, and a default decide what a failure costs."""
+def test_each_option_round_trips(name: str) -> None:
+    """A setting would be ignored silently, and a default would decide the outcome."""
     files, tables = FILES[name]
-    configs = [one for file, text in files.items() for one in parse_configs(text, file)]
+    configs = [entry for file, text in files.items() for entry in parse_configs(text, file)]
     text = drafted(Deployment(configs))
     spec = sengu.parse_design(text).spec
     text = text.replace('"', "")
     assert "No value that sengu understands" not in text
     for path, table in tables.items():
-        found = {key: words for key, words in file_options(table, block(spec, path))}
-        lost = {option.key for option in table.values()} - ELSEWHERE - {*found}
+        actual = {key: words for key, words in file_options(table, block(spec, path))}
+        lost = {option.key for option in table.values()} - ELSEWHERE - {*actual}
         assert not lost, f"{path}: {lost}"
-        for key, words in found.items():
+        for key, words in actual.items():
             read = table[words[0]].read(Directive(words, Mark("", 1, 1)))
             assert f"{key}: {read}" in text, path
 
 
-def test_a_backup_server_stays_one() -> None:
+def test_a_backup_server_stays_a_backup() -> None:
     """Applications would use it from the start, and its failure would count."""
     files = {"patroni.yml": PATRONI, "haproxy.cfg": HAPROXY}
     text = drafted(Deployment([parse_configs(text, file)[0] for file, text in files.items()]))
@@ -327,8 +327,8 @@ def test_a_backup_server_stays_one() -> None:
     assert section.backup == ("db2",)
 
 
-def test_what_cannot_be_taken_over_is_named() -> None:
-    """Somebody would trust a design that lacks what his files say."""
+def test_unsupported_options_are_reported() -> None:
+    """Users would trust a design that lacks some of their settings."""
     files = {"my.cnf": MYSQL, "monitor.sh": f"{MONITOR.rstrip()} --daemon=start --exec-after=/x"}
     text = drafted(Deployment([parse_configs(text, file)[0] for file, text in files.items()]))
     unsimulated = text.partition("not-simulated:")[2]

@@ -1,4 +1,4 @@
-"""Configuration files as people have them: saved, copied, wrapped, and made of templates."""
+"""Real-world configuration files: in any encoding, copied, embedded, or as templates."""
 
 from __future__ import annotations
 
@@ -19,7 +19,7 @@ from sengu.models.mysql.config import mysql_servers
 
 
 def read(folder: Path, name: str, text: str | bytes) -> list[Config]:
-    """What a file of this text is read as."""
+    """Return the configurations in a file with this text."""
     path = folder / name
     path.write_bytes(text if isinstance(text, bytes) else text.encode())
     return read_configs(str(path))
@@ -29,7 +29,7 @@ PATRONI = "# don’t touch – it works\nscope: shop\nname: db1\n"
 
 
 def embedded_configs(text, name):
-    """The configurations inside manifests, without the manifests themselves."""
+    """Return the configurations inside manifests, without the manifests themselves."""
     return [config for config in parse_configs(text, name) if not isinstance(config, Manifest)]
 
 
@@ -73,8 +73,10 @@ def test_a_file_is_read_as_it_was_saved(data: bytes, tmp_path: Path) -> None:
         ("hosts", "127.0.0.1 localhost\n192.0.2.11 db1 # first\n", "/etc/hosts"),
     ],
 )
-def test_a_program_is_told_by_its_file(name: str, text: str, program: str, tmp_path: Path) -> None:
-    """The file of a known program would be refused as a design, or as nobody's."""
+def test_a_program_is_detected_from_its_file(
+    name: str, text: str, program: str, tmp_path: Path
+) -> None:
+    """A known program's file would be rejected as an invalid design or an unknown file."""
     assert [config.program.name for config in read(tmp_path, name, text)] == [program]
 
 
@@ -92,18 +94,18 @@ def test_a_program_is_told_by_its_file(name: str, text: str, program: str, tmp_p
         ),
         (
             '{"datacenter": {% if a %}"b"{% endif %}, {% if c %}1{% endif %}',
-            "a template that is broken or leaves",
+            "a template that is invalid or has",
         ),
     ],
 )
-def test_what_cannot_be_read_is_called_by_its_name(text: str, told: str, tmp_path: Path) -> None:
-    """The message would speak of a missing bracket, or of a value at some line."""
-    with pytest.raises(SpecError, match=told):
+def test_an_unreadable_file_gets_a_specific_error(text: str, message: str, tmp_path: Path) -> None:
+    """The message would blame a missing bracket or an arbitrary line."""
+    with pytest.raises(SpecError, match=message):
         read(tmp_path, "file", text)
 
 
 def test_a_file_of_another_program_is_left_out(tmp_path: Path) -> None:
-    """One file that sengu does not know would keep people from a design of all others."""
+    """One unknown file would prevent a design from all the others."""
     for name, text in {"nginx.conf": "worker_processes 1;\n", "patroni.yml": PATRONI}.items():
         (tmp_path / name).write_text(text)
     text = draft(tmp_path / "nginx.conf", tmp_path / "patroni.yml")
@@ -114,7 +116,7 @@ def test_a_file_of_another_program_is_left_out(tmp_path: Path) -> None:
         draft(tmp_path / "nginx.conf")
 
 
-def test_the_log_of_a_web_server_is_no_list_of_hosts(tmp_path: Path) -> None:
+def test_an_access_log_is_not_a_hosts_file(tmp_path: Path) -> None:
     """Each line begins with an address, as in /etc/hosts."""
     line = '192.0.2.1 - - [23/Dec/2026:00:50:20 +0000] "GET / HTTP/1.1" 200 5\n'
     with pytest.raises(SpecError, match="this is a log"):
@@ -134,7 +136,7 @@ data:
 
 
 def test_the_files_in_a_config_map_are_read_at_their_lines() -> None:
-    """Who runs Redis in Kubernetes would have to copy the files out of it first."""
+    """Kubernetes users would have to extract the files from the ConfigMap first."""
     (config,) = embedded_configs(MANIFEST, "redis.yaml")
     (monitor,) = config.root.each("sentinel")
     assert (config.program.name, monitor.mark.source, monitor.mark.line) == (
@@ -145,9 +147,9 @@ def test_the_files_in_a_config_map_are_read_at_their_lines() -> None:
 
 
 def test_a_secret_is_decoded() -> None:
-    """The letters of base64 are no configuration."""
-    held = b64encode(b"scope: shop\nname: db1\n").decode()
-    secret = f"apiVersion: v1\nkind: Secret\ndata: {{patroni.yml: {held}}}\n"
+    """Base64 text would not be recognised as configuration."""
+    embedded = b64encode(b"scope: shop\nname: db1\n").decode()
+    secret = f"apiVersion: v1\nkind: Secret\ndata: {{patroni.yml: {embedded}}}\n"
     assert [config.program.name for config in embedded_configs(secret, "a.yml")] == ["Patroni"]
 
 
@@ -174,7 +176,7 @@ services:
 
 
 def test_containers_have_their_settings_in_docker_compose() -> None:
-    """The variables of Patroni, and the options of Redis, would count for nothing."""
+    """Patroni's variables and Redis' command-line options would be ignored."""
     configs = Deployment(parse_configs(COMPOSE, "docker-compose.yml")).configs
     patroni, redis, proxy, sentinel = configs
     assert (proxy.program.name, proxy.hosts) == ("HAProxy", ("proxy",))
@@ -182,7 +184,7 @@ def test_containers_have_their_settings_in_docker_compose() -> None:
     assert (patroni.hosts, redis.hosts) == (("db1",), ("cache",))
     assert patroni.root.values("etcd3", "hosts") == ("etcd1:2379,etcd2:2379",)
     assert patroni.root.values("restapi", "listen") == ("0.0.0.0:8008",)
-    assert [one.words for one in redis.root.inside] == [
+    assert [config.words for config in redis.root.inside] == [
         ("replicaof", "first", "6379"),
         ("save", ""),
         ("appendonly", "no"),
@@ -200,9 +202,9 @@ def test_containers_have_their_settings_in_docker_compose() -> None:
         ("services: {web: {image: nginx}}\n", "docker-compose file .*such as patroni.yml"),
     ],
 )
-def test_what_holds_no_settings_is_called_by_its_name(text: str, told: str) -> None:
-    """The message would speak of a design with 220 wrong keys."""
-    with pytest.raises(SpecError, match=told):
+def test_a_file_without_settings_gets_a_specific_error(text: str, message: str) -> None:
+    """The message would describe a design with 220 unknown keys."""
+    with pytest.raises(SpecError, match=message):
         parse_configs(text, "cluster.yaml")
 
 
@@ -213,7 +215,7 @@ def test_a_patroni_file_is_not_taken_for_chart_values() -> None:
 
 
 def test_each_document_of_a_file_is_read() -> None:
-    """The second of two servers would be gone, or the whole file be called invalid."""
+    """The second of two servers would be lost, or the whole file rejected."""
     configs = parse_configs("---\nscope: shop\nname: db1\n---\nscope: shop\nname: db2\n", "a.yml")
     assert [config.root.values("name") for config in configs] == [("db1",), ("db2",)]
 
@@ -232,8 +234,8 @@ restapi:
 """
 
 
-def test_of_a_template_only_what_is_certain_is_read() -> None:
-    """A condition's value would be shown as if it held, or the file be called no YAML."""
+def test_only_unconditional_template_lines_are_read() -> None:
+    """A conditional value would be shown as a fact, or the file rejected as invalid YAML."""
     (config,) = parse_configs(TEMPLATE, "patroni.yml.j2")
     assert config.root.last("etcd3") is None
     assert config.root.values("bootstrap", "dcs", "ttl") == ("40",)
@@ -257,19 +259,19 @@ def test_of_a_template_only_what_is_certain_is_read() -> None:
     ids=["Helm", "Puppet", "one value", "the end", "Terraform", "Mustache", "Perl", "two"],
 )
 def test_templates_of_all_kinds(text: str, left: str) -> None:
-    """Only Ansible's would be known, or lines be counted wrong."""
+    """Only Ansible's templates would be supported, or line numbers would be wrong."""
     assert strip_template(text).text == left
 
 
-def test_a_template_that_breaks_off_is_called_one() -> None:
-    """People would look for a missing bracket in a file that has all of them."""
+def test_an_invalid_template_is_reported_as_a_template() -> None:
+    """Users would look for a missing bracket in a file that has none missing."""
     text = '{"server": true, "retry_join":\n{% if a %}\n["b"],\n{% endif %}\n"ui": true}'
-    with pytest.raises(SpecError, match="a template that is broken or leaves too much open"):
+    with pytest.raises(SpecError, match="a template that is invalid or has too many unknowns"):
         parse_configs(text, "consul.json.j2")
 
 
-def test_keepalived_has_names_for_values() -> None:
-    """The priority of each host would seem to be left open."""
+def test_keepalived_variables_are_expanded() -> None:
+    """Each host's priority would appear to be a placeholder."""
     (config,) = parse_configs("$P=90\nvrrp_instance a {\n priority $P\n nopreempt ${Q}\n}", "a")
     assert config.root.values("vrrp_instance", "priority") == ("90",)
     assert config.root.values("vrrp_instance", "nopreempt") == ("${Q}",)
@@ -280,20 +282,20 @@ def test_keepalived_has_names_for_values() -> None:
     ["192.0.2.11", "db1.example", "x1.example", "%h", "3000", "a$b", "[::1]:5432", "[fe80::a]"],
 )
 def test_ordinary_words_are_no_placeholders(word: str) -> None:
-    """A host or a number that the file does say would be called assumed."""
+    """A host or number that the file states would be marked as assumed."""
     assert not is_placeholder(word)
 
 
-def test_an_include_never_finds_a_stranger(tmp_path: Path) -> None:
-    """The master of another shop, in a file of the same folder, would be that of the design."""
+def test_an_include_never_matches_an_unrelated_file(tmp_path: Path) -> None:
+    """The design would get its master from an unrelated file in the same directory."""
     (tmp_path / "other.conf").write_text("replicaof 192.0.2.99 6379\n")
     (config,) = read(tmp_path, "redis.conf", "appendonly yes\ninclude /nowhere/conf.d/*.conf\n")
-    assert [one.words[0] for one in config.root.inside] == ["appendonly"]
+    assert [entry.words[0] for entry in config.root.inside] == ["appendonly"]
     assert "redis.conf:2: not read: /nowhere/conf.d/*.conf, which is not here" in config.unread[0]
 
 
 def test_a_copy_of_a_hosts_files_includes_its_own(tmp_path: Path) -> None:
-    """The files of this machine would count for another one, or none."""
+    """The include would resolve to this machine's files, or to none."""
     folder = tmp_path / "db1/etc/mysql"
     (folder / "conf.d").mkdir(parents=True)
     (folder / "conf.d/a.cnf").write_text("[mysqld]\nserver_id = 5\n")
@@ -312,11 +314,11 @@ def test_the_files_of_a_folder_are_one_server() -> None:
     }
     configs = [config for name, text in texts.items() for config in parse_configs(text, name)]
     servers = [*mysql_servers(Deployment(configs))]
-    assert [one.last("server-id").value for one in servers] == ["2", "4", "5"]  # type: ignore[union-attr]
+    assert [entry.last("server-id").value for entry in servers] == ["2", "4", "5"]  # type: ignore[union-attr]
 
 
-def test_what_was_set_in_the_running_server_counts() -> None:
-    """MySQL Shell writes the options of a cluster there, and nowhere else."""
+def test_persisted_variables_are_read() -> None:
+    """MySQL Shell writes the options of a cluster only to mysqld-auto.cnf."""
     text = """{"Version": 1, "mysql_server": {"group_replication_consistency": {"Value": "BEFORE",
     "Metadata": {"User": "a"}}, "mysql_server_static_options": {"server_id": {"Value": "7"}}}}"""
     (config,) = parse_configs(text, "mysqld-auto.cnf")
@@ -324,11 +326,11 @@ def test_what_was_set_in_the_running_server_counts() -> None:
     assert config.root.values("mysqld", "server-id") == ("7",)
 
 
-def test_includes_end(tmp_path: Path) -> None:
-    """Two files that include each other, or all files of a folder, would take minutes."""
+def test_includes_are_bounded(tmp_path: Path) -> None:
+    """Two files that include each other, or a whole directory, would take minutes."""
     (tmp_path / "b.conf").write_text("include a.conf\nport 2\n")
     (config,) = read(tmp_path, "a.conf", "appendonly yes\ninclude b.conf\n")
-    assert [one.words for one in config.root.inside] == [("appendonly", "yes"), ("port", "2")]
+    assert [entry.words for entry in config.root.inside] == [("appendonly", "yes"), ("port", "2")]
     assert config.unread[0].endswith("b.conf:1: not read: a.conf, which includes this file")
     for number in range(12):
         (tmp_path / f"{number}.conf").write_text("include *.conf\n")
@@ -351,7 +353,7 @@ def test_deep_files_are_refused_in_a_line(name: str, text: str) -> None:
 
 
 def test_a_tag_may_leave_its_indentation_to_the_next_line() -> None:
-    """Templates that Ansible renders well would be refused, as if their indentation were wrong."""
+    """Templates that Ansible renders correctly would be rejected for their indentation."""
     text = """\
 scope: shop
 bootstrap:
@@ -399,18 +401,18 @@ bootstrap:
         ),
     ],
 )
-def test_what_is_no_configuration_is_called_by_its_name(
-    name: str, text: str, told: str, tmp_path: Path
+def test_logs_and_tables_get_a_specific_error(
+    name: str, text: str, message: str, tmp_path: Path
 ) -> None:
-    """Who gives the log of an outage would read a list of programs, and not how to go on."""
+    """A user who passes a log would get a list of programs instead of the next step."""
     file = tmp_path / name
     file.write_text(text, encoding="utf-8")
-    with pytest.raises(SpecError, match=told):
+    with pytest.raises(SpecError, match=message):
         read_configs(str(file))
 
 
-def test_an_empty_file_is_left_out_as_that(tmp_path: Path) -> None:
-    """Somebody would look for an error in a design that is not there."""
+def test_an_empty_file_is_reported_as_empty(tmp_path: Path) -> None:
+    """Users would look for an error in a design that does not exist."""
     (tmp_path / "a.yaml").touch()
     (tmp_path / "redis.conf").write_text("appendonly yes\n", encoding="utf-8")
     text = draft(tmp_path / "a.yaml", tmp_path / "redis.conf")

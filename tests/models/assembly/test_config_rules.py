@@ -1,4 +1,4 @@
-"""Each rule on configuration files that break it, and on others that just keep it."""
+"""Each rule, on files that violate it and on files that narrowly satisfy it."""
 
 from __future__ import annotations
 
@@ -17,11 +17,11 @@ from tests.support.config_rule_cases import (
 
 
 def found(texts: Mapping[str, str]) -> dict[str, str]:
-    """What each rule finds, by its name."""
+    """Return the findings by rule name."""
     read = [parse_configs(text, name) for name, text in texts.items()]
     assert all(read), "a file is taken for nothing that sengu knows"
-    configs = [config for one in read for config in one]
-    return {one.rule.name: one.breach.values for one in check_configs(configs, SITES)}
+    configs = [config for finding in read for config in finding]
+    return {finding.rule.name: finding.breach.values for finding in check_configs(configs, SITES)}
 
 
 @pytest.mark.parametrize(
@@ -32,54 +32,56 @@ def found(texts: Mapping[str, str]) -> dict[str, str]:
         "      socketTimeout: 30",
     ],
 )
-def test_the_pool_may_have_the_drivers_time_outs(options: str) -> None:
-    """An application would be told to set what it has set."""
+def test_the_pool_may_set_the_driver_timeouts(options: str) -> None:
+    """An application would be advised to set what it already sets."""
     url = "jdbcUrl=jdbc:postgresql://db1/shop"
     assert "no-socket-timeout" not in found({"application": f"#{url}\n{url}\n{options}\n"})
     assert "no-socket-timeout" in found({"application": f"{url}\n#{options}\n"})
 
 
 @pytest.mark.parametrize("name", CASES)
-def test_a_rule_sees_what_breaks_it(name: str) -> None:
-    """People would take a file for sound that leads to the outage which the rule warns of."""
+def test_a_rule_reports_a_violation(name: str) -> None:
+    """A file that causes the outage which the rule warns of would pass the check."""
     assert found(CASES[name].bad).get(name) == CASES[name].values
 
 
 @pytest.mark.parametrize("name", CASES)
-def test_a_rule_leaves_alone_what_keeps_it(name: str) -> None:
-    """People would change settings that are right, and soon stop reading the findings."""
+def test_a_rule_accepts_correct_files(name: str) -> None:
+    """Users would change correct settings, and soon stop reading the findings."""
     assert name not in found(CASES[name].good)
 
 
 @pytest.mark.parametrize("name", CASES)
-def test_a_condition_may_hold_what_a_rule_misses(name: str) -> None:
-    """A template would be told to set what it sets for those who want it."""
+def test_a_conditional_line_may_satisfy_a_rule(name: str) -> None:
+    """A template would be advised to set an option that it sets conditionally."""
     for file, text in CASES[name].good.items():
         lines = text.split("\n")
         for place, line in enumerate(lines):
             if re.search(r"\w[^{}:]*$", line):
-                held = ("{% if a %}", line, "{% endif %}")
-                made = "\n".join((*lines[:place], *held, *lines[place + 1 :]))
-                assert name not in found({**CASES[name].good, file: made}), line
+                conditional = ("{% if a %}", line, "{% endif %}")
+                variant = "\n".join((*lines[:place], *conditional, *lines[place + 1 :]))
+                assert name not in found({**CASES[name].good, file: variant}), line
 
 
-@pytest.mark.filterwarnings("ignore:.*its default counts")
+@pytest.mark.filterwarnings("ignore:.*using its default")
 @pytest.mark.parametrize("name", CASES)
-def test_a_placeholder_is_no_value(name: str) -> None:
-    """A default would be found wrong that nobody has chosen, at a line that says something else."""
+def test_a_placeholder_is_not_a_value(name: str) -> None:
+    """A finding would blame a default, at a line that sets something else."""
     for file, text in CASES[name].bad.items():
         lines = text.split("\n")
         for place, line in enumerate(lines):
             if setting := _SETTING.fullmatch(line):
-                made = "\n".join(("", *lines[:place], setting[1] + "${VALUE}", *lines[place + 1 :]))
-                configs = parse_configs(made, file)
-                at = [one.breach.mark.line for one in check_configs(configs, SITES)]
-                assert place + 2 not in at, line
+                variant = "\n".join(
+                    ("", *lines[:place], setting[1] + "${VALUE}", *lines[place + 1 :])
+                )
+                configs = parse_configs(variant, file)
+                position = [entry.breach.mark.line for entry in check_configs(configs, SITES)]
+                assert place + 2 not in position, line
 
 
 _SETTING = re.compile(r"(\s*(?!listen|requirepass)[\w.-]+[ :=]+)[^\s{}:,]+")
 
 
 def test_every_rule_is_tried() -> None:
-    """A rule would be added that finds nothing, or everything."""
+    """A rule could be added that never fires, or always does."""
     assert {rule.name for rule in RULES} == {*CASES}

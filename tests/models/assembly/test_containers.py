@@ -1,4 +1,4 @@
-"""Containers and set-up scripts: what they really start, and with which settings."""
+"""Containers and set-up scripts: the programs that they start, and their settings."""
 
 from __future__ import annotations
 
@@ -204,7 +204,7 @@ def test_a_single_cache_is_no_cluster(tmp_path):
     assert deployment.notes == ["left out: cache (a single Redis)"]
 
 
-def test_a_refused_deployment_is_never_called_sound(tmp_path, capsys):
+def test_a_refused_deployment_is_inconclusive(tmp_path, capsys):
     """`check` would print "no findings" for a cluster of which it knows one node."""
     assert main(["check", str(write(tmp_path, {"redis.conf": "cluster-enabled yes\n"}))]) == 0
     output = capsys.readouterr().out

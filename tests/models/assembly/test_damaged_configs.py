@@ -1,4 +1,4 @@
-"""Whatever a file holds, it is read, or refused in one line."""
+"""Any file is either read or refused with a one-line error."""
 
 from __future__ import annotations
 
@@ -17,23 +17,23 @@ ODD = ("${A}", "#", "0", "-1", "9" * 20, "{", "}", "\n", "5s", "[a, b]", ":", ":
 
 
 def damaged(text: str, random: Random) -> str:
-    """The text without some words, or with odd ones in their places."""
+    """Return the text with some words removed or replaced by unusual ones."""
     words = text.split(" ")
     for place in random.choices(range(len(words)), k=random.randint(1, 3)):
         words[place] = random.choice(("", *ODD, words[place][:3], words[place] * 2))
     return " ".join(words)
 
 
-@pytest.mark.filterwarnings("ignore:.*its default counts")
+@pytest.mark.filterwarnings("ignore:.*using its default")
 def test_damaged_files_end_in_no_traceback() -> None:
-    """A slip of the finger would cost the findings of all other files, or fill the memory."""
+    """A typo would hide the findings in all other files, or exhaust memory."""
     random = Random(1)
-    sets = [one for case in CASES.values() for one in (case.bad, case.good)]
+    sets = [entry for case in CASES.values() for entry in (case.bad, case.good)]
     read = 0
     for files in random.choices(sets, k=600):
         try:
             texts = {name: damaged(text, random) for name, text in files.items()}
-            configs = [one for name, text in texts.items() for one in parse_configs(text, name)]
+            configs = [entry for name, text in texts.items() for entry in parse_configs(text, name)]
         except SpecError:
             continue
         if not configs:

@@ -52,12 +52,12 @@ PODS = {"CloudNativePG": "shop-1 shop-2 shop-3"}
     ],
 )
 def test_inventory_rules_and_design_agree(
-    name: str, hosts: dict[str, str], found: set[str]
+    name: str, hosts: dict[str, str], expected: set[str]
 ) -> None:
     """Servers would be miscounted, or the rules would judge another system than is simulated."""
     deployment = deployment_of([DATA / name])
     assert (programs(deployment), summarise(deployment).uncertain) == (hosts, ())
-    assert rules(DATA / name) == found
+    assert rules(DATA / name) == expected
     design = design_of(DATA / name)
     stores = [program.host for program in design.programs() if program.system.stores_data]
     assert " ".join(stores) == next(iter(hosts.values()))
@@ -73,10 +73,10 @@ def test_inventory_rules_and_design_agree(
         ("spare-slots", "the files show 1, simulated are 2"),
     ],
 )
-def test_a_guessed_store_is_never_called_sound(
+def test_a_guessed_store_is_inconclusive(
     name: str, guess: str, capsys: pytest.CaptureFixture[str]
 ) -> None:
-    """A system that sengu made up would get "no findings"."""
+    """A system that sengu invented would get "no findings"."""
     assert main(["check", str(DATA / name)]) == 0
     out = capsys.readouterr().out
     assert out.startswith("Read as: ") and "no findings" not in out
@@ -102,10 +102,10 @@ def test_guesses_are_named(name: str, guess: str) -> None:
 def test_a_saved_design_still_says_what_was_guessed(
     tmp_path: Path, capsys: pytest.CaptureFixture[str]
 ) -> None:
-    """Whoever gets only the YAML would take its numbers for those of the real system."""
+    """A reader of the YAML alone would mistake its numbers for those of the real system."""
     saved = write(tmp_path, {"saved.yaml": sengu.draft(DATA / "one-proxy")}) / "saved.yaml"
-    for given in (saved, DATA / "one-proxy"):
-        assert main(["inject", str(given), "--fault", "down front at 5s", "--until", "10s"]) == 0
+    for source in (saved, DATA / "one-proxy"):
+        assert main(["inject", str(source), "--fault", "down front at 5s", "--until", "10s"]) == 0
         err = capsys.readouterr().err
         assert err.startswith("sengu: Read as: Galera on ga, gb, gc (MariaDB 11.4, compose.yaml)")
         assert err.count("Read as") == 1
@@ -120,8 +120,8 @@ def test_provenance_reaches_the_json(tmp_path: Path, capsys: pytest.CaptureFixtu
     (provenance,) = json.loads(capsys.readouterr().out)["provenance"]
     assert provenance["not_simulated"] == ["my[1].cnf: innodb-doublewrite"]
     assert not provenance["conclusive"] and "app1" in provenance["assumed_hosts"]
-    shown = sengu.design(saved).yaml
-    assert sengu.parse_design(shown).spec.provenance == sengu.design(saved).spec.provenance
+    output = sengu.design(saved).yaml
+    assert sengu.parse_design(output).spec.provenance == sengu.design(saved).spec.provenance
 
 
 def test_downtime_of_assumed_parts_is_separated() -> None:
@@ -141,8 +141,10 @@ def test_compose_gives_options_and_versions() -> None:
 
 
 def test_rules_use_the_version_and_members_of_the_design() -> None:
-    """A rule would say "a minute" where the trial waits an hour, or send a node to itself."""
-    (late,) = (one for one in sengu.check(DATA / "mysql-5.6") if "notice-late" in one.rule.name)
+    """A rule would report a minute where the trial waits an hour, or point a node at itself."""
+    (late,) = (
+        finding for finding in sengu.check(DATA / "mysql-5.6") if "notice-late" in finding.rule.name
+    )
     assert design_of(DATA / "mysql-5.6").mysql["mysql"].net_timeout_ns == 3600 * 10**9
     assert "3600 (default)" in late.breach.values and "MASTER_HEARTBEAT" in late.breach.instead
     (alone,) = sengu.check(DATA / "advice-names-itself")
@@ -285,7 +287,7 @@ def test_ansible_renders_templates_for_the_hosts_of_their_play(tmp_path: Path) -
     deployment = deployment_of([write(tmp_path, ANSIBLE)])
     assert programs(deployment) == {"Patroni": "pg1 pg2", "etcd": "192.0.2.9"}
     assert "ttl: 40s" in (text := drafted(deployment)) and "patroni.yml.j2:14" in text
-    (single,) = (one for one in sengu.check(tmp_path) if one.rule.name == "single-member")
+    (single,) = (entry for entry in sengu.check(tmp_path) if entry.rule.name == "single-member")
     assert single.breach.mark.line == 10
     assert "staging/hosts (another inventory" in deployment.unread[0]
     assert "do not define from_a_fact" in text
@@ -318,14 +320,14 @@ def test_the_production_overlay_is_applied(patch: str, tmp_path: Path) -> None:
         "prod/kustomization.yaml": f"resources: [../base]\n{patch}",
         **({"prod/more.yaml": f"{CLUSTER}  instances: 3\n"} if "more" in patch else {}),
     }
-    whole = deployment_of([write(tmp_path, files)])
-    assert programs(whole) == programs(deployment_of([tmp_path / "prod"])) == PODS
-    assert "failover-delay: 7s" in drafted(whole)
-    assert "dev/kustomization.yaml (another overlay" in whole.unread[0]
+    text = deployment_of([write(tmp_path, files)])
+    assert programs(text) == programs(deployment_of([tmp_path / "prod"])) == PODS
+    assert "failover-delay: 7s" in drafted(text)
+    assert "dev/kustomization.yaml (another overlay" in text.unread[0]
 
 
 def test_helm_conditions_follow_the_values(tmp_path: Path) -> None:
-    """A cluster behind a switch would get the pods of the other branch; an open count no mark."""
+    """A conditional cluster would get the other branch's pods, or an unknown count no warning."""
     template = (
         f"{CLUSTER}  {{{{- if .Values.ha }}}}\n  instances: {{{{ .Values.pods | default 3 }}}}\n"
         "  {{- else }}\n  instances: 1\n  {{- end }}\n"
@@ -361,7 +363,7 @@ ORDINARY = {
 def test_an_option_is_reported_unless_it_is_used_or_harmless(
     name: str, line: str, reported: str, tmp_path: Path
 ) -> None:
-    """An option that nobody foresaw would be dropped in silence, or be lost in a flood."""
+    """An unforeseen option would be dropped silently, or buried among harmless ones."""
     assert left_out(deployment_of([write(tmp_path, {name: ORDINARY[name]})])) == []
     write(tmp_path, {name: f"{ORDINARY[name]}{line}\n"})
     assert left_out(deployment_of([tmp_path])) == [f"{name}: {reported}"]
@@ -375,7 +377,7 @@ def test_an_option_is_reported_unless_it_is_used_or_harmless(
     ],
 )
 def test_settings_behind_reported_outages_are_named(name: str, reported: str) -> None:
-    """The answer would look as sure as one that knows the setting."""
+    """The result would look as certain as one that takes the setting into account."""
     assert reported in "\n".join(left_out(deployment_of([DATA / name])))
 
 
@@ -409,7 +411,7 @@ def test_sentinels_below_their_quorum(tmp_path: Path) -> None:
 
 
 def test_a_template_of_services_brings_consul_template() -> None:
-    """The design would lack the program that ends for good while Consul is away."""
+    """The design would lack consul-template, which exits while Consul is unavailable."""
     design = design_of(DATA / "consul-template")
     assert design.names and design.names.consul_template.restart is None
     assert design.applications["app"].calls["api"].resolver == "system"
@@ -424,7 +426,7 @@ def test_haproxy_without_database_servers_adds_none(name: str) -> None:
 
 
 def test_check_lists_unused_options(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
-    """Whoever only runs check would never hear of an option that sengu ignores."""
+    """Users who only run `check` would never learn that sengu ignores an option."""
     text = "appendonly yes\nrepl-timeout 30\nmaxclients 9\nrepl-backlog-tll 1\n"
     assert main(["check", str(write(tmp_path, {"redis.conf": text}))]) == 0
     assert "not simulated: redis.conf: repl-backlog-tll\n" in capsys.readouterr().err
@@ -576,7 +578,7 @@ def test_assumed_hosts_are_marked_in_the_design() -> None:
 
 
 def test_different_image_tags_are_a_guess(tmp_path: Path) -> None:
-    """One container's version would stand for all, without a word."""
+    """One container's version would silently apply to all."""
     folder = write(tmp_path, COMPOSED["Dockerfile and replicas"][0])
     guesses = summarise(deployment_of([folder])).guesses
     assert "that all run Redis 7.2.4 (compose.yaml:2)" in guesses

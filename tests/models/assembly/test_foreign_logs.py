@@ -1,4 +1,4 @@
-"""Whoever gives a log in place of a configuration is told whose log it is."""
+"""A log that is passed instead of a configuration file is identified with its program."""
 
 from __future__ import annotations
 
@@ -21,7 +21,7 @@ LINES = {
 
 
 @pytest.mark.parametrize("program", LINES)
-def test_a_log_is_told_from_a_configuration(program: str) -> None:
-    """People would look for a mistake in a file that is none of the program's settings."""
+def test_a_log_is_distinguished_from_a_configuration(program: str) -> None:
+    """Users would look for a mistake in a file that holds no settings."""
     text = f"Jan  2 03:04:05 db1 {LINES[program]}\n" * 3
     assert f"this is a log of {program};" in describe_non_config(text, "messages")

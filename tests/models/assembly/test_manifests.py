@@ -41,24 +41,24 @@ RESOURCES = {
 
 @pytest.mark.parametrize("operator", RESOURCES)
 def test_a_resource_is_the_cluster_that_its_operator_makes(operator: str) -> None:
-    """Whoever has no file of PostgreSQL would get no answer, or that of another cluster."""
+    """Users without PostgreSQL's own files would get no result, or that of another cluster."""
     design = design_of(RESOURCES[operator])
     servers = design.postgresql["orders"]
     assert len(servers.hosts) == 3
     assert len({design.hosts[host].site for host in servers.hosts}) == 3
     assert design.kubernetes is not None
     assert design.endpoint["orders"].provider == "kubernetes"
-    found = design.cloudnative_pg or design.patroni
-    assert getattr(found["orders"], "failover_delay", 20_000_000_000) == 20_000_000_000
-    assert getattr(found["orders"], "ttl", 40_000_000_000) == 40_000_000_000
+    expected = design.cloudnative_pg or design.patroni
+    assert getattr(expected["orders"], "failover_delay", 20_000_000_000) == 20_000_000_000
+    assert getattr(expected["orders"], "ttl", 40_000_000_000) == 40_000_000_000
 
 
 def test_a_single_instance_is_down_until_its_node_is_back() -> None:
-    """That is what the rule of this name says, and its advice ends."""
+    """The rule for a single instance would claim an outage, or a fix, that is not simulated."""
     text, down_s = RESOURCES["CloudNativePG"], list[float]()
     for count in (1, 3):
-        made = drafted(Deployment(parse_configs(text.replace("3", str(count)), "orders.yaml")))
-        trial = sengu.inject(sengu.parse_design(made), "down orders-1 at 60s for 10min")
+        result = drafted(Deployment(parse_configs(text.replace("3", str(count)), "orders.yaml")))
+        trial = sengu.inject(sengu.parse_design(result), "down orders-1 at 60s for 10min")
         down_s.append(trial.rows[0]["down_s"])
     alone_s, replaced_s = down_s
     assert alone_s > 10 * 60
@@ -66,7 +66,7 @@ def test_a_single_instance_is_down_until_its_node_is_back() -> None:
 
 
 def test_the_values_of_a_chart_count_with_its_defaults() -> None:
-    """The chart waits for 60 s, and nobody writes that down."""
+    """The chart's default of 60 s, which values files rarely mention, would be missed."""
     values = "redis:\n  architecture: replication\n  sentinel: {enabled: true, quorum: 2}\n"
     design = design_of(values)
     assert len(design.redis["mymaster"].hosts) == 3
@@ -76,8 +76,8 @@ def test_the_values_of_a_chart_count_with_its_defaults() -> None:
     assert pods == ("cluster-1", "cluster-2")
 
 
-def test_nobody_is_told_that_pods_are_in_zones_if_nothing_keeps_them_there() -> None:
-    """The loss of a zone would be survived on paper."""
+def test_pods_are_in_one_zone_unless_spread() -> None:
+    """The design would survive a zone loss that the real cluster does not."""
     text = RESOURCES["CloudNativePG"].replace(ZONES, "affinity: {}")
     deployment = Deployment(parse_configs(text, "orders.yaml"))
     assert "in which zones the nodes" in " ".join(left_out(deployment))
@@ -85,7 +85,7 @@ def test_nobody_is_told_that_pods_are_in_zones_if_nothing_keeps_them_there() -> 
 
 
 def test_pods_are_drained_and_not_logged_in_to() -> None:
-    """The sheet said ``ssh redis-node-0 systemctl reboot``."""
+    """The runbook would contain ``ssh redis-node-0 systemctl reboot``."""
     design = sengu.parse_design(
         drafted(Deployment(parse_configs("redis: {architecture: replication}\n", "values.yaml")))
     )
@@ -96,37 +96,39 @@ def test_pods_are_drained_and_not_logged_in_to() -> None:
         sengu.plan(design, upgrade="redis", trials=1)
 
 
-def test_kubectl_tells_where_the_pods_are() -> None:
-    """Two copies on one node would count as two that fail apart."""
+def test_kubectl_output_places_the_pods() -> None:
+    """Two replicas on one node would appear to fail independently."""
     table = (
         "NAME  IP  NODE\norders-4  10.0.0.1  n7\norders-5  10.0.0.2  n7\norders-2  10.0.0.3  n4\n"
     )
     text = RESOURCES["CloudNativePG"].replace(ZONES, "affinity: {}")
     configs = [*parse_configs(text, "orders.yaml"), *parse_configs(table, "pods.txt")]
     design = sengu.parse_design(drafted(Deployment(configs))).spec
-    assert {design.hosts[f"orders-{one}"].site for one in (4, 5)} == {"n7"}
+    assert {design.hosts[f"orders-{entry}"].site for entry in (4, 5)} == {"n7"}
     assert design.hosts["orders-2"].site == "n4"
 
 
 def test_an_upgrade_of_the_control_plane_is_a_fault_of_its_own() -> None:
-    """It stops the writes of databases that nobody has touched."""
+    """An upgrade that stops the writes of untouched databases would not be simulated."""
     design = sengu.parse_design(drafted(deployment_of(**{"a.yaml": RESOURCES["Zalando"]})))
-    tried = {one.name: one.orders for one in possible_faults(design.spec, REPAIRED_NS)}
+    tried = {entry.name: entry.orders for entry in possible_faults(design.spec, REPAIRED_NS)}
     assert {"drain orders-0", "evict orders-0"} <= tried.keys()
-    found = sengu.inject(design, [*tried["upgrade kubernetes"]], until="35min")
-    assert found.rows[0]["down_s"] > 1700
+    result = sengu.inject(design, [*tried["upgrade kubernetes"]], until="35min")
+    assert result.rows[0]["down_s"] > 1700
     failsafe = ["patroni.orders.failsafe-mode=yes"]
-    found = sengu.inject(design, [*tried["upgrade kubernetes"]], until="5min", settings=failsafe)
-    assert found.rows[0]["down_s"] == 0
+    result = sengu.inject(design, [*tried["upgrade kubernetes"]], until="5min", settings=failsafe)
+    assert result.rows[0]["down_s"] == 0
 
 
 def deployment_of(**texts: str) -> Deployment:
-    return Deployment([one for name, text in texts.items() for one in parse_configs(text, name)])
+    return Deployment(
+        [entry for name, text in texts.items() for entry in parse_configs(text, name)]
+    )
 
 
 def found_in(*texts: str) -> set[str]:
-    configs = [one for text in texts for one in parse_configs(text, "orders.yaml")]
-    return {one.rule.name for one in check_configs(configs)}
+    configs = [finding for text in texts for finding in parse_configs(text, "orders.yaml")]
+    return {finding.rule.name for finding in check_configs(configs)}
 
 
 def cnpg(spec: str) -> str:
@@ -140,13 +142,13 @@ PINNED = (
 
 
 def test_pods_that_are_pinned_to_a_zone_are_not_spread() -> None:
-    """The loss of that zone would be survived on paper."""
+    """The design would survive a zone loss that the real cluster does not."""
     design = design_of(cnpg(f"instances: 3, affinity: {{{PINNED}}}, {ZONES}"))
-    assert {one.site for one in design.hosts.values() if one.pod} == {"a"}
+    assert {entry.site for entry in design.hosts.values() if entry.pod} == {"a"}
 
 
-def test_more_pods_than_zones_share_these() -> None:
-    """Five pods got five zones, which no region has."""
+def test_surplus_pods_share_zones() -> None:
+    """Five pods would get five zones instead of three."""
     assert len(design_of(cnpg(f"instances: 5, {ZONES}")).sites) == 3
 
 
@@ -158,10 +160,10 @@ def test_values_may_repeat_the_default_of_their_chart() -> None:
 
 def test_options_are_read_where_the_resource_has_them() -> None:
     """An old way to ask for synchronous replicas would be simulated as none."""
-    said = (
+    settings = (
         "instances: 3, maxSyncReplicas: 1, stopDelay: 60, primaryLease: {leaseDurationSeconds: 9}"
     )
-    cluster = design_of(cnpg(said)).cloudnative_pg["orders"]
+    cluster = design_of(cnpg(settings)).cloudnative_pg["orders"]
     assert (cluster.stop_delay, cluster.lease_duration) == (60 * 10**9, 9 * 10**9)
     assert cluster.synchronous is not None
     assert cluster.synchronous.data_durability == "preferred"
@@ -196,9 +198,9 @@ BUDGET = HEAD.format("policy/v1", "PodDisruptionBudget") + (
         ("no-eviction-allowed", [cnpg("instances: 3"), BUDGET], [cnpg("instances: 4"), BUDGET]),
     ],
 )
-def test_what_is_wrong_with_a_manifest(rule: str, wrong: list[str], right: list[str]) -> None:
-    """It would be found in an outage, or be said of files that are right."""
-    assert rule in found_in(*wrong)
+def test_findings_in_manifests(rule: str, expected: list[str], right: list[str]) -> None:
+    """A problem would first show in an outage, or be reported for correct files."""
+    assert rule in found_in(*expected)
     assert rule not in found_in(*right)
 
 
@@ -206,8 +208,8 @@ def test_what_is_wrong_with_a_manifest(rule: str, wrong: list[str], right: list[
     "text", [ZALANDO.replace(": 2", ": 1"), "redis: {architecture: standalone}"]
 )
 def test_no_replica_is_assumed_beside_a_single_pod(text: str) -> None:
-    """Who has one would be told of a failover."""
-    assert [one.pod for one in design_of(text).hosts.values()].count(True) == 1
+    """A single pod would appear to fail over."""
+    assert [entry.pod for entry in design_of(text).hosts.values()].count(True) == 1
 
 
 SETTINGS = HEAD.format("v1", "ConfigMap") + (
@@ -222,13 +224,13 @@ STATEFUL_SET = HEAD.format("apps/v1", "StatefulSet") + (
 
 
 def test_a_stateful_set_says_how_many_pods_read_a_config_map() -> None:
-    """What Helm and kustomize print would be simulated on hosts that nobody has."""
+    """The output of Helm and Kustomize would be simulated on invented hosts."""
     text = drafted(deployment_of(**{"a.yaml": SETTINGS, "b.yaml": STATEFUL_SET}))
-    design, pods = sengu.parse_design(text).spec, tuple(f"orders-{one}" for one in range(4))
+    design, pods = sengu.parse_design(text).spec, tuple(f"orders-{entry}" for entry in range(4))
     assert design.redis["shop"].hosts == tuple(design.sentinel["shop"].processes.values()) == pods
     assert design.redis["shop"].min_replicas_to_write == 1
     assert design.sentinel["shop"].down_after_milliseconds == 7 * 10**9
-    assert {design.hosts[one].hands_over for one in pods} == {"plain"}
+    assert {design.hosts[entry].hands_over for entry in pods} == {"plain"}
 
 
 @pytest.mark.parametrize(
@@ -242,12 +244,12 @@ def test_a_stateful_set_says_how_many_pods_read_a_config_map() -> None:
     ],
 )
 def test_values_are_read_inside_a_release(text: str) -> None:
-    """Who deploys with Flux or Argo CD has no file of values."""
+    """Deployments with Flux or Argo CD, which have no values file, would not be read."""
     assert design_of(text).redis["mymaster"].master == "orders-redis-node-0"
 
 
-def test_what_is_not_read_is_named_once_and_the_rest_goes_on(tmp_path: Path) -> None:
-    """One broken manifest stopped all, and each Service had a line of its own."""
+def test_skipped_kinds_are_reported_once(tmp_path: Path) -> None:
+    """One invalid manifest would stop all others, and each Service would get its own line."""
     other, service = HEAD.format("kafka.strimzi.io/v1", "Kafka"), HEAD.format("v1", "Service")
     files = {
         "a.yaml": "---\n".join(["kind: Job\napiVersion: [\n", cnpg("instances: 2"), service]),
@@ -261,14 +263,14 @@ def test_what_is_not_read_is_named_once_and_the_rest_goes_on(tmp_path: Path) -> 
         (tmp_path / name).write_text(text)
     text = sengu.draft(tmp_path)
     assert sengu.parse_design(text).spec.postgresql["orders"].hosts == ("orders-1", "orders-2")
-    said = " ".join(text.partition("not-simulated:")[2].partition("assumed-hosts:")[0].split())
-    assert (said.count("Kafka"), said.count("Service")) == (1, 0)
+    notes = " ".join(text.partition("not-simulated:")[2].partition("assumed-hosts:")[0].split())
+    assert (notes.count("Kafka"), notes.count("Service")) == (1, 0)
     for words in ("not read: not valid YAML", "other, another cluster", "helm template"):
-        assert words in said
+        assert words in notes
 
 
-def test_kubectl_tells_the_names_the_primary_and_the_operator() -> None:
-    """A sheet would name pods that do not exist, and the worst loss of a zone be missed."""
+def test_kubectl_output_gives_names_primary_and_operator() -> None:
+    """A runbook would name pods that do not exist, and the worst zone loss would be missed."""
     pods = (
         "NAMESPACE  NAME  IP  NODE  ROLE\nshop  orders-4  10.0.0.1  n1  replica\n"
         "shop  orders-7  10.0.0.2  n2  primary\n"
@@ -294,37 +296,40 @@ def test_the_hook_of_a_chart_makes_a_drain_cheap() -> None:
     assert lost["down_s"] > 60
 
 
-def test_changes_are_those_that_a_manifest_can_say() -> None:
-    """Nobody can put a replica on a host, or give a pod a watchdog."""
+def test_proposed_changes_are_expressible_in_a_manifest() -> None:
+    """`improve` would propose a replica on a given host, or a watchdog for a pod."""
     for text in (cnpg("instances: 2"), ZALANDO):
         design = design_of(text)
         changes = [
-            one for system in SYSTEMS for made in system.changes for one in made(design, system)
+            entry
+            for system in SYSTEMS
+            for drafted in system.changes
+            for entry in drafted(design, system)
         ]
-        said = " ".join(one.text for one in changes)
-        assert "of orders to 3" in said
-        assert "over three zones" in said
-        assert "watchdog" not in said
-        assert "Add a" not in said
+        proposals = " ".join(entry.text for entry in changes)
+        assert "of orders to 3" in proposals
+        assert "over three zones" in proposals
+        assert "watchdog" not in proposals
+        assert "Add a" not in proposals
 
 
-def test_a_manifest_stands_for_its_design_in_every_question(tmp_path: Path) -> None:
-    """It says all that a design does, and `faults`, `compare` and `improve` turned it down."""
+def test_every_command_accepts_a_manifest(tmp_path: Path) -> None:
+    """`faults`, `compare` and `improve` would reject a manifest that describes a whole design."""
     (tmp_path / "two.yaml").write_text(cnpg("instances: 2"))
     design = Design.of(tmp_path / "two.yaml")
     assert (design.name, len(design.spec.postgresql["orders"].hosts)) == ("two", 2)
 
 
 def test_an_operators_budget_holds_a_second_drain_until_a_replica_is_back() -> None:
-    """Who drains too fast would be told of an outage that the budget prevents."""
+    """Draining quickly would show an outage that the disruption budget prevents."""
     drains = ["drain orders-0 at 60s for 2min", "drain orders-1 at 90s for 2min"]
     design = sengu.parse_design(drafted(deployment_of(**{"a.yaml": ZALANDO})))
     assert sengu.inject(design, drains, until="10min").rows[0]["down_s"] < 15
 
 
-def test_a_sheet_has_the_operators_switchover_and_lifts_the_budget_of_a_single_instance() -> None:
-    """The drain of its node would wait for ever."""
-    two, one = (
+def test_a_runbook_switches_over_and_lifts_a_single_instances_budget() -> None:
+    """Draining the node of a single instance would wait forever."""
+    two, entry = (
         str(
             sengu.plan(
                 sengu.parse_design(drafted(deployment_of(**{"a.yaml": text}))),
@@ -337,12 +342,14 @@ def test_a_sheet_has_the_operators_switchover_and_lifts_the_budget_of_a_single_i
     assert two.index("kubectl cnpg promote orders orders-2") < two.index("kubectl cordon")
     assert "enablePDB" not in two
     assert (
-        one.index('"enablePDB":false') < one.index("kubectl drain") < one.index('"enablePDB":true')
+        entry.index('"enablePDB":false')
+        < entry.index("kubectl drain")
+        < entry.index('"enablePDB":true')
     )
 
 
 def test_a_long_lease_is_proposed_to_be_shorter_in_the_operators_words() -> None:
-    """Each failover takes that long, and `improve` had nothing to say."""
+    """`improve` would not propose a shorter lease, although each failover waits for it."""
     design = design_of(RESOURCES["Crunchy Data"])
     (change,) = propose_default_lease(design, PATRONI)
     assert "leaderLeaseDurationSeconds" in change.text
@@ -350,13 +357,15 @@ def test_a_long_lease_is_proposed_to_be_shorter_in_the_operators_words() -> None
 
 
 def test_values_that_the_chart_drops_are_reported_and_not_simulated() -> None:
-    """The cluster looked synchronous, and safe from two primaries, while it was neither."""
+    """The cluster would look synchronous and safe from split brain, although it is neither."""
     values = "cluster: {instances: 3, smartShutdownTimeout: 0, maxSyncReplicas: 1, stopDelay: 60}\n"
     cluster = design_of(values).cloudnative_pg["cluster"]
     assert (cluster.smart_shutdown_timeout, cluster.synchronous) == (180 * 10**9, None)
     assert (cluster.stop_delay, cluster.primary_update_method) == (60 * 10**9, "switchover")
     findings = check_configs(parse_configs(values, "values.yaml"))
-    dropped = {found.breach.values for found in findings if found.rule.name == "chart-drops-value"}
+    dropped = {
+        result.breach.values for result in findings if result.rule.name == "chart-drops-value"
+    }
     assert dropped == {"cluster.smartShutdownTimeout", "cluster.maxSyncReplicas"}
 
 
@@ -377,7 +386,7 @@ def test_the_role_of_a_pod_may_be_in_any_column(columns: str) -> None:
 
 
 def test_psql_in_a_pod_names_its_user() -> None:
-    """Spilo's container runs as root, so the printed command failed."""
+    """Spilo's container runs as root, so the printed command would fail."""
     design = sengu.parse_design(drafted(deployment_of(**{"a.yaml": ZALANDO})))
     command = CommandRewriter(design, None)("ssh orders-0 runuser -u postgres psql")
     assert command == "kubectl exec -i orders-0 -- psql -U postgres"
@@ -397,7 +406,7 @@ def test_the_version_of_the_nodes_decides_the_grace_period(version: str, grace_s
     ("version", "stated"), [("1.28.2", True), ("1.28.3", False), ("1.29.0", True), ("1.30", False)]
 )
 def test_the_failover_on_a_failed_status_call_is_stated(version: str, stated: bool) -> None:
-    """An old operator would seem to go by readiness alone, as the model does."""
+    """An old operator would appear to rely on readiness alone, as the model does."""
     configs = parse_configs(cnpg("instances: 3"), "orders.yaml")
     notes = left_out(Deployment(configs, versions={"cloudnative-pg": version}))
     assert ("status call" in " ".join(notes)) is stated

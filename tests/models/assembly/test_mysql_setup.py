@@ -25,21 +25,21 @@ def design_of(folder: Path) -> DesignSpec:
 
 
 def programs(folder: Path) -> dict[str, str]:
-    found = summarise(deployment_of([folder])).programs
-    return {name: " ".join(group.known) for name, group in found}
+    summary = summarise(deployment_of([folder])).programs
+    return {name: " ".join(group.known) for name, group in summary}
 
 
 def rules(folder: Path) -> set[str]:
     return {finding.rule.name for finding in sengu.check(folder)}
 
 
-def compose(*more: str, image: str = "mysql:8.0", flags: str = "--server-id={}") -> str:
-    """Three servers, a to c, and further services."""
+def compose(*extra: str, image: str = "mysql:8.0", flags: str = "--server-id={}") -> str:
+    """Return a Compose file with the servers a to c, and extra services."""
     servers = (
         f"{name}: {{image: '{image}', command: '{flags.format(number)}'}}"
         for number, name in enumerate("abc", 1)
     )
-    return "services:\n" + "".join(f"  {service}\n" for service in (*servers, *more))
+    return "services:\n" + "".join(f"  {service}\n" for service in (*servers, *extra))
 
 
 def follow(replica: str, source: str) -> str:
@@ -179,8 +179,8 @@ def test_fixed_hostgroups_are_reported() -> None:
 
 def test_an_unrelated_database_is_no_replica(tmp_path: Path) -> None:
     """Beside a proxy, the database of a monitoring tool would be promoted."""
-    more = ("p: {image: proxysql}", "z: {image: mysql}", "t: {image: percona/percona-toolkit}")
-    write(tmp_path, {"compose.yaml": compose(*more), "up.sh": follow("b", "a")})
+    extra = ("p: {image: proxysql}", "z: {image: mysql}", "t: {image: percona/percona-toolkit}")
+    write(tmp_path, {"compose.yaml": compose(*extra), "up.sh": follow("b", "a")})
     assert programs(tmp_path)["MySQL replication"] == "a c b"
 
 

@@ -46,8 +46,10 @@ def keepalived(priority: int, tracked: str = "haproxy") -> str:
 
 
 def compose(image: str, variables: str, **services: str) -> dict[str, str]:
-    own = {name: f"{{image: {image}, environment: {{{variables}}}}}" for name in ("pg1", "pg2")}
-    lines = (f"  {name}: {entry}\n" for name, entry in (own | services).items())
+    settings = {
+        name: f"{{image: {image}, environment: {{{variables}}}}}" for name in ("pg1", "pg2")
+    }
+    lines = (f"  {name}: {entry}\n" for name, entry in (settings | services).items())
     return {"compose.yaml": "services:\n" + "".join(lines)}
 
 

@@ -1,4 +1,4 @@
-"""Options of the real programs that decide what a failure costs, each against its default."""
+"""Options of the real programs that change a failure's cost, each compared with its default."""
 
 from __future__ import annotations
 
@@ -28,8 +28,8 @@ def _lost_at_a_power_loss(appendfsync: str) -> float:
     return world.history.lost
 
 
-def test_appendfsync_decides_what_a_power_loss_takes() -> None:
-    """A second, half a minute or nothing: if this fails, the safest choice gains nothing."""
+def test_appendfsync_bounds_the_loss_at_a_power_failure() -> None:
+    """The safest setting would lose as many writes as the others."""
     everysec = _lost_at_a_power_loss("everysec")
     assert 0 < everysec <= RATE_PER_S
     assert _lost_at_a_power_loss("always") == 0
@@ -37,8 +37,8 @@ def test_appendfsync_decides_what_a_power_loss_takes() -> None:
 
 
 @pytest.mark.parametrize("engine", ENGINES)
-def test_with_skip_slave_start_a_restarted_slave_waits_for_somebody(engine: Engine) -> None:
-    """If this fails, a slave that really stands still is counted as protection."""
+def test_skip_slave_start_needs_an_operator(engine: Engine) -> None:
+    """A replica that is not replicating would count as protection."""
     world = MySqlWorld(2, a_spec(skip_slave_start=True), engine=engine)
     world.run(10.0)
     slave = world["db02"]
@@ -53,19 +53,19 @@ def test_with_skip_slave_start_a_restarted_slave_waits_for_somebody(engine: Engi
 
 
 def test_super_read_only_switches_read_only_on() -> None:
-    """If this fails, a promoted slave accepts writes that the real one refuses."""
+    """A promoted replica would accept writes that the real one rejects."""
     slave = a_spec(version="5.7", super_read_only=True)
     world = MySqlWorld(2, specs={"db02": slave})
     assert (world["db01"].read_only, world["db02"].read_only) == (False, True)
 
 
-def test_super_read_only_where_it_cannot_be() -> None:
-    """If this fails, a design is simulated that the real programs refuse."""
+def test_super_read_only_is_refused_where_unsupported() -> None:
+    """A design that the real programs reject would be simulated."""
     with pytest.raises(ValueError, match=r"which needs 5\.7\.8"):
         MySqlSpec(master="a", super_read_only=True)
-    watched = ("mysql.foo-db.version=5.7", "mysqlfailover.monitor.version=1.6.5")
+    monitored = ("mysql.foo-db.version=5.7", "mysqlfailover.monitor.version=1.6.5")
     with pytest.raises(SpecError, match="drops a table on each replica at start"):
-        design_of("deck-mysql", (*watched, "mysql.foo-db.super-read-only=yes"))
+        design_of("deck-mysql", (*monitored, "mysql.foo-db.super-read-only=yes"))
 
 
 @pytest.mark.parametrize(
@@ -81,7 +81,7 @@ def test_super_read_only_where_it_cannot_be() -> None:
 def test_allow_stale_decides_for_how_long_names_survive_the_leader(
     era: Era, options: dict[str, object], answers_s: int
 ) -> None:
-    """If this fails, Consul without a leader gives names that it really refuses, or none."""
+    """Without a leader, Consul would answer queries that it really rejects, or the reverse."""
     dns_config = DnsConfigSpec.model_validate(options)
     world = ConsulWorld("abcde", 3, era=era, redis="de", dns_config=dns_config)
     world.run(50.0)
@@ -97,8 +97,8 @@ def test_allow_stale_decides_for_how_long_names_survive_the_leader(
 
 @pytest.mark.parametrize("engine", ENGINES)
 @pytest.mark.parametrize("limit_s", [0, 15])
-def test_a_master_may_load_for_so_long(limit_s: int, engine: Engine) -> None:
-    """If this fails, a restarted master with much data is failed over too soon, or never."""
+def test_a_loading_master_has_a_time_limit(limit_s: int, engine: Engine) -> None:
+    """A restarted master with much data would be failed over too soon, or never."""
     sets = (
         "redis.foo.appendonly=yes",
         "redis.foo.dataset.load-time=5min",

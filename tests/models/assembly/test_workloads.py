@@ -29,10 +29,10 @@ def config_map(name: str, files: dict[str, str]) -> str:
     return resource("ConfigMap", name, "data:\n" + "\n".join(entries))
 
 
-def mounting(image: str, name: str, path: str, more: str = "") -> str:
+def mounting(image: str, name: str, path: str, extra: str = "") -> str:
     container = f"name: main, image: '{image}', volumeMounts: [{{name: c, mountPath: {path}}}]"
     volume = f"name: c, configMap: {{name: {name}}}"
-    return f"containers: [{{{container}, {more}}}], volumes: [{{{volume}}}]"
+    return f"containers: [{{{container}, {extra}}}], volumes: [{{{volume}}}]"
 
 
 def read(folder: Path, files: dict[str, str]) -> tuple[dict[str, str], str, str]:

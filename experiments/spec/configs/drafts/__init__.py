@@ -1,4 +1,4 @@
-"""Designs from configuration files; each system adds its block (``config.py`` in its folder).
+"""Draft designs from configuration files. Each system's ``config.py`` adds its block.
 
 sites.py     the site of each host
 writing.py   the draft as a YAML file with comments

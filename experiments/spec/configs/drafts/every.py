@@ -68,7 +68,7 @@ def unused_options(deployment: Deployment) -> list[str]:
     return _build(deployment, outline=False).unused_options()
 
 
-@lru_cache(maxsize=2)  # a command asks for several parts of one draft
+@lru_cache(maxsize=2)  # a command uses several parts of one draft
 def _build(deployment: Deployment, *, outline: bool) -> Draft:
     with warnings.catch_warnings():
         warnings.simplefilter("ignore")  # the rules warn of the same values
@@ -85,14 +85,16 @@ def _format(draft: Draft) -> str:
         wanted = ", ".join(program.name for program in OF_STORES if program.name not in programs)
         causes = (*draft.deployment.unread, *Summary(draft).uncertain)
         wanted += "".join([f". Note: {cause}" for cause in causes if not NOISE.search(cause)][:1])
-        what = f"{' and '.join(programs)} alone"
+        subject = f"{' and '.join(programs)} alone"
         if any(connection.is_near for connection in connections(draft.deployment)):
-            what = "an application beside its database, in one file of Docker Compose,"
+            subject = "an application beside its database, in one file of Docker Compose,"
         raise SpecError(
-            configs[0].name, 0, 0, f"{what} cannot be simulated; add a file of {wanted}"
+            configs[0].name, 0, 0, f"{subject} cannot be simulated; add a file of {wanted}"
         )
     # These two have their options in the files of MySQL.
-    programs += (own.name for own in (GROUP_FILES, GALERA_FILES) if own.block in draft.blocks)
+    programs += (
+        cluster.name for cluster in (GROUP_FILES, GALERA_FILES) if cluster.block in draft.blocks
+    )
     return format_draft(draft, ", ".join(name for name in programs if name != LISTED_FILES.name))
 
 

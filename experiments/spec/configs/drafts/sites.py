@@ -1,7 +1,7 @@
-"""Assign hosts to sites: by ``--site``, else by the folders of their files or their subnets.
+"""Assign hosts to sites: by ``--site``, else by the directories of their files, else by subnet.
 
-``room-a/patroni.yml`` is the file of a host in room a. A host without a file of its own gets the
-site of the others in its subnet: 10.40.1.21 that of 10.40.1.11.
+``room-a/patroni.yml`` belongs to a host in room a. A host without a file of its own gets the site
+of its subnet: 10.40.1.21 is at the site of 10.40.1.11.
 """
 
 from __future__ import annotations
@@ -28,27 +28,27 @@ _ASSUMED_APART: Final = re.compile(r"(?:proxy|control-plane-)[0-9]+")
 
 
 def sites_of(draft: Draft) -> dict[str, str]:
-    """The site of each host. The application is spread over those of the hosts in the files.
+    """Return the site of each host. The application is spread over the known hosts' sites.
 
-    Other assumed hosts go to the first site, because a further site would change the design.
+    Other assumed hosts go to the first site, because an additional site would change the design.
     """
     words = {host: tuple(draft.aliases(host)) for host in draft.hosts}
     sites = draft.deployment.sites
-    _require_use(draft, [word for of in words.values() for word in of])
-    said = draft.zones | {host: site for host in draft.hosts if (site := draft.site_of(host))}
+    _require_match(draft, [word for aliases in words.values() for word in aliases])
+    stated = draft.zones | {host: site for host in draft.hosts if (site := draft.site_of(host))}
     files = _own_files(draft)
     by_file = _sites_of_files(draft.deployment, files.values())
-    folders = {host: by_file[file] for host, file in files.items() if file in by_file}
-    # With --site a and --site b, the folders room-a and room-b are not two more sites.
-    if len({*folders.values()}) > 1 and {*sites.values()} <= {*folders.values()}:
-        said = _with_those_near(draft, folders | said, words, "folders of your files")
-    elif not sites and (networks := _of_stores(draft, words)):
-        said = _with_those_near(draft, networks, words, "networks of your servers")
-    beside = _beside(files, said)
+    directories = {host: by_file[file] for host, file in files.items() if file in by_file}
+    # With --site a and --site b, the directories room-a and room-b are not two more sites.
+    if len({*directories.values()}) > 1 and {*sites.values()} <= {*directories.values()}:
+        stated = _extend_by_subnet(draft, directories | stated, words, "directories of your files")
+    elif not sites and (networks := _store_subnets(draft, words)):
+        stated = _extend_by_subnet(draft, networks, words, "networks of your servers")
+    beside = _sites_by_directory(files, stated)
     named = {
-        host: said.get(host, beside.get(host, "site1"))
+        host: stated.get(host, beside.get(host, "site1"))
         for host, origin in draft.hosts.items()
-        if host in said or host in beside or origin != ASSUMED
+        if host in stated or host in beside or origin != ASSUMED
     }
     known = [*dict.fromkeys(named.values())] or ["site1"]
     # Redundant load balancers are spread, too: they exist to survive the loss of a site.
@@ -63,132 +63,138 @@ def sites_of(draft: Draft) -> dict[str, str]:
     return {host: known[0] for host in draft.hosts} | spread | named
 
 
-def sites_of_folders(deployment: Deployment) -> dict[str, str]:
-    """For rules: the site of each name and address, if the folders imply several sites."""
+def sites_of_directories(deployment: Deployment) -> dict[str, str]:
+    """Return the site of each name and address, if the directories imply several sites."""
     by_file = _sites_of_files(deployment, (config.name for config in deployment.configs))
-    found = {
+    sites = {
         word: site
         for config in deployment.configs
         if (site := by_file.get(config.name))
-        for own in (
+        for name in (
             *host_in_path(config.name),
             *(w for aliases in calls(config) for w in aliases.addresses),
         )
-        for word in deployment.machines.words(own)
+        for word in deployment.machines.words(name)
     }
-    return found if len({*found.values()}) > 1 else {}
+    return sites if len({*sites.values()}) > 1 else {}
 
 
-def _require_use(draft: Draft, names: list[str]) -> None:
-    """Raise SpecError if no pattern of the user's fits a host, and note those that do not."""
+def _require_match(draft: Draft, names: list[str]) -> None:
+    """Raise SpecError if no ``--site`` pattern matches a host; note each that matches none."""
     sites = draft.deployment.sites
-    idle = [
+    unmatched = [
         f"--site {sites[pattern]}={pattern}"
         for pattern in sites
         if not filter_names(names, pattern)
     ]
-    if idle and len(idle) == len(sites):
-        raise SpecError(idle[0], 0, 0, "no host in these files is called so")
-    draft.doubts += (f"{pattern}: no host in these files is called so" for pattern in idle)
+    if unmatched and len(unmatched) == len(sites):
+        raise SpecError(unmatched[0], 0, 0, "matches no host in these files")
+    draft.doubts += (f"{pattern}: matches no host in these files" for pattern in unmatched)
 
 
 def _own_files(draft: Draft) -> dict[str, str]:
-    """The file of each host that has one."""
-    found = dict(draft.files)
+    """Return the file of each host that has one."""
+    files = dict(draft.files)
     # A file that all hosts share may name one of them; a server's own file comes first.
     for config in sorted(draft.deployment.configs, key=lambda config: not config.program.store):
         for machine in filter(
             None, (*map(draft.machine, calls(config)), *host_in_path(config.name))
         ):
-            found.setdefault(as_name(machine), config.name)
-    return {host: file for host, file in found.items() if host in draft.hosts}
+            files.setdefault(as_name(machine), config.name)
+    return {host: file for host, file in files.items() if host in draft.hosts}
 
 
-def _beside(files: Mapping[str, str], said: Mapping[str, str]) -> dict[str, str]:
-    """Give a host the site of the other hosts whose files are in the same folder."""
-    there: dict[Path, set[str]] = {}
-    for host in files.keys() & said.keys():
-        there.setdefault(Path(files[host]).parent, set()).add(said[host])
+def _sites_by_directory(files: Mapping[str, str], stated: Mapping[str, str]) -> dict[str, str]:
+    """Give a host the site of the other hosts whose files are in the same directory."""
+    by_directory: dict[Path, set[str]] = {}
+    for host in files.keys() & stated.keys():
+        by_directory.setdefault(Path(files[host]).parent, set()).add(stated[host])
     return {
         host: next(iter(sites))
         for host, file in files.items()
-        if len(sites := there.get(Path(file).parent, set())) == 1
+        if len(sites := by_directory.get(Path(file).parent, set())) == 1
     }
 
 
-def _of_stores(draft: Draft, words: Mapping[str, tuple[str, ...]]) -> dict[str, str]:
-    """The network of each host, if the servers of a store or of Consul are in several.
+def _store_subnets(draft: Draft, words: Mapping[str, tuple[str, ...]]) -> dict[str, str]:
+    """Return each host's subnet, if the servers of a store or of Consul span several.
 
-    A room or a zone has its own. So has a layer such as the databases, but not half of one.
+    A tier such as the databases may have its own subnet, but a subnet that splits a tier indicates
+    a room or zone.
     """
-    found = {host: f"{networks}.x" for host, of in words.items() for networks in _networks(of)}
+    subnets = {
+        host: f"{networks}.x" for host, aliases in words.items() for networks in _networks(aliases)
+    }
     groups = [draft.servers_of(name) for name in draft.stores]
     groups = groups or [group.hosts for group in draft.groups_of("consul")]
-    stores = [{found.get(host) for host in group} for group in groups]
-    return found if any(len(networks) > 1 and None not in networks for networks in stores) else {}
+    stores = [{subnets.get(host) for host in group} for group in groups]
+    return subnets if any(len(networks) > 1 and None not in networks for networks in stores) else {}
 
 
-def _with_those_near(
+def _extend_by_subnet(
     draft: Draft, known: Mapping[str, str], words: Mapping[str, tuple[str, ...]], source: str
 ) -> dict[str, str]:
-    """The site of each host in the files: of some it is known, and others are near them."""
+    """Extend the known sites to the other hosts in the files, by subnet."""
     networks: dict[str, set[str]] = {}
     for host, site in known.items():
         for network in _networks(words[host]):
             networks.setdefault(network, set()).add(site)
-    found, unknown = dict(known), []
+    site_of, unknown = dict(known), []
     for host in (host for host, origin in draft.hosts.items() if origin != ASSUMED):
-        if host not in found:
-            near = {site for one in _networks(words[host]) for site in networks.get(one, ())}
-            unknown += [host] * (len(near) != 1)
+        if host not in site_of:
+            candidates = {
+                site for subnet in _networks(words[host]) for site in networks.get(subnet, ())
+            }
+            unknown += [host] * (len(candidates) != 1)
             # Assume the worse case: a witness of unknown site is not at a third one.
-            found[host] = min(near or {*known.values()})
-    sites = sorted({*found.values()})
+            site_of[host] = min(candidates or {*known.values()})
+    sites = sorted({*site_of.values()})
     draft.sited = f"sites are the {source}: {', '.join(sites)}"
     if unknown:
         draft.sited += (
             f". No file says where {join_words(unknown)} stand{'s' * (len(unknown) == 1)}: "
-            f"{found[unknown[-1]]} is assumed. If not: --site {sites[-1]}={unknown[-1]}"
+            f"{site_of[unknown[-1]]} is assumed. If not: --site {sites[-1]}={unknown[-1]}"
         )
     draft.doubts.append(draft.sited)
-    return found
+    return site_of
 
 
 def _sites_of_files(deployment: Deployment, files: Iterable[str]) -> dict[str, str]:
-    """Return the site of each file whose folders imply one.
+    """Return the site of each file whose path implies one.
 
-    Of ``fra/db1/my.cnf`` that is the folder above the host's, whatever it is called, if the
-    servers of one data store are in several of these, and not by their roles.
+    In ``fra/db1/my.cnf``, the directory above the host's is the site, whatever its name. This
+    applies only if one store's servers are in several such directories, and these are not named
+    after roles.
     """
-    above = {config.name: _above_host(config) for config in deployment.configs}
+    parents = {config.name: _host_parent(config) for config in deployment.configs}
     of_store: dict[str, set[str]] = {}
     for config in deployment.configs:
         if config.program.store and any(aliases.addresses for aliases in calls(config)):
-            of_store.setdefault(config.program.name, set()).add(above[config.name])
+            of_store.setdefault(config.program.name, set()).add(parents[config.name])
     spread = any(len(entry) > 1 and "" not in entry for entry in of_store.values())
-    found = {file: _site_in(file) or above.get(file, "") * spread for file in files}
-    return {file: site for file, site in found.items() if site}
+    sites = {file: _site_in(file) or parents.get(file, "") * spread for file in files}
+    return {file: site for file, site in sites.items() if site}
 
 
-def _above_host(config: Config) -> str:
-    """The folder above that which has an ``etc``, or is called as the file calls its host."""
+def _host_parent(config: Config) -> str:
+    """Return the parent of a host's directory, which contains ``etc`` or has the host's name."""
     words = (word for aliases in calls(config) for word in (*aliases.addresses, *aliases.names))
-    own = {*host_in_path(config.name), *(word.partition(".")[0] for word in words)}
-    folders = Path(config.name).parts[:-1]
-    found = next((above for above, entry in pairwise(folders) if entry in own), "")
-    return as_name(found) if found.strip("./") and not ROLE.search(found) else ""
+    host_names = {*host_in_path(config.name), *(word.partition(".")[0] for word in words)}
+    directories = Path(config.name).parts[:-1]
+    site = next((parent for parent, entry in pairwise(directories) if entry in host_names), "")
+    return as_name(site) if site.strip("./") and not ROLE.search(site) else ""
 
 
 def _site_in(file: str) -> str:
-    """The innermost folder of a path that is called like a site; empty if none is."""
-    for folder in reversed(Path(file).parts[:-1]):
-        if names_site(folder):
-            return as_name(folder)
+    """Return the innermost directory that is named like a site; empty if there is none."""
+    for directory in reversed(Path(file).parts[:-1]):
+        if names_site(directory):
+            return as_name(directory)
     return ""
 
 
 def _networks(words: tuple[str, ...]) -> Iterator[str]:
-    """The first three numbers of each IPv4 address."""
+    """Yield the first three octets of each IPv4 address."""
     for word in words:
         if re.fullmatch(r"\d+(\.\d+){3}", word):
             yield word.rpartition(".")[0]

@@ -23,33 +23,35 @@ from sengu.models.base.spec.host_ranges import MIN_RANGE_HOSTS, compress_table, 
 from sengu.models.base.spec.quantities import NAME_PATTERN, printable
 
 _WIDTH: Final = 98
-_LONGEST: Final = 60
-"""Of a line that others line their comments up with, and of a mapping in one line."""
+_MAX_INLINE: Final = 60
+"""The maximum width of an inline mapping, and of a line that comments are aligned to."""
 
 _PLAIN: Final = re.compile(r"[&*]?[A-Za-z0-9][\w./%@ -]*")
 """Text that needs no quotes, if it is no number; & and * are YAML's anchor and alias."""
 
-_HEAD: Final = """\
-# Made from {names}. Saved as my-design.yaml, it can be simulated:
+_HEADER: Final = """\
+# Made from {names}. Save it as my-design.yaml, then run:
 #   sengu faults my-design.yaml                       what happens when each part fails
-#   sengu run my-design.yaml --profile evidence-2026  how many minutes a year you are down
+#   sengu run my-design.yaml --profile evidence-2026  annual downtime
 title: {title}
 
 {provenance}
-# No configuration file says what stands here: it is assumed. Put in your own values.
+# Assumed: no configuration file states these values. Replace them with your own.
 """
 
 
 def format_draft(draft: Draft, title: str) -> str:
-    """The whole text of the design."""
+    """Return the text of a drafted design."""
     names = [draft.label(config.name) for config in draft.deployment.configs]
-    assumptions = _yaml(_assumptions(draft))
-    head = _HEAD.format(
+    assumptions = _format_blocks(_assumptions(draft))
+    head = _HEADER.format(
         names=printable(", ".join(dict.fromkeys(names))),
         title=title,
         provenance="".join(f"{line}\n" for line in _provenance(draft)),
     )
-    from_files = "# From your files, and the lines that say it.\n" + _yaml(draft.blocks)
+    from_files = "# From your files; each comment gives the source.\n" + _format_blocks(
+        draft.blocks
+    )
     return f"{head}{assumptions}\n{from_files}"
 
 
@@ -69,27 +71,29 @@ def _provenance(draft: Draft) -> Iterator[str]:
         for item in items:
             # YAML folds a line break in a scalar into one space.
             yield from textwrap.wrap(
-                _in_one_line(" ".join(printable(item).split())),
+                _format_inline(" ".join(printable(item).split())),
                 _WIDTH,
                 initial_indent="  - ",
                 subsequent_indent="    ",
                 break_on_hyphens=False,
                 break_long_words=False,
             )
-    yield f"  assumed-hosts: {_in_one_line(sorted(draft.assumed_hosts, key=natural_key))}"
+    yield f"  assumed-hosts: {_format_inline(sorted(draft.assumed_hosts, key=natural_key))}"
 
 
-def _with_proxies(draft: Draft) -> list[str]:
-    """The hosts of several proxies before MySQL and behind no address: each has its clients."""
+def _proxy_hosts(draft: Draft) -> list[str]:
+    """Return the hosts of redundant MySQL proxies without a virtual IP; each has local clients."""
     blocks = ["mysql-router", "proxysql", *["haproxy"] * ("galera" in draft.blocks)]
-    found = (proxy["hosts"].value for key in blocks for proxy in draft.blocks.get(key, {}).values())
-    several: list[str] = next((hosts for hosts in found if len(hosts) > 1), [])
-    return [] if "keepalived" in draft.blocks else several
+    host_lists = (
+        proxy["hosts"].value for key in blocks for proxy in draft.blocks.get(key, {}).values()
+    )
+    redundant: list[str] = next((hosts for hosts in host_lists if len(hosts) > 1), [])
+    return [] if "keepalived" in draft.blocks else redundant
 
 
 def _assumptions(draft: Draft) -> dict[str, Any]:
-    """Sites, delays, and an application that uses each store."""
-    beside = zip(ASSUMED_HOSTS, _with_proxies(draft) or ASSUMED_HOSTS, strict=False)
+    """Return the assumed blocks: sites, delays, and an application that uses each store."""
+    beside = zip(ASSUMED_HOSTS, _proxy_hosts(draft) or ASSUMED_HOSTS, strict=False)
     homes = draft.client_hosts or [draft.host(host) for _, host in beside]
     instances = {f"app{number}": host for number, host in enumerate(homes, 1)}
     sites = sites_of(draft)
@@ -98,7 +102,7 @@ def _assumptions(draft: Draft) -> dict[str, Any]:
         for host, way in draft.pods.items()
     }
     hosts = {
-        host: {"site": sites[host], "boot": BOOT, **pods.get(host, {}), **_also(draft, host)}
+        host: {"site": sites[host], "boot": BOOT, **pods.get(host, {}), **_aliases(draft, host)}
         for host in sorted(draft.hosts, key=natural_key)
     }
     assumed = draft.assumed_hosts
@@ -130,8 +134,8 @@ def _assumptions(draft: Draft) -> dict[str, Any]:
     }
 
 
-def _also(draft: Draft, host: str) -> dict[str, list[str]]:
-    """The other names of a host that the files have."""
+def _aliases(draft: Draft, host: str) -> dict[str, list[str]]:
+    """Return the other names that the files use for a host."""
     words = (word for word in draft.machines.words(host) if re.fullmatch(NAME_PATTERN, word))
     known = (word for word in words if not is_placeholder(word))
     others = [word for word in known if as_name(word) != host and host not in word]
@@ -147,12 +151,12 @@ _TIMEOUTS: Final = {
 }
 
 
-def _yaml(blocks: Mapping[str, Any]) -> str:
-    """Blocks as YAML, the comments of each lined up."""
+def _format_blocks(blocks: Mapping[str, Any]) -> str:
+    """Format blocks as YAML, with the comments of each block aligned."""
     text = ""
     for key, block in blocks.items():
         lines = [*_lines(key, block, "")]
-        ends = [len(line) for line, origin in lines if origin and len(line) <= _LONGEST]
+        ends = [len(line) for line, origin in lines if origin and len(line) <= _MAX_INLINE]
         column = max(ends, default=0)
         for line, origin in lines:
             text += f"{line.ljust(column)}  # {origin}\n" if origin else f"{line}\n"
@@ -160,29 +164,31 @@ def _yaml(blocks: Mapping[str, Any]) -> str:
 
 
 def _lines(key: str, item: Any, indent: str) -> Iterator[tuple[str, str]]:
-    """Each line, and the comment beside it."""
+    """Yield each line with its comment."""
     sourced = item if isinstance(item, Sourced) else Sourced(item, "")
     value = sourced.value
     if isinstance(value, Mapping) and (not indent or (not sourced.origin and _is_large(value))):
-        yield f"{indent}{_in_one_line(key)}:", sourced.origin
+        yield f"{indent}{_format_inline(key)}:", sourced.origin
         for inner, child in value.items():
             yield from _lines(inner, child, f"{indent}  ")
     else:
-        yield f"{indent}{_in_one_line(key)}: {_in_one_line(value)}", sourced.origin
+        yield f"{indent}{_format_inline(key)}: {_format_inline(value)}", sourced.origin
 
 
 def _is_large(value: Mapping[str, Any]) -> bool:
     deep = any(isinstance(child, (Mapping, Sourced)) for child in value.values())
-    return deep or len(_in_one_line(value)) > _LONGEST
+    return deep or len(_format_inline(value)) > _MAX_INLINE
 
 
-def _in_one_line(value: Any) -> str:
+def _format_inline(value: Any) -> str:
     match value:
         case Mapping():
-            pairs = (f"{_in_one_line(key)}: {_in_one_line(child)}" for key, child in value.items())
+            pairs = (
+                f"{_format_inline(key)}: {_format_inline(child)}" for key, child in value.items()
+            )
             return f"{{{', '.join(pairs)}}}"
         case list():
-            return f"[{', '.join(map(_in_one_line, value))}]"
+            return f"[{', '.join(map(_format_inline, value))}]"
         case None:
             return "null"
         case str():
@@ -192,7 +198,7 @@ def _in_one_line(value: Any) -> str:
 
 
 def _is_plain(value: str) -> bool:
-    """Whether YAML takes it for text without quotes."""
+    """Return whether YAML reads a value as text without quotes."""
     try:
         return _PLAIN.fullmatch(value) is not None and isinstance(unquoted(value), str)
     except ValueError:  # 010, which is 8 to some readers

@@ -1,11 +1,11 @@
 # Two applications that find each other through Consul, with three Consul servers.
-# Saved as my-design.yaml, it can be simulated:
+# Save it as my-design.yaml, then run:
 #   sengu faults my-design.yaml                       what happens when each part fails
-#   sengu run my-design.yaml --profile evidence-2026  how many minutes a year you are down
-#   sengu show my-design.yaml                         every option, with what is assumed
+#   sengu run my-design.yaml --profile evidence-2026  annual downtime
+#   sengu show my-design.yaml                         all options, including assumed values
 title: Services in Consul
 
-# Where your hosts stand.
+# The site of each host.
 hosts: {consul1: east, consul2: west, consul3: north, web1: east, web2: west, stock1: east, stock2: west}
 
 # As in the configuration of your Consul agents.
@@ -15,7 +15,7 @@ consul:
     stock:
       http-check: {interval: 10s, timeout: 2s}
 
-# What your users notice: the application `web`, which calls `stock`.
+# Downtime is measured at the application `web`, which calls `stock`.
 applications:
   web:
     instances: [web1, web2]

@@ -1,11 +1,11 @@
-# A MySQL master with one slave, and mysqlfailover on a third host.
-# Saved as my-design.yaml, it can be simulated:
+# A MySQL master with one replica, and mysqlfailover on a third host.
+# Save it as my-design.yaml, then run:
 #   sengu faults my-design.yaml                       what happens when each part fails
-#   sengu run my-design.yaml --profile evidence-2026  how many minutes a year you are down
-#   sengu show my-design.yaml                         every option, with what is assumed
+#   sengu run my-design.yaml --profile evidence-2026  annual downtime
+#   sengu show my-design.yaml                         all options, including assumed values
 title: MySQL with mysqlfailover
 
-# Where your hosts stand.
+# The site of each host.
 hosts: {db1: east, db2: west, admin1: west, app1: east, app2: west}
 
 # As in your my.cnf.
@@ -21,14 +21,14 @@ mysqlfailover:
     host: admin1
     daemon: yes
     interval: 15s
-    exec-before: deregister-master-db.sh  # they give the master's name in Consul to the new one
+    exec-before: deregister-master-db.sh  # the hooks move the name in Consul to the new master
     exec-after: register-master-db.sh
 
 consul:
   servers: [db1, db2, admin1]
   external-nodes: {shop-master: db1, shop-slave: db2}
 
-# What your users notice: an application that writes to MySQL, and finds the master through Consul.
+# Downtime is measured at an application that writes to MySQL, and finds the master through Consul.
 applications:
   app:
     instances: [app1, app2]

@@ -1,11 +1,11 @@
 # PostgreSQL on three hosts, with Patroni and a member of etcd on each.
-# Saved as my-design.yaml, it can be simulated:
+# Save it as my-design.yaml, then run:
 #   sengu faults my-design.yaml                       what happens when each part fails
-#   sengu run my-design.yaml --profile evidence-2026  how many minutes a year you are down
-#   sengu show my-design.yaml                         every option, with what is assumed
+#   sengu run my-design.yaml --profile evidence-2026  annual downtime
+#   sengu show my-design.yaml                         all options, including assumed values
 title: PostgreSQL with Patroni
 
-# Where your hosts stand.
+# The site of each host.
 hosts: {db1: east, db2: west, db3: north, app1: east, app2: west}
 
 postgresql:
@@ -24,7 +24,7 @@ patroni:
 
 etcd: [db1, db2, db3]
 
-# What your users notice: an application that writes to PostgreSQL. The time-outs are those of its driver.
+# Downtime is measured at an application that writes to PostgreSQL. The timeouts are those of its driver.
 applications:
   app:
     instances: [app1, app2]

@@ -1,11 +1,11 @@
 # A Redis master with one replica, and a Sentinel on each of three hosts.
-# Saved as my-design.yaml, it can be simulated:
+# Save it as my-design.yaml, then run:
 #   sengu faults my-design.yaml                       what happens when each part fails
-#   sengu run my-design.yaml --profile evidence-2026  how many minutes a year you are down
-#   sengu show my-design.yaml                         every option, with what is assumed
+#   sengu run my-design.yaml --profile evidence-2026  annual downtime
+#   sengu show my-design.yaml                         all options, including assumed values
 title: Redis with Sentinel
 
-# Where your hosts stand.
+# The site of each host.
 hosts: {redis1: east, redis2: west, app1: east, app2: west}
 
 # As in your redis.conf.
@@ -24,7 +24,7 @@ sentinel:
     failover-timeout: 60s
     processes: [redis1, redis2, app1]
 
-# What your users notice: an application that writes to Redis. The time-outs are those of its client library.
+# Downtime is measured at an application that writes to Redis. The timeouts are those of its client library.
 applications:
   app:
     instances: [app1, app2]

@@ -15,26 +15,28 @@ from sengu.models.base.files.hosts import is_address, names_nobody
 
 def aliases(inventory: Hosts) -> dict[tuple[str, str], list[str]]:
     """Return the names that share an ``ansible_host``, by that address and the SSH port."""
-    found: dict[tuple[str, str], list[str]] = {}
+    by_address: dict[tuple[str, str], list[str]] = {}
     for name, variables in inventory.host_vars.items():
         address = str(variables.get("ansible_host"))
         if is_address(address) and not names_nobody(address):
-            found.setdefault((address, str(variables.get("ansible_port", 22))), []).append(name)
-    return {key: names for key, names in found.items() if len(names) > 1}
+            by_address.setdefault((address, str(variables.get("ansible_port", 22))), []).append(
+                name
+            )
+    return {key: names for key, names in by_address.items() if len(names) > 1}
 
 
 def merge_aliases(inventory: Hosts, configs: list[Config]) -> list[Config]:
     """Put the programs of a machine's aliases on one host.
 
-    Aliases that run the same program stay apart: their address is probably an example.
+    Aliases that run the same program stay separate, because their address is probably an example.
     """
     merged: dict[str, tuple[str, ...]] = {}
     for (address, _), names in aliases(inventory).items():
-        own = [config for config in configs if config.hosts and config.hosts[0] in names]
-        runs = {(config.program, config.hosts[0]) for config in own}
+        aliased = [config for config in configs if config.hosts and config.hosts[0] in names]
+        runs = {(config.program, config.hosts[0]) for config in aliased}
         if max(Counter(program for program, _ in runs).values(), default=0) == 1:
-            others = (word for config in own for word in config.hosts)
-            hosts = tuple(dict.fromkeys((own[0].hosts[0], address, *others, *names)))
+            others = (word for config in aliased for word in config.hosts)
+            hosts = tuple(dict.fromkeys((aliased[0].hosts[0], address, *others, *names)))
             merged |= dict.fromkeys(names, hosts)
     return [
         replace(config, hosts=merged.get(config.hosts[0], config.hosts)) if config.hosts else config

@@ -1,4 +1,4 @@
-"""Ansible's own filters and tests, as far as they choose hosts or write settings.
+"""The Ansible filters and tests that sengu implements; any other yields a placeholder.
 
 Source: "Using filters to manipulate data" and "Tests" in Ansible's documentation.
 """
@@ -17,7 +17,7 @@ from sengu.models.assembly.configs.ansible.sources import listed, load_yaml
 
 
 def is_true(value: object) -> bool:
-    """Convert as the filter ``bool`` does."""
+    """Convert a value as the filter ``bool`` does."""
     return str(value).lower() in ("true", "yes", "on", "1")
 
 

@@ -28,7 +28,7 @@ _HOST: Final = re.compile(r"[\w.:\[\]-]+(?:\s+\w+ ?=.*)?")
 _SUBSCRIPT: Final = re.compile(r"(?P<first>-?\d{1,9}|)(?P<colon>:?)(?P<last>\d{0,9})")
 _USUALLY_TWO: Final = re.compile("slave|replica|standby|proxy|lb|balanc|keepal")
 _SINGLE: Final = re.compile(r"(?:\d|[-_][a-c]|master|primary|leader)$|\.", re.IGNORECASE)
-"""The name of one host, rather than of a group."""
+"""A name that looks like a host rather than a group."""
 
 _MAX_HOSTS: Final = 5_000
 """The limit of an inventory. Most of its hosts are usually not part of the design."""
@@ -61,7 +61,10 @@ class Hosts:
             self.host_vars.setdefault(host, {}).update(variables)
 
     def assume(self, names: list[str], servers: int = 3) -> None:
-        """Add the host of each name, or a group: of the hosts named alike, or of the usual size."""
+        """Add assumed hosts for the names in plays.
+
+        A name is a single host, a group of similarly named hosts, or a group of the usual size.
+        """
         for name in names:
             hosts = [other for other in names if _SINGLE.search(other) and other[:5] == name[:5]]
             if name in hosts:
@@ -78,14 +81,14 @@ class Hosts:
 
         Without ``is_part``, it must be in the same inventory directory and have other groups.
         """
-        folder = Path(self.file).parent
-        is_beside = folder == Path(other.file).parent and folder.name.startswith("inventor")
+        directory = Path(self.file).parent
+        is_beside = directory == Path(other.file).parent and directory.name.startswith("inventor")
         if not is_part and (not is_beside or self.members.keys() & other.members.keys()):
             return False
         self.marks |= {host: mark for host, mark in other.marks.items() if host not in self.marks}
-        for names, more in ((self.members, other.members), (self.children, other.children)):
-            for group in more:
-                names.setdefault(group, []).extend(more[group])
+        for names, additions in ((self.members, other.members), (self.children, other.children)):
+            for group in additions:
+                names.setdefault(group, []).extend(additions[group])
         for tables, later in (
             (self.group_vars, other.group_vars),
             (self.host_vars, other.host_vars),
@@ -110,19 +113,21 @@ class Hosts:
 
     def groups(self) -> dict[str, list[str]]:
         """Return the hosts of each group, including those of its children."""
-        found = {}
+        hosts_of = {}
         for group in dict.fromkeys((*self.children, *self.members)):
-            below = [group]
-            for name in below:
-                below += (child for child in self.children.get(name, ()) if child not in below)
-            hosts = (host for name in below for host in self.members.get(name, ()))
-            found[group] = [*dict.fromkeys(hosts)]
-        found.pop("all", None)
-        return {"all": [*self.marks]} | found
+            descendants = [group]
+            for name in descendants:
+                descendants += (
+                    child for child in self.children.get(name, ()) if child not in descendants
+                )
+            hosts = (host for name in descendants for host in self.members.get(name, ()))
+            hosts_of[group] = [*dict.fromkeys(hosts)]
+        hosts_of.pop("all", None)
+        return {"all": [*self.marks]} | hosts_of
 
     def matching(self, pattern: object) -> list[str]:
         """Return the hosts of a pattern such as ``db[0]:&east:!db3``."""
-        every = {host: [host] for host in self.marks} | self.groups()
+        hosts_of = {host: [host] for host in self.marks} | self.groups()
         hosts: list[str] = []
         # Ansible applies intersections and exclusions last, wherever they are written.
         for word in sorted(words_of(pattern), key=lambda word: word[0] in "!&"):
@@ -131,7 +136,10 @@ class Hosts:
             )
             name, _, index = word.lstrip("!&").rstrip("]").partition("[")
             named = [
-                host for key, members in every.items() if fnmatchcase(key, name) for host in members
+                host
+                for key, members in hosts_of.items()
+                if fnmatchcase(key, name)
+                for host in members
             ]
             if span := _SUBSCRIPT.fullmatch(index):
                 last = span["last"] if span["colon"] else span["first"]
@@ -221,24 +229,24 @@ def _add_lines(inventory: Hosts, text: str, terraform: str) -> None:
             group, kind = head[1], head[2]
             inventory.children.setdefault(group, [])
         elif kind == "vars":
-            inventory.group_vars.setdefault(group, {}).update(_assigned([line]))
+            inventory.group_vars.setdefault(group, {}).update(_parse_variables([line]))
         elif kind == "children":
             inventory.children.setdefault(group, []).append(line)
         elif "<terraform>" in line.split()[0]:
             names = [*_instances(f"{loop} {raw}", terraform)]
             for name in names:
-                inventory.add(group, name, _assigned(shlex.split(line)[1:]), number)
+                inventory.add(group, name, _parse_variables(shlex.split(line)[1:]), number)
             if not names:
                 inventory.assume([group])
         elif _HOST.fullmatch(line := re.sub(r"^<(.*?)>", r"\1", line)):
             host, *pairs = shlex.split(re.sub(r"\{\{ *(.*?) *\}\}", r"{{\1}}", line))
-            inventory.add(group, host, _assigned(pairs), number)
+            inventory.add(group, host, _parse_variables(pairs), number)
         else:
             raise ValueError(line)
 
 
-def _assigned(pairs: Iterable[str]) -> Variables:
-    """Parse ``name=value`` words; a value is a string unless it is a simple Python literal."""
+def _parse_variables(pairs: Iterable[str]) -> Variables:
+    """Parse ``name=value`` words. A value is a string unless it is a simple Python literal."""
     literal = re.compile(r"True|False|[1-9]\d{0,9}|0|\[.*\]")
     variables = {}
     for pair in pairs:

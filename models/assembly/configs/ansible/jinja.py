@@ -1,6 +1,6 @@
 """Evaluate Ansible's templates and expressions in Jinja's sandbox.
 
-What the files do not define becomes a placeholder, and a condition on it is tried both ways.
+An undefined value becomes a placeholder, and a condition on it is evaluated both ways.
 
 Source: Ansible's "Templating (Jinja2)" (``trim_blocks``) and "Conditionals".
 """
@@ -32,7 +32,7 @@ from sengu.models.base.files.gaps import Gap, unevaluated, with_gap
 from sengu.models.base.files.shell.files import Span, Text, lines_at, tainted
 
 _LINE: Final = re.compile("\x1e(\\d+)\x1f")
-"""Marks the line of the template; control characters are gone from text that sengu has read."""
+"""The marker of a template's line. Input never has control characters, so it is unambiguous."""
 
 _EXPRESSION: Final = re.compile(r"\{\{-?((?:(?!\{\{|\}\}).)*?)-?\}\}\n?", re.DOTALL)
 """A template that is a single ``{{ expression }}``."""
@@ -57,11 +57,11 @@ class Uncertain(NamedTuple):
 
 
 class Renderer:
-    """Compiles each template once; ``include`` returns the text of one that a file names.
+    """A Jinja environment that compiles each template once; ``include`` loads included ones.
 
     Attributes:
         undefined: the names of the placeholders that were printed or tested.
-        lacking: the variables that were tested, are no facts, and that no file defines.
+        lacking: the tested variables that are neither facts nor defined in any file.
         answers: the truth values that placeholders take, in turn.
         work: a measure of the time spent; compiling counts as twenty evaluations.
         gaps: the gaps of the values that were read since the caller cleared this list.
@@ -97,7 +97,7 @@ class Renderer:
             for name, function in (table | of_ansible).items():
                 is_aware = name in ("defined", "undefined")
                 table[name] = (
-                    function if is_aware else _passing_undefined(budget.bounded(name, function))
+                    function if is_aware else _propagate_undefined(budget.bounded(name, function))
                 )
         environment.filters |= dict.fromkeys(("default", "d"), self._default)
         environment.filters |= {
@@ -148,10 +148,10 @@ class Renderer:
 
     def _evaluate(self, text: str, scope: Scope, *, marked: bool) -> Any:
         self.work += 1
-        whole = None if marked else _EXPRESSION.fullmatch(text)
-        if whole and whole[1].strip() in scope:
-            return scope[whole[1].strip()]
-        source = f"{{% set result = {whole[1]} %}}" if whole else text
+        expression = None if marked else _EXPRESSION.fullmatch(text)
+        if expression and expression[1].strip() in scope:
+            return scope[expression[1].strip()]
+        source = f"{{% set result = {expression[1]} %}}" if expression else text
         template = self._compiled(source, marked)
         values: Any = ChainMap(scope, {"vars": scope}, self.environment.globals)  # type: ignore[arg-type]
         context = template.new_context(values, shared=True)
@@ -160,7 +160,7 @@ class Renderer:
             parts.append(part)
             if (length := length + len(part)) > MAX_SIZE:
                 raise LimitExceeded
-        value = context.vars["result"] if whole else "".join(parts)
+        value = context.vars["result"] if expression else "".join(parts)
         if isinstance(value, str) and value.lstrip()[:1] in ("[", "{") and not marked:
             with contextlib.suppress(*_FAILURES):
                 return ast.literal_eval(value.strip())
@@ -187,7 +187,7 @@ class Renderer:
 
 
 class Scope(Mapping[str, Any]):
-    """Layers of variables, the strongest first; a template among them is evaluated when read."""
+    """Layers of variables, strongest first. Templates in them are evaluated on access."""
 
     def __init__(self, renderer: Renderer, *layers: dict[str, Any]) -> None:
         self._renderer = renderer
@@ -257,7 +257,9 @@ class Scope(Mapping[str, Any]):
             renderer.answers = repeat(answer)
             try:
                 if not answer or renderer.undefined:
-                    texts.append(_with_lines(renderer.evaluate(template, self, marked=True), file))
+                    texts.append(
+                        _extract_lines(renderer.evaluate(template, self, marked=True), file)
+                    )
             except _FAILURES:
                 gap = unevaluated(
                     "a template that fails", Mark(file, 1, 1), REMEDY, hides_lines=True
@@ -265,8 +267,13 @@ class Scope(Mapping[str, Any]):
                 texts.append(tainted(lines_at(template, Mark(file, 1, 1), numbered=True), gap))
         renderer.answers = repeat(False)
         names = ", ".join([*renderer.undefined][:3])
-        gap, both = unevaluated(f"a condition on {names}", Mark(file, 1, 1), REMEDY), {*texts[-1]}
-        certain = tuple(line if line in both else tainted((line,), gap)[0] for line in texts[0])
+        gap, in_other_variant = (
+            unevaluated(f"a condition on {names}", Mark(file, 1, 1), REMEDY),
+            {*texts[-1]},
+        )
+        certain = tuple(
+            line if line in in_other_variant else tainted((line,), gap)[0] for line in texts[0]
+        )
         for gap in renderer.gaps[first_gap:][:20]:
             certain = taint_uses(certain, gap)
         return certain, texts[-1], [*renderer.undefined]
@@ -320,7 +327,7 @@ def _placeholder_type(renderer: Renderer) -> type[Undefined]:
     return Placeholder
 
 
-def _passing_undefined(function: Callable[..., Any]) -> Callable[..., Any]:
+def _propagate_undefined(function: Callable[..., Any]) -> Callable[..., Any]:
     """Wrap a filter or test, so that an undefined argument becomes its result."""
 
     @wraps(function)
@@ -331,8 +338,8 @@ def _passing_undefined(function: Callable[..., Any]) -> Callable[..., Any]:
     return call
 
 
-def _with_lines(marked: str, file: str) -> Text:
-    """Remove the marks; each line gets the last one before its first word."""
+def _extract_lines(marked: str, file: str) -> Text:
+    """Remove the line markers. Each line takes the number of the last marker before its text."""
     lines, number = [], 1
     for line in marked.split("\n"):
         start = re.match(rf"(?:\s(?<![\x1e\x1f])|{_LINE.pattern})*", line)

@@ -1,4 +1,4 @@
-"""The effect of Ansible's modules on a host: the files that they write, the commands they equal.
+"""The effect of Ansible's modules on a host, as files written and equivalent commands.
 
 Sources: the documentation of each module in ansible.builtin, community.general, community.docker,
 community.mysql and community.proxysql.
@@ -46,7 +46,7 @@ class Host:
 
 @dataclass
 class Call:
-    """One call of a module; ``folders`` are searched for its ``src``."""
+    """One call of a module; ``directories`` are searched for its ``src``."""
 
     module: str
     arguments: Variables
@@ -54,7 +54,7 @@ class Call:
     host: Host
     scope: Scope
     sources: Sources
-    folders: list[Path]
+    directories: list[Path]
 
     def text(self, *names: str) -> str:
         """Return the first of these arguments that is given."""
@@ -73,15 +73,15 @@ def _copy(call: Call) -> None:
         shell.write(target, lines_at(text, call.mark))
     elif is_true(call.text("remote_src")):
         call.run("cp", source, target)
-    elif file := call.sources.find(source, call.folders):
-        # A name that is unknown is taken for a folder, too: else two files would share it.
-        folder = r"(?:/|\.d|>)$" if call.module == "template" else r"(?:/[^.]*|\.d)$"
-        is_folder = re.search(folder, target)
-        shell.write(f"{target}/{Path(file).name}" if is_folder else target, _content(call, file))
+    elif file := call.sources.find(source, call.directories):
+        # A name that is unknown is taken for a directory, too: else two files would share it.
+        directory = r"(?:/|\.d|>)$" if call.module == "template" else r"(?:/[^.]*|\.d)$"
+        is_directory = re.search(directory, target)
+        shell.write(f"{target}/{Path(file).name}" if is_directory else target, _content(call, file))
     else:
         if target.endswith((".cnf", ".conf", ".cfg", ".yml")):
             call.host.unread.append(target)
-        for file in call.sources.glob(f"{source}/*", call.folders):
+        for file in call.sources.glob(f"{source}/*", call.directories):
             call.sources.used.add(file)
             shell.write(f"{target}/{Path(file).name}", _content(call, file))
 
@@ -95,7 +95,7 @@ def _content(call: Call, file: str) -> Text:
 
 
 def _editor(edit: Callable[[Call, list[Span]], None]) -> Callable[[Call], None]:
-    """Edit a file in place; that of a package is not known, and starts empty."""
+    """Build a module that edits a file in place. A package's file is unknown, and starts empty."""
 
     def module(call: Call) -> None:
         shell, path = call.host.shell, call.text("path", "dest", "destfile", "name")
@@ -113,8 +113,8 @@ def _matches(pattern: str, lines: list[Span]) -> list[int]:
     return [index for index, line in enumerate(lines) if pattern and re.search(pattern, line.text)]
 
 
-def _is_of_package(call: Call, lines: list[Span]) -> bool:
-    """Whether a task edits a file that a package installed, so that its content is unknown."""
+def _is_package_file(call: Call, lines: list[Span]) -> bool:
+    """Return whether a task edits a package's file, whose content is unknown."""
     return lines[0].text in ("", "[mysqld]") and lines[0].mark.source.endswith((".yml", ".yaml"))
 
 
@@ -130,7 +130,7 @@ def _line_in_file(call: Call, lines: list[Span]) -> None:
         lines[matching[-1] : matching[-1] + 1] = lines_at(
             match.expand(new) if match else new, call.mark
         )
-    elif not is_true(call.text("backrefs")) or (_is_of_package(call, lines) and "\\" not in new):
+    elif not is_true(call.text("backrefs")) or (_is_package_file(call, lines) and "\\" not in new):
         after = [index + 1 for index in _matches(call.text("insertafter"), lines)]
         before = _matches(call.text("insertbefore"), lines)
         place = (before or after or [len(lines)])[-1]
@@ -142,7 +142,7 @@ def _replace(call: Call, lines: list[Span]) -> None:
     texts = pattern.sub(new, joined(tuple(lines))).split("\n")
     if len(texts) != len(lines):
         lines[:] = [Span(text, lines[0].mark) for text in texts]
-    elif _is_of_package(call, lines) and not _matches(pattern.pattern, lines):
+    elif _is_package_file(call, lines) and not _matches(pattern.pattern, lines):
         lines += lines_at(re.sub("^", new, ""), call.mark)
     else:
         lines[:] = [Span(text, line.mark) for text, line in zip(texts, lines, strict=True)]
@@ -158,9 +158,9 @@ def _shell(call: Call) -> None:
     shell, script = call.host.shell, call.text("cmd", "free_form")
     if call.module == "script":
         name, _, rest = script.partition(" ")
-        shell.write("/task.sh", _content(call, call.sources.find(name, call.folders)))
+        shell.write("/task.sh", _content(call, call.sources.find(name, call.directories)))
         script = f"sh /task.sh {rest}"
-    shell.folder = posixpath.join("/", call.text("chdir"))
+    shell.directory = posixpath.join("/", call.text("chdir"))
     if words := listed(call.arguments.get("argv")):
         call.run(*map(str, words))
     # A placeholder in angle brackets would be a redirection.
@@ -170,9 +170,9 @@ def _shell(call: Call) -> None:
 def _container(call: Call) -> None:
     if call.text("state") in ("absent", "stopped") or not call.text("image"):
         return
-    given, command = call.arguments, call.arguments.get("command")
-    options = [f"--env={name}={value}" for name, value in mapping(given.get("env")).items()]
-    options += (f"--volume={volume}" for volume in listed(given.get("volumes")))
+    arguments, command = call.arguments, call.arguments.get("command")
+    options = [f"--env={name}={value}" for name, value in mapping(arguments.get("env")).items()]
+    options += (f"--volume={volume}" for volume in listed(arguments.get("volumes")))
     words = command.split() if isinstance(command, str) else map(str, listed(command))
     call.run("docker", "run", "--name", call.text("name"), *options, call.text("image"), *words)
 

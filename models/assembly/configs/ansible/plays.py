@@ -37,17 +37,17 @@ from sengu.models.base.files.gaps import Gap, unevaluated
 from sengu.models.base.files.shell.files import tainted
 from sengu.models.base.files.shell.interpreter import overwritten
 
-_MOST_WORK: Final = 200_000
-_MOST_DEPTH: Final = 20
-_MOST_ITEMS: Final = 200
+_MAX_WORK: Final = 200_000
+_MAX_DEPTH: Final = 20
+_MAX_ITEMS: Final = 200
 _INCLUDES: Final = {"include", "include_tasks", "import_tasks", "include_role", "import_role"}
 _SOURCES: Final = {"template": "templates", "include_vars": "vars"}
-_OF_ROLE: Final = ("defaults", "vars", "meta")
+_ROLE_PARTS: Final = ("defaults", "vars", "meta")
 _ACTIONS: Final = {*MODULES, *_INCLUDES, "block", "set_fact", "include_vars", "group_by"}
-_MATTERS: Final = (
+_RELEVANT_MODULE: Final = (
     rf"\b(?:{'|'.join(sorted(_ACTIONS - {'block'}))}|assemble|add_host|meta|\w*action|redis\w*):"
 )
-"""A file of tasks without any of these modules is not worth loading."""
+"""Task files without any of these modules are not loaded."""
 
 _STORE: Final = re.compile(r"(?:my|server|mysqld)\.cnf$|(?:redis|sentinel)\.conf$")
 _CHOICE: Final = re.compile("template|import|include")
@@ -64,8 +64,8 @@ class Run(State):
 
     Attributes:
         missing: the roles and task files that are not in the repository, with their hosts.
-        rivals: files of a data store, each with a playbook that replaces another's version.
-        lacking: undefined variables on which it depends whether a role or template is used.
+        rivals: data store files that a later playbook overwrites, each with that playbook.
+        lacking: undefined variables that decide whether a role or template is used.
         gaps: the constructs that were not evaluated.
     """
 
@@ -78,13 +78,13 @@ class Run(State):
         self.gaps: list[Gap] = []
         for file, plays in playbooks.items():
             self._top, before = file, self._origins()
-            self._playbook(file, plays)
+            self._run_playbook(file, plays)
             for (host, path), origin in self._origins().items():
                 if before.get((host, path), origin) != origin:
                     self.rivals.append((path, Path(file).name))
 
     def _origins(self) -> dict[tuple[str, str], str]:
-        """The template of each data store's file, by host and path."""
+        """Return the template of each data store's file, by host and path."""
         return {
             (name, path): text[0].mark.source
             for name, host in self.hosts.items()
@@ -95,27 +95,27 @@ class Run(State):
     @property
     def is_exhausted(self) -> bool:
         """Whether the run was cut short."""
-        is_long = self.renderer.work + self.sources.loaded // 4 > _MOST_WORK
+        is_long = self.renderer.work + self.sources.loaded // 4 > _MAX_WORK
         return is_long or bool(self.renderer.excessive)
 
     def _skip(self, subject: str, file: str, located: object) -> None:
         mark = Mark(file, getattr(located, "line", 1), 1)
         self.gaps.append(unevaluated(subject, mark, REMEDY))
 
-    def _playbook(self, file: str, plays: object, depth: int = 0) -> None:
+    def _run_playbook(self, file: str, plays: object, depth: int = 0) -> None:
         frame = Frame(file, (Path(file).parent,), {}, {"playbook_dir": f"/{file}/.."}, {})
-        for play in map(mapping, listed(plays) if depth < _MOST_DEPTH else ()):
+        for play in map(mapping, listed(plays) if depth < _MAX_DEPTH else ()):
             self.renderer.work += 20
             if "hosts" in play:
-                self._play(play, frame)
-            elif not self.is_exhausted and any(self._rounds(play, "localhost", frame)):
+                self._run_play(play, frame)
+            elif not self.is_exhausted and any(self._iterations(play, "localhost", frame)):
                 name = next(
                     (play[key] for key in play if re.search("playbook$|^include", str(key))), ""
                 )
-                other = self.find(self.scope("localhost", frame).value(name), frame.folders)
-                self._playbook(other, self.sources.load(other), depth + 1)
+                other = self.find(self.scope("localhost", frame).value(name), frame.directories)
+                self._run_playbook(other, self.sources.load(other), depth + 1)
 
-    def _play(self, play: Variables, frame: Frame) -> None:
+    def _run_play(self, play: Variables, frame: Frame) -> None:
         for subject in unknown_in_play(play):
             self._skip(subject, frame.file, play)
         variables = {
@@ -147,10 +147,10 @@ class Run(State):
                 self.role_defaults |= self.sources.variables(role / "defaults" / "main")
                 frame.variables.update(self.sources.variables(role / "vars" / "main"))
         for tasks in (play.get("pre_tasks"), roles, play.get("tasks"), play.get("post_tasks")):
-            self._tasks(tasks, hosts, frame)
+            self._run_tasks(tasks, hosts, frame)
 
-    def _tasks(self, tasks: object, hosts: list[str], frame: Frame) -> None:
-        if not hosts or frame.depth >= _MOST_DEPTH:
+    def _run_tasks(self, tasks: object, hosts: list[str], frame: Frame) -> None:
+        if not hosts or frame.depth >= _MAX_DEPTH:
             return
         for task in map(mapping, listed(tasks)):
             if self.is_exhausted or "never" in listed(task.get("tags")):
@@ -160,7 +160,9 @@ class Run(State):
             if key:
                 for keyword in unknown_keywords(task, key) if key != "include" else ():
                     self._skip(keyword, frame.file, task)
-                self._task(task, key, hosts[:1] if is_true(task.get("run_once")) else hosts, frame)
+                self._run_task(
+                    task, key, hosts[:1] if is_true(task.get("run_once")) else hosts, frame
+                )
             elif module := unknown_module(task):
                 self._skip(f"the module {module}", frame.file, task)
             if "register" in task:
@@ -175,7 +177,7 @@ class Run(State):
             else:
                 host.facts[variable] = self.renderer.unknown(variable)
 
-    def _task(self, task: Variables, key: str, hosts: list[str], frame: Frame) -> None:
+    def _run_task(self, task: Variables, key: str, hosts: list[str], frame: Frame) -> None:
         module = key.rpartition(".")[2]
         frame, variables = frame._replace(depth=frame.depth + 1), mapping(task.get("vars"))
         self.renderer.mark = Mark(frame.file, getattr(task, "line", 1), 1)
@@ -188,7 +190,7 @@ class Run(State):
         )
         included: dict[object, tuple[Variables, Frame, list[str]]] = {}
         for host in hosts:
-            for number, (inner, scope) in enumerate(self._rounds(task, host, frame)):
+            for number, (inner, scope) in enumerate(self._iterations(task, host, frame)):
                 self.renderer.gaps.clear()
                 arguments = {} if module == "block" else _arguments(task, key, scope)
                 if module in (*_INCLUDES, "block"):  # hosts that include the same stay in step
@@ -205,20 +207,20 @@ class Run(State):
                     others = (other for other in self.hosts.values() if name in other.names)
                     target = next(others, self.hosts["localhost"])
                 mark = Mark(frame.file, getattr(task, "line", 1), 1)
-                folders = frame.search(_SOURCES.get(module, "files"))
-                call = Call(module, arguments, mark, target, scope, self.sources, folders)
+                directories = frame.search(_SOURCES.get(module, "files"))
+                call = Call(module, arguments, mark, target, scope, self.sources, directories)
                 if module in MODULES:
                     self._apply(call, inner.gap)
                 else:
-                    self._set(call, task, inner.gap)
+                    self._set_variables(call, task, inner.gap)
         for arguments, inner, members in included.values():
             if module == "block":
                 # A failed check often starts the set-up.
                 rescue = unevaluated("a rescue block", self.renderer.mark, REMEDY)
                 for part, gap in ((key, inner.gap), ("rescue", rescue), ("always", inner.gap)):
-                    self._tasks(task.get(part), members, inner._replace(gap=gap))
+                    self._run_tasks(task.get(part), members, inner._replace(gap=gap))
             else:
-                follow = self._role if "role" in module else self._include
+                follow = self._run_role if "role" in module else self._run_include
                 follow(arguments, members, inner)
 
     def _apply(self, call: Call, gap: Gap | None) -> None:
@@ -243,20 +245,22 @@ class Run(State):
                 guess = f"that {Path(path).name} is installed despite an unknown condition"
                 self.gaps.append(Gap(guess, gap.place, is_minor=True))
 
-    def _rounds(self, task: Variables, host: str, frame: Frame) -> Iterator[tuple[Frame, Scope]]:
-        """Yield the context of each item of a task's loop for which its condition may hold."""
+    def _iterations(
+        self, task: Variables, host: str, frame: Frame
+    ) -> Iterator[tuple[Frame, Scope]]:
+        """Yield the context of each loop item for which the task's condition may hold."""
         frames, control = [frame], mapping(task.get("loop_control"))
         for key in (key for key in task if key == "loop" or str(key).startswith("with_")):
             scope = self.scope(host, frame)
             items = listed(scope.value(task[key]))
             if key != "loop":
                 items = listed(self.lookup(key.removeprefix("with_"), items, scope, frame))
-            if any(isinstance(item, Undefined) for item in items) or len(items) > _MOST_ITEMS:
+            if any(isinstance(item, Undefined) for item in items) or len(items) > _MAX_ITEMS:
                 frame = frame._replace(gap=unevaluated(key, self.renderer.mark, REMEDY))
             name, index = str(control.get("loop_var", "item")), str(control.get("index_var"))
             frames = [
                 frame._replace(parameters=frame.parameters | {name: item, index: number})
-                for number, item in enumerate(items[:_MOST_ITEMS])
+                for number, item in enumerate(items[:_MAX_ITEMS])
             ]
         for inner in frames:
             scope = self.scope(host, inner)
@@ -275,7 +279,7 @@ class Run(State):
                     gap = unevaluated(subject, self.renderer.mark, REMEDY)
                 yield inner._replace(gap=gap and replace(gap, value="")), scope
 
-    def _set(self, call: Call, task: Variables, gap: Gap | None) -> None:
+    def _set_variables(self, call: Call, task: Variables, gap: Gap | None) -> None:
         """Evaluate ``set_fact``, ``include_vars`` or ``group_by``."""
         facts, host = call.arguments, call.host.names[0]
         gap = gap or next(iter(self.renderer.gaps), None)
@@ -286,7 +290,7 @@ class Run(State):
                 self._skip("the variables of a group of group_by", call.mark.source, task)
         elif call.module == "include_vars":
             name = call.text("file", "free_form") or f"{call.text('dir')}/*"
-            file = self.find(name, call.folders)
+            file = self.find(name, call.directories)
             facts = self.sources.variables_in(file)
             facts = {call.text("name"): facts} if call.text("name") else facts
             if unknown := unknown_arguments(call.module, call.arguments):
@@ -302,23 +306,25 @@ class Run(State):
             self.hosts[name].included |= facts if is_included else {}
             self.set_facts(name, {} if is_included else facts)
 
-    def _include(self, arguments: Variables, hosts: list[str], frame: Frame) -> None:
+    def _run_include(self, arguments: Variables, hosts: list[str], frame: Frame) -> None:
         name = str(arguments.get("file", arguments.get("free_form")))
-        folder = Path(frame.file).parent
-        if not (file := self.find(name, [folder, *frame.search("tasks")])):
+        directory = Path(frame.file).parent
+        if not (file := self.find(name, [directory, *frame.search("tasks")])):
             return self.missing.setdefault(name, []).extend(hosts)
-        folders = (*frame.folders[:-1], folder, frame.folders[-1])
-        frame = frame._replace(file=file, folders=folders, parameters=frame.parameters | arguments)
-        return self._tasks(self.sources.load(file, _MATTERS), hosts, frame)
+        directories = (*frame.directories[:-1], directory, frame.directories[-1])
+        frame = frame._replace(
+            file=file, directories=directories, parameters=frame.parameters | arguments
+        )
+        return self._run_tasks(self.sources.load(file, _RELEVANT_MODULE), hosts, frame)
 
-    def _role(self, arguments: Variables, hosts: list[str], frame: Frame) -> None:
+    def _run_role(self, arguments: Variables, hosts: list[str], frame: Frame) -> None:
         name, start = str(arguments.get("name")), str(arguments.get("tasks_from", "main"))
         if (role := self.sources.role(name, Path(self._top))) is None:
             return self.missing.setdefault(name, []).extend(hosts)
         top = self._top  # later playbooks repeat roles of the main one
         hosts = [host for host in hosts if self._done.setdefault((role, start, host), top) == top]
         defaults, variables, meta = (
-            self.sources.variables(role / kind / "main") for kind in _OF_ROLE
+            self.sources.variables(role / kind / "main") for kind in _ROLE_PARTS
         )
         handlers = self.sources.find("main", [role / "handlers"])
         if edits_settings(self.sources.load(handlers, "template|infile|replace|copy")):
@@ -326,11 +332,13 @@ class Run(State):
         self.role_defaults |= defaults | variables
         variables = frame.variables | variables | {"role_path": f"/{role}"}
         frame = frame._replace(
-            folders=(role, *frame.folders), variables=variables, defaults=defaults
+            directories=(role, *frame.directories), variables=variables, defaults=defaults
         )
-        self._tasks(_as_tasks(meta.get("dependencies")), hosts, frame)
+        self._run_tasks(_as_tasks(meta.get("dependencies")), hosts, frame)
         file = self.sources.find(start, [role / "tasks"])
-        return self._tasks(self.sources.load(file, _MATTERS), hosts, frame._replace(file=file))
+        return self._run_tasks(
+            self.sources.load(file, _RELEVANT_MODULE), hosts, frame._replace(file=file)
+        )
 
 
 def _as_tasks(roles: object) -> list[Variables]:
@@ -346,14 +354,14 @@ def _as_tasks(roles: object) -> list[Variables]:
 
 def _arguments(task: Variables, key: str, scope: Scope) -> Variables:
     """Evaluate the arguments of a module, which may be written as ``name=value`` words."""
-    given = task[key]
-    if isinstance(given, str):
+    raw = task[key]
+    if isinstance(raw, str):
         is_script = key.endswith(("shell", "command", "raw", "script"))
-        values, rest = {}, given
-        for pair in _PAIR.finditer(given):
+        values, rest = {}, raw
+        for pair in _PAIR.finditer(raw):
             name, value = pair.groups()
             if not is_script or name in ("chdir", "creates"):
                 values[name] = value[1:-1] if value.startswith(("'", '"')) else value
                 rest = rest.replace(pair[0], "", 1)
-        given = {"free_form": rest.strip()} | values
-    return mapping(scope.value(mapping(task.get("args")) | mapping(given)))
+        raw = {"free_form": rest.strip()} | values
+    return mapping(scope.value(mapping(task.get("args")) | mapping(raw)))

@@ -34,7 +34,7 @@ if TYPE_CHECKING:
 _INVENTORY: Final = re.compile(
     r"(?:^|/)(?:[\w.-]*(?:inventory|hosts)[\w.-]*|inventor(?:y|ies)/[\w.-]+|production|staging)$"
 )
-_OF_ANSIBLE: Final = re.compile(
+_ANSIBLE_PATH: Final = re.compile(
     r"(?:^|/)(?:(?:group|host)_vars|defaults|vars|tasks|handlers|meta|molecule)/|ansible\.cfg$"
 )
 _TEMPLATE: Final = re.compile(r"\.j2$|(?:^|/)templates/|(?:^|/)roles/.*/files/")
@@ -59,7 +59,7 @@ class Project:
     Attributes:
         configs: the configuration of each program on each host.
         used: the files that went into these.
-        skipped: inventories and templates that did not, and why.
+        skipped: the unused inventories and templates, each with the reason.
     """
 
     configs: list[Config] = field(default_factory=list)
@@ -68,11 +68,11 @@ class Project:
 
 
 def read_project(files: Sequence[str], parse: Parser) -> Project:
-    """Read what the playbooks among some files deploy; nothing if that is no known data store."""
+    """Read what the playbooks among some files deploy; empty if that is no known data store."""
     sources = Sources(files)
     playbooks = _playbooks(sources)
     inventories = _inventories(sources, playbooks)
-    of_ansible = {file for file in sources.files if _OF_ANSIBLE.search(file)}
+    ansible_files = {file for file in sources.files if _ANSIBLE_PATH.search(file)}
     skipped: dict[str, str] = {}
     for inventory, plays in _attempts(sources, inventories, playbooks):
         from sengu.models.assembly.configs.ansible.plays import Run  # Jinja is slow to import
@@ -85,7 +85,7 @@ def read_project(files: Sequence[str], parse: Parser) -> Project:
         programs = (config.program for config in configs)
         if any(program.store or program in (CONSUL_FILES, LISTED_FILES) for program in programs):
             _report_gaps(run, inventories)
-            project = _project(run, configs, inventories, of_ansible | {*playbooks})
+            project = _project(run, configs, inventories, ansible_files | {*playbooks})
             broken = (file for file in playbooks if sources.load(file) is None)
             project.skipped |= dict.fromkeys(broken, "a playbook that is not valid YAML")
             return project
@@ -93,7 +93,7 @@ def read_project(files: Sequence[str], parse: Parser) -> Project:
             reason = f"needs {names}, which is not here; ansible-galaxy install -p roles gets roles"
             skipped.setdefault(next(iter(plays)), reason)
     unused = {hosts.file: "Ansible sets up no supported data store there" for hosts in inventories}
-    return Project([], of_ansible if sources.roles else set(), skipped or unused)
+    return Project([], ansible_files if sources.roles else set(), skipped or unused)
 
 
 def _refuse_template(template: str, sources: Sources) -> None:
@@ -135,7 +135,7 @@ def _configured_inventory(sources: Sources) -> Hosts | None:
             file
             for root in roots
             for file in sorted(sources.files)
-            if names and Path(file).is_relative_to(root) and not _OF_ANSIBLE.search(file)
+            if names and Path(file).is_relative_to(root) and not _ANSIBLE_PATH.search(file)
             if not file.endswith((".cfg", ".retry", ".txt"))
         ]
         parts = {file: read_hosts(file, sources.text(file), is_part=True) for file in files}
@@ -170,20 +170,22 @@ def _playbooks(sources: Sources) -> list[str]:
 
 def _patterns(sources: Sources) -> list[str]:
     """List the hosts and groups that plays name."""
-    patterns = (found for file in sources.yaml for found in _PATTERN.findall(sources.text(file)))
+    patterns = (
+        pattern for file in sources.yaml for pattern in _PATTERN.findall(sources.text(file))
+    )
     names = (re.sub(r"\[.*|[!&*]", "", word) for word in words_of([*patterns]))
     return [*dict.fromkeys(name for name in names if name not in ("", "all", "localhost"))]
 
 
 def _inventories(sources: Sources, playbooks: list[str]) -> list[Hosts]:
-    """Parse the inventories; the best has the groups of the plays, and is for production."""
+    """Parse and rank the inventories. The best has the plays' groups and is for production."""
     names = _patterns(sources) if playbooks else []
     # An inventory of any name has a connection variable, YAML's "hosts:", or a group of the plays.
     headings = (rf"^\[{re.escape(name)}\]" for name in names)
     signs = "|".join((r"ansible_\w+=|\A[^-]*?^ +hosts:", *headings))
     settings = "\n".join(sources.text(cfg) for cfg in sources.files if cfg.endswith("ansible.cfg"))
     default = [os.path.normpath(name) for name in re.findall(r"(?m)^inventory *= *(\S+)", settings)]
-    homes = (folder for playbook in playbooks for folder in Path(playbook).parents[:2])
+    homes = (directory for playbook in playbooks for directory in Path(playbook).parents[:2])
     vagrant = dict.fromkeys(str(home / "Vagrantfile") for home in homes)
     inventories: list[Hosts] = [*filter(None, [_configured_inventory(sources)])]
     for file in (
@@ -194,7 +196,7 @@ def _inventories(sources: Sources, playbooks: list[str]) -> list[Hosts]:
         is_plain = playbooks and Path(file).suffix in ("", ".ini", ".txt", ".yml", ".yaml", ".inv")
         text = sources.text(file) if is_plain or is_json or _INVENTORY.search(file) else ""
         is_likely = _INVENTORY.search(file) or file in vagrant or is_resolved(text)
-        if not _OF_ANSIBLE.search(file) and (
+        if not _ANSIBLE_PATH.search(file) and (
             is_likely or (not is_json and re.search(signs, text.lstrip("-"), re.M))
         ):
             codes = (code for home in Path(file).parents[:2] for code in sorted(home.glob("*.tf")))
@@ -217,18 +219,18 @@ def _inventories(sources: Sources, playbooks: list[str]) -> list[Hosts]:
 def _attempts(
     sources: Sources, inventories: list[Hosts], playbooks: list[str]
 ) -> Iterator[tuple[Hosts, Variables]]:
-    """Yield inventories with the plays of each playbook, from the most evident to fallbacks."""
+    """Yield inventories with their playbooks, the most likely first and the fallbacks last."""
     rivals = [other.file for other in inventories[:20] if not sources.is_test(other.file)]
     best = {
         file: max((closeness(file, other) for other in rivals), default=0) for file in playbooks
     }
     for inventory in inventories[:3]:  # of several projects, a playbook belongs to the nearest
-        near = [
+        nearest = [
             file
             for file in playbooks
             if closeness(file, inventory.file) >= best[file] or inventory.is_resolved
         ]
-        yield inventory, {file: sources.load(file) for file in near or playbooks}
+        yield inventory, {file: sources.load(file) for file in nearest or playbooks}
     names = _patterns(sources) if playbooks else []
     if playbooks and not (inventories and all(map(inventories[0].matching, names))):
         assumed = Hosts(playbooks[0])

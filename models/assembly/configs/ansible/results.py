@@ -1,4 +1,4 @@
-"""The configurations that the files and commands of a host amount to, after its plays."""
+"""The configurations that result from a host's files and commands after all plays."""
 
 from __future__ import annotations
 
@@ -35,7 +35,7 @@ PART: Final = re.compile(
     r"(?i)(haproxy|keepalived|proxysql|etcd|maxscale|pgbouncer)|mysql|maria|galera|percona|pxc"
     r"|redis|sentinel|valkey|patroni|postgres|orchestrator|consul"
 )
-"""Roles that matter; those in the group leave the kind and size of the data store as they are."""
+"""Role names that matter. Those in the capture group do not affect the data store itself."""
 
 _ROLES: Final = (
     ("galera|xtradb.cluster|pxc", MYSQL_FILES, "[mysqld]\nwsrep_on=ON"),
@@ -45,7 +45,9 @@ _ROLES: Final = (
 )
 """Names of roles, each with its program and the settings that the name implies."""
 
-_OTHER: Final = re.compile(r"\.(?:sh|py|repo|list|bak|orig)$|/(?:s?bin|init\.d|logrotate\.d)/")
+_IGNORED_PATH: Final = re.compile(
+    r"\.(?:sh|py|repo|list|bak|orig)$|/(?:s?bin|init\.d|logrotate\.d)/"
+)
 """Paths of scripts, backups and other files that configure no program."""
 
 _HOSTNAME: Final = re.compile(r"(?m)^[^#\n]*ansible_(?:hostname|fqdn) *[=!]= *['\"]([\w.-]+)['\"]")
@@ -58,7 +60,7 @@ def configs_of(run: Run, parse: Parser) -> list[Config]:
     configs: list[Config] = []
     for name, mark in marks.items():
         configs += _configs_on(run.hosts[name], Instance(mark, inventory=run.inventory.file), parse)
-    configs += _of_missing_roles(run, configs)
+    configs += _missing_role_configs(run, configs)
     configs = merge_aliases(run.inventory, configs)
     commands = [
         replace(command, host=name)
@@ -69,9 +71,9 @@ def configs_of(run: Run, parse: Parser) -> list[Config]:
     return [*dict.fromkeys(configs), *scripted(commands)]
 
 
-def _of_missing_roles(run: Run, found: list[Config]) -> list[Config]:
-    """A role that is not in the repository installs the program of its name, with defaults."""
-    present = {config.program for config in found if config.root.inside}
+def _missing_role_configs(run: Run, known: list[Config]) -> list[Config]:
+    """Assume that a missing role installs the program of its name, with default settings."""
+    present = {config.program for config in known if config.root.inside}
     marks = run.inventory.marks
     configs = {
         (program, host): Config(
@@ -91,14 +93,14 @@ def _of_missing_roles(run: Run, found: list[Config]) -> list[Config]:
 
 
 def _rows(command: Command) -> tuple[Directive, ...]:
-    """The rows that a command inserts into a ProxySQL on its own host."""
+    """Return the rows that a command inserts into a ProxySQL on its own host."""
     is_local = names_nobody(command.option("-h", "--host"))
     return (*ADMIN_SQL.in_script(command),) if is_local else ()
 
 
 def doubts(run: Run, configs: list[Config]) -> tuple[tuple[str, ...], tuple[str, ...]]:
-    """Return the guesses that bear on the kind or size of the data store, and the others."""
-    guesses = dict.fromkeys(run.inventory.guesses, False)  # True if it bears on the store
+    """Return the guesses that affect the kind or size of the data store, and the other guesses."""
+    guesses = dict.fromkeys(run.inventory.guesses, False)  # True if it affects the data store
     for group in run.inventory.assumed:
         hosts = run.groups[group]
         if stores := [config.program.store for config in configs if {*config.hosts} & {*hosts}]:
@@ -107,11 +109,11 @@ def doubts(run: Run, configs: list[Config]) -> tuple[tuple[str, ...], tuple[str,
     for name, host in run.hosts.items():
         for path in host.unread:
             unread.setdefault(path, []).append(name)
-    for parts, why in ((run.missing, "it is not here"), (unread, "it cannot be read")):
+    for parts, reason in ((run.missing, "it is not here"), (unread, "it cannot be read")):
         for name, hosts in parts.items():
             if part := PART.search(name.replace("my.cnf", "mysql")):
                 listed = ", ".join(dict.fromkeys(hosts))
-                guesses[f"what {name} does on {listed} ({why})"] = not part[1]
+                guesses[f"what {name} does on {listed} ({reason})"] = not part[1]
     guesses |= {
         f"that {later} runs last (it overwrites {path})": True for path, later in run.rivals
     }
@@ -139,10 +141,10 @@ def _unknown_hostnames(run: Run) -> Iterator[tuple[str, str]]:
 
 def _configs_on(host: Host, instance: Instance, parse: Parser) -> list[Config]:
     """Return one configuration for each program of a host; for Redis, one for each port."""
-    found: dict[tuple[object, ...], Config] = {}
-    files = [*_of_files(host, parse)]
+    by_key: dict[tuple[object, ...], Config] = {}
+    files = [*_parse_files(host, parse)]
     with_file = {config.program for config in files}
-    started = [config for config in _started(host, files) if config.program not in with_file]
+    started = [config for config in _flag_configs(host, files) if config.program not in with_file]
     if rows := [row for command in host.shell.commands for row in _rows(command)]:
         root = Directive((), rows[0].mark, (*rows,))
         started.append(Config(PROXYSQL_FILES, root.mark.source, root, instance=instance))
@@ -153,21 +155,21 @@ def _configs_on(host: Host, instance: Instance, parse: Parser) -> list[Config]:
         program = config.program
         if config.instance and config.instance.is_container and config.hosts:
             key: tuple[object, ...] = program, config.hosts[0]
-            found = {
+            by_key = {
                 other_key: other
-                for other_key, other in found.items()
+                for other_key, other in by_key.items()
                 if other.instance or other.program is not program
             }
         elif program.store == "redis":
             key = program, config.root.text("port") or "6379"
         else:
             key = (program,) if program.images or program.store else (program, config.name)
-        found[key] = _joined(found[key], config) if key in found else config
-    configs = [config for config in found.values() if any(config.program.machines(config.root))]
-    return [_placed(config, host, instance, configs) for config in configs]
+        by_key[key] = _combine(by_key[key], config) if key in by_key else config
+    configs = [config for config in by_key.values() if any(config.program.machines(config.root))]
+    return [_assign_host(config, host, instance, configs) for config in configs]
 
 
-def _placed(config: Config, host: Host, instance: Instance, on_host: list[Config]) -> Config:
+def _assign_host(config: Config, host: Host, instance: Instance, on_host: list[Config]) -> Config:
     """Put a program on its host, unless it is one of several containers there."""
     declared = config.instance
     if (
@@ -185,15 +187,15 @@ def _placed(config: Config, host: Host, instance: Instance, on_host: list[Config
     return replace(config, hosts=host.names, instance=instance)
 
 
-def _of_files(host: Host, parse: Parser) -> Iterator[Config]:
-    """Parse the written files; those in a folder such as ``conf.d`` come last, as they override."""
+def _parse_files(host: Host, parse: Parser) -> Iterator[Config]:
+    """Parse the written files. Those in a directory such as ``conf.d`` override, so come last."""
     written = host.shell.files.written
     for path in sorted(written, key=lambda path: path if ".d/" in path else ""):
-        if _OTHER.search(path) or joined(lines := written[path]).startswith("#!"):
+        if _IGNORED_PATH.search(path) or joined(lines := written[path]).startswith("#!"):
             continue
         other, names = host.rendered.get(lines, (lines, []))
         undefined = [name for name in names if not re.search("(?i)pass|secret|token", name)]
-        configs = _parsed(lines, path, parse)
+        configs = _try_parse(lines, path, parse)
         if configs is None and CONFIG_NAME.search(path):
             host.unread.append(path)
         for config in configs or ():
@@ -203,19 +205,19 @@ def _of_files(host: Host, parse: Parser) -> Iterator[Config]:
                 if undefined:
                     missing = ", ".join(undefined[:5])
                     notes.append(f"{config.name}: the files do not define {missing}")
-                variants = _parsed(other, path, parse) if other != lines else None
+                variants = _try_parse(other, path, parse) if other != lines else None
                 perhaps = variants[0].root if variants else config.perhaps
                 yield replace(config, unread=tuple(notes), perhaps=perhaps)
 
 
-def _parsed(lines: Text, path: str, parse: Parser) -> list[Config] | None:
+def _try_parse(lines: Text, path: str, parse: Parser) -> list[Config] | None:
     try:
         return parse_lines(lines, path, parse)
     except SpecError as error:
-        return [] if hasattr(error, "left_out") else None  # of another program, or broken
+        return [] if hasattr(error, "left_out") else None  # unrelated, or invalid
 
 
-def _started(host: Host, files: list[Config]) -> Iterator[Config]:
+def _flag_configs(host: Host, files: list[Config]) -> Iterator[Config]:
     """Yield the programs whose settings are flags, in a systemd unit or in a task."""
     units = (config.root for config in files if config.program is SYSTEMD)
     lines = filter(None, (unit.at("service", "execstart") for unit in units))
@@ -230,8 +232,8 @@ def _started(host: Host, files: list[Config]) -> Iterator[Config]:
         yield from (config for config in configs if config.root.inside)
 
 
-def _joined(first: Config, second: Config) -> Config:
-    """Merge the files of MySQL, or a file with flags or tables; else the longer file counts."""
+def _combine(first: Config, second: Config) -> Config:
+    """Merge MySQL's files, or a file with flags or tables. Otherwise the longer file wins."""
     if not first.program.in_parts and not (second.hosts or second.instance):
         return max(second, first, key=lambda config: len([*config.root.everywhere()]))
     unread = (*first.unread, *second.unread)

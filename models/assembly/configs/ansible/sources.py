@@ -40,10 +40,10 @@ def listed(value: object) -> list[Any]:
 
 
 class Sources:
-    """The given files; a task never reads another one.
+    """The files of a repository. Tasks cannot read any other file.
 
     Attributes:
-        roles: the folders that have ``tasks`` or ``meta``.
+        roles: the directories that have ``tasks`` or ``meta``.
         used: the files that were found or loaded; ``loaded``: the characters of the latter.
         gaps: the files of variables that were unreadable, or are only examples.
         inventory_parts: the files that ``ansible.cfg`` combines into one inventory.
@@ -63,19 +63,21 @@ class Sources:
         for file in self.files:
             self._within.setdefault(os.path.dirname(file), []).append(file)
         self._directories = {
-            str(above) for name in self._within for above in Path(name, "_").parents
+            str(parent) for name in self._within for parent in Path(name, "_").parents
         }
         self.yaml = [file for file in self.files if file.endswith((".yml", ".yaml"))]
         self._depth = closeness(min(self.files, default=""), max(self.files, default=""))
-        folders = map(Path, self._within)
-        self.roles = [*dict.fromkeys(folder.parent for folder in folders if folder.name in _ROLE)]
+        directories = map(Path, self._within)
+        self.roles = [
+            *dict.fromkeys(directory.parent for directory in directories if directory.name in _ROLE)
+        ]
 
     def is_test(self, file: str) -> bool:
-        """Whether a file is in a folder of tests, below the one that was given."""
+        """Return whether a file is in a directory of tests, below the one that was given."""
         return bool({"test", "tests", "molecule"} & {*Path(file).parts[self._depth : -1]})
 
     def load(self, file: str, needed: str = "") -> Any:
-        """Return the content of a YAML file; to save time, None if it lacks a pattern."""
+        """Return the content of a YAML file. To save time, return None if it lacks ``needed``."""
         self.used.add(file)
         if file not in self._content and re.search(needed, text := self.text(file)):
             self._content[file], self.loaded = load_yaml(text, file), self.loaded + len(text)
@@ -102,22 +104,26 @@ class Sources:
             self.gaps[file] = Gap("that the example values are used", file)
         return mapping(content)
 
-    def glob(self, pattern: str, folders: Sequence[Path]) -> list[str]:
-        """Return the files that match a pattern, in the first folder that has any."""
-        for path in (os.path.normpath(folder / pattern) for folder in folders):
-            near = self._within.get(os.path.dirname(path), ())
+    def glob(self, pattern: str, directories: Sequence[Path]) -> list[str]:
+        """Return the files that match a pattern, in the first directory that has any."""
+        for path in (os.path.normpath(directory / pattern) for directory in directories):
+            siblings = self._within.get(os.path.dirname(path), ())
             exact = self._by_stem.get(path) or self._by_stem.get(_ENDING.sub("", path, 1))
-            if found := [exact] if exact else [file for file in near if fnmatchcase(file, path)]:
-                return found
+            if (
+                matches := [exact]
+                if exact
+                else [file for file in siblings if fnmatchcase(file, path)]
+            ):
+                return matches
         return []
 
-    def find(self, name: object, folders: Sequence[Path]) -> str:
-        """Return the file of a name; an absolute path may end like one in the repository."""
+    def find(self, name: object, directories: Sequence[Path]) -> str:
+        """Return the file with a name. An absolute path is matched by its trailing components."""
         parts = str(name).split("/")
         starts = [0] if parts[0] else range(len(parts))
         tails = ("/".join(parts[start:]) for start in starts)
-        found = (file for tail in tails for file in self.glob(tail, [*folders, Path()]))
-        file = next(found, "")
+        matches = (file for tail in tails for file in self.glob(tail, [*directories, Path()]))
+        file = next(matches, "")
         self.used.add(file)
         return file
 
@@ -128,8 +134,8 @@ class Sources:
         return self.text(file)
 
     def role(self, name: str, playbook: Path) -> Path | None:
-        """Return the nearest role of a name; a repository that is one role has any name."""
+        """Return the nearest role with a name. A repository that is a role matches any name."""
         names = {Path(name).name, name.rpartition(".")[2]}
-        same = [role for role in self.roles if role.name in names]
-        above = [role for role in self.roles if playbook.is_relative_to(role)]
-        return max(same or above, key=lambda role: closeness(role, playbook), default=None)
+        named = [role for role in self.roles if role.name in names]
+        enclosing = [role for role in self.roles if playbook.is_relative_to(role)]
+        return max(named or enclosing, key=lambda role: closeness(role, playbook), default=None)

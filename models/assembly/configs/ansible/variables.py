@@ -32,7 +32,7 @@ class Frame(NamedTuple):
     """The context of a task.
 
     Attributes:
-        folders: those of its roles and of its playbook.
+        directories: those of its roles and of its playbook.
         parameters: loop items and the parameters of roles and includes, which beat all others.
         variables: those of the play and its roles.
         task_variables: those of blocks and tasks.
@@ -40,7 +40,7 @@ class Frame(NamedTuple):
     """
 
     file: str
-    folders: tuple[Path, ...]
+    directories: tuple[Path, ...]
     parameters: Variables
     variables: Variables
     defaults: Variables
@@ -50,12 +50,14 @@ class Frame(NamedTuple):
 
     def search(self, *kinds: str) -> list[Path]:
         """Return the search path for a kind of file, such as ``templates``."""
-        homes = (*self.folders[:-1], Path(self.file).parent, self.folders[-1])
+        homes = (*self.directories[:-1], Path(self.file).parent, self.directories[-1])
         return [home / kind for home in homes for kind in (*kinds, "")]
 
 
 class State:
-    """The hosts of an inventory; ``homes`` are the files beside which ``group_vars`` may be."""
+    """The hosts of an inventory with their variables; ``homes`` may have ``group_vars`` beside
+    them.
+    """
 
     def __init__(self, inventory: Hosts, sources: Sources, homes: Iterable[str]) -> None:
         self.inventory, self.sources, self.renderer = inventory, sources, Renderer(sources.included)
@@ -70,10 +72,12 @@ class State:
             (group, {*self.groups.get(group, ())}) for group in inventory.by_precedence()
         ]
         self._variables_at = cache(sources.variables)
-        folders = [*dict.fromkeys(Path(file).parent for file in homes)]
-        declared = {name: self._declared(name, folders) for name in ("localhost", *inventory.marks)}
+        directories = [*dict.fromkeys(Path(file).parent for file in homes)]
+        declared = {
+            name: self._declared(name, directories) for name in ("localhost", *inventory.marks)
+        }
         addresses = {name: self._addresses(values) for name, values in declared.items()}
-        counts = Counter(address for found in addresses.values() for address in found)
+        counts = Counter(address for candidates in addresses.values() for address in candidates)
         self.hosts: dict[str, Host] = {}
         for name, values in declared.items():
             unique = (address for address in addresses[name] if counts[address] == 1)
@@ -146,8 +150,8 @@ class State:
                 return text.rstrip() if kind == "file" else joined(scope.render(text, file)[0])
             case "first_found":
                 names = flatten(mapping(term).get("files", term) for term in flatten(terms))
-                found = (self.find(name, frame.search("vars", "tasks")) for name in names)
-                return next((f"/{file}" for file in found if file), "")
+                files = (self.find(name, frame.search("vars", "tasks")) for name in names)
+                return next((f"/{file}" for file in files if file), "")
             case "sequence" if (
                 ends := dict(re.findall(r"(\w+)=(\d{1,9})", str(first)))
             ) and not re.search("stride|format", str(first)):
@@ -160,9 +164,9 @@ class State:
                 return flatten(terms, 1)
         return self.renderer.environment.undefined("a lookup", name=f"lookup_{kind}")
 
-    def find(self, name: object, folders: Sequence[Path]) -> str:
+    def find(self, name: object, directories: Sequence[Path]) -> str:
         """Find a file of tasks or variables, whose name may have the distribution in it."""
         systems = (self._system, self._system.lower(), "*")
         names = (re.sub(r"<\w*distribution>", system, str(name)) for system in systems)
         patterns = (re.sub(r"<\w*(?:version|release)>", "*", text) for text in names)
-        return next(filter(None, (self.sources.find(text, folders) for text in patterns)), "")
+        return next(filter(None, (self.sources.find(text, directories) for text in patterns)), "")

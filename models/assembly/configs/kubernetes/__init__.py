@@ -1,6 +1,8 @@
 """Kubernetes: from manifests and charts to the configuration files that each pod would have.
 
 manifests.py      the documents of a file; kustomize.py: overlays and patches
+kustomize_gaps.py the keys and patches of Kustomize that are evaluated or harmless
+helm_chart.py     the values and dependencies of a chart
 helm.py           rendering the templates of a chart; helm_functions.py: the functions they call
 charts.py         values of well-known charts
 operators.py      resources of operators; mysql_operators.py: those for MySQL

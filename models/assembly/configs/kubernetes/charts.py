@@ -41,66 +41,66 @@ from sengu.models.kubernetes.pods import (
 )
 
 Chart = Callable[[Directive, str], Iterator[PodFile]]
-"""From values, and the name of the release if that is known."""
+"""A translator from a chart's values and release name (if known) to the files of its pods."""
 
-TELLING: Final = re.compile(
+CHART_KEYS: Final = re.compile(
     r"(?:^|[{,-])[ \t]*(?:architecture|instances|postgresql|pgpool|nodes|hardAntiAffinity"
     r"|replicaCount|sentinel|masterGroupName|galera|rootUser)[ \t]*:",
     re.MULTILINE,
 )
 """Keys that identify the values file of a known chart."""
 
-_OF_BITNAMI: Final = (
+_BITNAMI_KEYS: Final = (
     r"architecture|master|primary|replica|sentinel|count|replicaCount|\w*[cC]onfiguration|quorum"
     r"|downAfterMilliseconds|failoverTimeout|(?:master|primary)Set"
 )
-_OF_REDIS_HA: Final = r"replicas|redis|sentinel|\w*[pP]assword|authKey"
+_REDIS_HA_KEYS: Final = r"replicas|redis|sentinel|\w*[pP]assword|authKey"
 """Keys of values that are read here or harmless; any other one is reported.
 
 Compared with ``values.yaml`` and the templates of ``redis`` 23.1.1 and ``redis-ha`` 4.39.0.
 """
 
-_UNREAD_OF_REDIS_HA: Final = (
+_REDIS_HA_UNREAD: Final = (
     *("redis.customConfig", "redis.customCommand", "redis.customArgs", "redis.disableCommands"),
     *("sentinel.customConfig", "sentinel.customCommand", "sentinel.customArgs"),
     "sentinel.config.parallel-syncs",
 )
 """Nested keys that replace or change the configuration."""
 
-_OF_CLUSTER: Final = (
+_CLUSTER_KEYS: Final = (
     r"instances|image\w+|storage|walStorage|postgres[UG]ID|resources|priorityClassName|affinity"
     r"|primaryUpdate\w+|stopDelay|logLevel|env|envFrom|certificates|\w*[sS]uperuser\w+|enablePDB"
     r"|plugins|monitoring|postgresql|replicationSlots|serviceAccountTemplate|\w*[sS]ecurityContext"
 )
 """The keys under ``cluster`` that reach the resource: ``templates/cluster.yaml`` of 0.8.1."""
-_ELSEWHERE_IN_CLUSTER: Final = r"services|roles|initdb|additionalLabels|annotations|console"
+_OTHER_CLUSTER_KEYS: Final = r"services|roles|initdb|additionalLabels|annotations|console"
 """The other keys under ``cluster`` in its ``values.yaml``."""
 
 _NO_HAPROXY: Final = "that clients ask the Sentinels (the chart's HAProxy is not simulated)"
 _VOLATILE: Final = "persistence that is off: a pod that is deleted comes back without its data"
 
 
-def _called(values: Directive, release: str, chart: str) -> str:
-    """The prefix of the pods' names (``common.names.fullname``)."""
+def _full_name(values: Directive, release: str, chart: str) -> str:
+    """Return the prefix of the pods' names (``common.names.fullname``)."""
     joined = release if chart in release else "-".join(filter(None, (release, chart)))
     return as_name(values.text("fullnameOverride") or joined)
 
 
-def _bitnami_pods(name: str, about: Directive, key: str, default: int) -> PodSet:
-    """An ``affinity`` of one's own takes the place of the preset."""
-    pods = pods_named("redis", name, about, key, default)
-    preset = about.last("podAntiAffinityPreset")
+def _bitnami_pods(name: str, section: Directive, key: str, default: int) -> PodSet:
+    """Return a set of Bitnami pods. A custom ``affinity`` replaces the preset."""
+    pods = pods_named("redis", name, section, key, default)
+    preset = section.last("podAntiAffinityPreset")
     presets: dict[str, Spread] = {"soft": PREFERS_NODES, "hard": ((NODE, "required"),)}
     apart = (
-        () if about.inside_of("affinity") else presets.get(preset.value if preset else "soft", ())
+        () if section.inside_of("affinity") else presets.get(preset.value if preset else "soft", ())
     )
-    persistence = about.at("persistence", "enabled")
+    persistence = section.at("persistence", "enabled")
     return replace(
         pods,
         called=rf"(?:.+-)?{pods.called}",
         apart=(*pods.apart, *apart),
         remedy="podAntiAffinityPreset: hard, and no affinity beside it",
-        budget=about.last("pdb"),
+        budget=section.last("pdb"),
         unsimulated=(_VOLATILE,) if persistence is not None and not on(persistence) else (),
     )
 
@@ -108,11 +108,11 @@ def _bitnami_pods(name: str, about: Directive, key: str, default: int) -> PodSet
 def _bitnami_redis(values: Directive, release: str) -> Iterator[PodFile]:
     sentinel, is_valkey = values.section("sentinel"), values.last("primary") is not None
     chart, first = ("valkey", "primary") if is_valkey else ("redis", "master")
-    name, replica = _called(values, release, chart), values.section("replica")
+    name, replica = _full_name(values, release, chart), values.section("replica")
     defaults = directive(values.mark, "commonConfiguration", 'appendonly yes\nsave ""')
     common = lines_in(values.last("commonConfiguration") or defaults)
     sections = (values, values.section(first), replica, sentinel)
-    unknown = [key for section in sections for key in unknown_keys(section, _OF_BITNAMI)]
+    unknown = [key for section in sections for key in unknown_keys(section, _BITNAMI_KEYS)]
     unknown += enabled_paths(values, "sentinel.persistence.enabled", "sentinel.configuration")
     is_alone = values.values("architecture") == ("standalone",)
     if is_alone or not on(sentinel.last("enabled")):
@@ -139,12 +139,12 @@ def _bitnami_redis(values: Directive, release: str) -> Iterator[PodFile]:
         "down-after-milliseconds": sentinel.last("downAfterMilliseconds") or 60000,
         "failover-timeout": sentinel.last("failoverTimeout") or 180000,
     }
-    watched = sentinel.text(f"{first}Set") or f"my{first}"
-    yield from pod_files.sentinels(pods, pods.pods[0], watched, options)
+    master_name = sentinel.text(f"{first}Set") or f"my{first}"
+    yield from pod_files.sentinels(pods, pods.pods[0], master_name, options)
 
 
 def _bitnami_redis_cluster(values: Directive, release: str) -> Iterator[PodFile]:
-    cluster, name = values.section("cluster"), _called(values, release, "redis-cluster")
+    cluster, name = values.section("cluster"), _full_name(values, release, "redis-cluster")
     count, replicas = (
         pod_count(cluster.last("nodes"), 6),
         max(number(cluster.last("replicas"), 1), 0),
@@ -154,13 +154,13 @@ def _bitnami_redis_cluster(values: Directive, release: str) -> Iterator[PodFile]
 
 
 def _redis_ha(values: Directive, release: str) -> Iterator[PodFile]:
-    """The chart ``redis-ha``, whose master takes no writes without a replica."""
+    """Yield the files of the chart ``redis-ha``, whose master rejects writes without a replica."""
     mark, hard = values.mark, values.last("hardAntiAffinity")
     servers = replace(
         values, inside=tuple(entry for entry in values.inside if entry.words[0] != "haproxy")
     )
     pods = pods_named(
-        "redis", f"{_called(values, release, 'redis-ha')}-server", servers, "replicas", 3
+        "redis", f"{_full_name(values, release, 'redis-ha')}-server", servers, "replicas", 3
     )
     spread = values.at("topologySpreadConstraints", "enabled")
     volume = values.at("persistentVolume", "enabled")
@@ -176,8 +176,8 @@ def _redis_ha(values: Directive, release: str) -> Iterator[PodFile]:
         budget=values.last("podDisruptionBudget"),
         guesses=(_NO_HAPROXY,) if on(values.at("haproxy", "enabled")) else (),
         unsimulated=(
-            *unknown_keys(values, _OF_REDIS_HA),
-            *enabled_paths(values, *_UNREAD_OF_REDIS_HA),
+            *unknown_keys(values, _REDIS_HA_KEYS),
+            *enabled_paths(values, *_REDIS_HA_UNREAD),
             *(() if volume is None or on(volume) else (_VOLATILE,)),
         ),
     )
@@ -195,27 +195,27 @@ def _redis_ha(values: Directive, release: str) -> Iterator[PodFile]:
         "down-after-milliseconds": config.last("down-after-milliseconds") or 10000,
         "failover-timeout": config.last("failover-timeout") or 180000,
     }
-    watched = values.text("redis", "masterGroupName") or "mymaster"
-    yield from pod_files.sentinels(pods, pods.pods[0], watched, options)
+    master_name = values.text("redis", "masterGroupName") or "mymaster"
+    yield from pod_files.sentinels(pods, pods.pods[0], master_name, options)
 
 
 def _cloudnative_pg(values: Directive, release: str) -> Iterator[PodFile]:
     """Yield the resources of the chart ``cluster``, which passes on only some keys of ``spec``."""
     cluster = values.section("cluster")
     mark = cluster.mark
-    passed = [line for line in cluster.inside if re.fullmatch(_OF_CLUSTER, line.words[0])]
+    passed = [line for line in cluster.inside if re.fullmatch(_CLUSTER_KEYS, line.words[0])]
     defaults = directive(mark, "instances", 3), directive(mark, "primaryUpdateMethod", "switchover")
     zones = directive(mark, "topologyKey", ZONE)
     affinity = directive(mark, "affinity", inside=(zones, *cluster.inside_of("affinity")))
     spec = directive(mark, "spec", inside=(*defaults, *passed, affinity))
     metadata = directive(mark, "metadata", inside=cluster.each("annotations"))
     resource = directive(mark, inside=[metadata, spec])
-    for file in cloudnative_pg(resource, spec, _called(values, release, "cluster")):
+    for file in cloudnative_pg(resource, spec, _full_name(values, release, "cluster")):
         assert file.pod_set is not None
         dropped = tuple(
             line
             for line in cluster.inside
-            if not re.fullmatch(f"{_OF_CLUSTER}|{_ELSEWHERE_IN_CLUSTER}", line.words[0])
+            if not re.fullmatch(f"{_CLUSTER_KEYS}|{_OTHER_CLUSTER_KEYS}", line.words[0])
         )
         unsimulated = file.pod_set.unsimulated
         if values.text("mode") == "replica":
@@ -227,7 +227,7 @@ def _cloudnative_pg(values: Directive, release: str) -> Iterator[PodFile]:
 
 
 def _bitnami_galera(values: Directive, release: str) -> Iterator[PodFile]:
-    pods = _bitnami_pods(_called(values, release, "mariadb-galera"), values, "replicaCount", 3)
+    pods = _bitnami_pods(_full_name(values, release, "mariadb-galera"), values, "replicaCount", 3)
     unknown = unknown_keys(values, r"replicaCount|galera|db|rootUser|mariadbConfiguration")
     pods = replace(pods, store="mysql", unsimulated=(*pods.unsimulated, *unknown))
     return mysql_operators.galera(pods, values.last("mariadbConfiguration"))
@@ -241,17 +241,19 @@ def _repmgr(values: Directive, release: str) -> Iterator[PodFile]:
 
 
 def _bitnami_mysql(values: Directive, release: str) -> Iterator[PodFile]:
-    """A primary and its secondaries; ``mariadb`` has the same values."""
-    name, primary = _called(values, release, "mysql"), values.section("primary")
+    """Yield the files of a primary and its replicas; the chart ``mariadb`` has the same values."""
+    name, primary = _full_name(values, release, "mysql"), values.section("primary")
     first = _bitnami_pods(f"{name}-primary", primary, "", 1)
-    more = _bitnami_pods(f"{name}-secondary", values.section("secondary"), "replicaCount", 1)
-    pods = replace(more, store="mysql", pods=(*first.pods, *more.pods), more="", budget=None)
+    replicas = _bitnami_pods(f"{name}-secondary", values.section("secondary"), "replicaCount", 1)
+    pods = replace(
+        replicas, store="mysql", pods=(*first.pods, *replicas.pods), more="", budget=None
+    )
     yield next(pod_files.mysql(pods, primary.last("configuration")))
-    options, follows = values.at("secondary", "configuration"), f"master-host={first.pods[0]}"
-    yield from [*pod_files.mysql(pods, options, follows)][1:]
+    options, source_option = values.at("secondary", "configuration"), f"master-host={first.pods[0]}"
+    yield from [*pod_files.mysql(pods, options, source_option)][1:]
 
 
-def _by_hand(values: Directive, release: str) -> Iterator[PodFile]:
+def _without_failover(values: Directive, release: str) -> Iterator[PodFile]:
     raise values.mark.error(
         "nothing promotes a replica of this chart: if the node or the zone of the primary is lost, "
         "nobody can write until it is back, or an operator acts"
@@ -269,13 +271,13 @@ _BY_NAME: Final[dict[str, Chart]] = {
 
 
 def _chart_of(values: Directive) -> Chart | None:
-    """The chart whose values these seem to be; a subchart's stand below its name."""
+    """Detect the chart that these values belong to. A subchart's values are under its name."""
     name, keys = "".join(values.words[:1]), {line.words[0] for line in values.inside}
     cluster = {line.words[0] for line in values.inside_of("cluster")}
     login = {line.words[0] for line in values.inside_of("auth")} & {"database", "postgresPassword"}
-    of_sql = login or keys & {"readReplicas", "secondary"} or re.match("postgres|mysql|maria", name)
+    is_sql = login or keys & {"readReplicas", "secondary"} or re.match("postgres|mysql|maria", name)
     is_bitnami = values.values("architecture") in (("replication",), ("standalone",))
-    of_redis = {"master", "replica", "sentinel"} & keys or name in ("redis", "valkey")
+    is_redis = {"master", "replica", "sentinel"} & keys or name in ("redis", "valkey")
     signs: dict[Chart, object] = {
         _cloudnative_pg: cluster & {"instances", "postgresql"},
         _repmgr: "pgpool" in keys,
@@ -291,16 +293,16 @@ def _chart_of(values: Directive) -> Chart | None:
             or re.match("mysql|maria", name)
             or values.at("auth", "rootPassword")
         ),
-        _by_hand: of_sql and is_bitnami,
+        _without_failover: is_sql and is_bitnami,
         _redis_ha: name == "redis-ha"
         or "hardAntiAffinity" in keys
         or values.at("redis", "masterGroupName")
         or ("replicas" in keys and values.at("sentinel", "config")),
         _bitnami_redis: values.at("sentinel", "enabled")
         or values.at("replica", "replicaCount")
-        or (is_bitnami and (of_redis or values.values("architecture") == ("replication",))),
+        or (is_bitnami and (is_redis or values.values("architecture") == ("replication",))),
     }
-    return next((chart for chart, seen in signs.items() if seen), None)
+    return next((chart for chart, is_evident in signs.items() if is_evident), None)
 
 
 def charts_in(values: Directive, name: str = "") -> Iterator[tuple[Chart, Directive]]:
@@ -315,27 +317,29 @@ def charts_in(values: Directive, name: str = "") -> Iterator[tuple[Chart, Direct
 
 
 def charts_of_release(resource: Directive) -> Iterator[tuple[str, Directive]]:
-    """The chart and its values in a HelmRelease of Flux, a HelmChart, or an Application of Argo."""
+    """Yield the charts and values of a Flux HelmRelease, a HelmChart or an Argo CD Application."""
     spec = resource.section("spec")
     for source in (spec, *spec.each("source"), *spec.each("sources")):
         chart = source.text("chart", "spec", "chart") or source.text("chart")
-        about = source.last("helm") or source
+        helm = source.last("helm") or source
         values = next(
-            filter(None, map(about.last, ("valuesObject", "valuesContent", "values"))), None
+            filter(None, map(helm.last, ("valuesObject", "valuesContent", "values"))), None
         )
         if values is not None and values.value:
             texts = read_documents(values.value, values.mark.source, values.mark.line)
             values = next(iter(texts), None)
-        files = [root for name in about.values("valueFiles") for root in _value_file(name, about)]
+        files = [root for name in helm.values("valueFiles") for root in _value_file(name, helm)]
         if files:
             values = reduce(overlaid, [*files, *filter(None, [values])])
         if chart or values is not None:
             yield chart.rpartition("/")[2], values or directive(source.mark)
 
 
-def _value_file(name: str, about: Directive) -> list[Directive]:
+def _value_file(name: str, section: Directive) -> list[Directive]:
     """Read ``$values/path`` of Argo CD: the path starts at the root of the repository."""
-    folders = Path(about.mark.source).parents if name.startswith("$") and ".." not in name else ()
-    files = (folder / name.partition("/")[2] for folder in folders)
+    directories = (
+        Path(section.mark.source).parents if name.startswith("$") and ".." not in name else ()
+    )
+    files = (directory / name.partition("/")[2] for directory in directories)
     file = str(next(filter(Path.is_file, files), ""))
     return read_documents(text_or_nothing(file), file)[:1]

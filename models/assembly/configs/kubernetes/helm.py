@@ -32,7 +32,7 @@ from sengu.models.assembly.configs.text import text_or_nothing
 from sengu.models.base.files.errors import Mark
 from sengu.models.base.files.shell.files import Span, Text
 
-_MOST_STEPS: Final = 20_000
+_MAX_STEPS: Final = 20_000
 _STRING: Final = r'"(?:\\.|[^"\\\n])*+"|`[^`]*+`'
 _ACTION: Final = rf"/\*.{{0,9000}}?\*/|(?:{_STRING}|(?!\s-\}})[^\"`{{}}])*+"
 _TAG: Final = re.compile(rf"\{{\{{(-\s)?\s*+({_ACTION})(\s-)?\s*+\}}\}}", re.DOTALL)
@@ -43,7 +43,7 @@ _TOKEN: Final = re.compile(rf"{_STRING}|\)[.\w]*|[(|]|[^\s()|]+")
 
 _ASSIGNMENT: Final = re.compile(r"\s*((?:\$\w*\s*,?\s*)+)(:?)=")  # $key, $value :=
 _BLOCKS: Final = ("if", "with", "range", "define")
-_PLACE: Final = re.compile("\0(\\d+)\0")
+_LINE_MARKER: Final = re.compile("\0(\\d+)\0")
 """Marks the output with the line of the template that it comes from."""
 
 _ERRORS: Final = (LookupError, TypeError, ValueError, AttributeError, ArithmeticError)
@@ -87,8 +87,8 @@ def render(text: str, path: str, *, reports: bool = True) -> Text | None:
     chart, lines, number = _Chart(files), [], 1
     try:
         for line in chart.run(_parse(text, marked=True)).split("\n"):
-            number = int(place[1]) if (place := _PLACE.search(line)) else number
-            lines.append(Span(_PLACE.sub("", line), Mark(path, number, 1)))
+            number = int(place[1]) if (place := _LINE_MARKER.search(line)) else number
+            lines.append(Span(_LINE_MARKER.sub("", line), Mark(path, number, 1)))
     except RecursionError:
         chart.skip("a template that includes itself")
     for subject, number in chart.skipped.items() if reports else ():
@@ -111,18 +111,18 @@ def _parse(text: str, *, marked: bool = False) -> list[_Node]:
             plain = plain.rstrip()
         if marked and not any(block and block.action.startswith("define") for _, block in blocks):
             plain = _with_line_numbers(plain, first_line)
-        branch, opened = blocks[-1]
+        branch, parent = blocks[-1]
         branch.append(_Node("", plain, [], []))
         number += before.count("\n")
         keyword, rest = _split_keyword(action)
         node = _Node(rest if keyword == "else" else action, "", [], [], number if marked else 0)
         number += action.count("\n")
-        if keyword in ("else", "end") and opened:
+        if keyword in ("else", "end") and parent:
             blocks.pop()
             if rest:  # "else if" nests a block in the other branch
-                opened.otherwise.append(node)
+                parent.otherwise.append(node)
             if keyword == "else":
-                blocks.append((node.body if rest else opened.otherwise, node))
+                blocks.append((node.body if rest else parent.otherwise, node))
         elif not action.startswith("/*"):
             branch.append(node)
             if keyword in _BLOCKS:
@@ -209,7 +209,7 @@ class _Chart:
     def _output(self, nodes: list[_Node], dot: Any, variables: ChainMap[str, Any]) -> Iterator[str]:
         for place, node in enumerate(nodes):
             self.steps += 1 + len(node.text) // 100
-            if self.steps >= _MOST_STEPS:
+            if self.steps >= _MAX_STEPS:
                 self.skip("the rest of a template that takes too many steps")
                 return
             if not node.action:

@@ -68,11 +68,11 @@ class ChartFiles:
         self.directory, self.metadata = directory, _load(directory / "Chart.yaml")
         self.name = str(self.metadata.get("name") or directory.name)
         is_subchart = directory.absolute().parent.name == "charts"
-        above = Path(os.path.normpath(directory / "../.."))
+        outer = Path(os.path.normpath(directory / "../.."))
         has_parent = is_subchart and any(
-            map(os.path.isfile, (above / VALUES, above / "Chart.yaml"))
+            map(os.path.isfile, (outer / VALUES, outer / "Chart.yaml"))
         )
-        self.parent = ChartFiles(above) if has_parent else None
+        self.parent = ChartFiles(outer) if has_parent else None
         self.top: Path = self.parent.top if self.parent else directory
         production = production_values(self.top)
         options = ("-f", str(production)) if production else ()

@@ -90,9 +90,9 @@ class _Build:
             inner = (os.path.normpath(os.path.join(path, name)) for name in _NAMES)
             below = next(filter(os.path.isfile, inner), None)
             if below is not None and below not in self.used:
-                more, own = self.follow(below)
-                resources |= more
-                patches += own if line.words[0] == "components" else ()
+                nested, nested_patches = self.follow(below)
+                resources |= nested
+                patches += nested_patches if line.words[0] == "components" else ()
             elif os.path.isfile(path):
                 resources[path] = []
             else:
@@ -105,17 +105,17 @@ class _Build:
         for entry in (entry for key in _PATCHES for entry in root.each(key)):
             inline = entry.last("patch") or (entry if "\n" in entry.value else None)
             if inline is not None:
-                text, name, above = inline.value, inline.mark.source, inline.mark.line
+                text, name, offset = inline.value, inline.mark.source, inline.mark.line
             else:
-                name, above = os.path.normpath(directory / (entry.value or entry.text("path"))), 0
+                name, offset = os.path.normpath(directory / (entry.value or entry.text("path"))), 0
                 text = read_text(Path(name))
                 self.used.add(name)
             if start := _OPERATIONS.match(text):
-                above += start[0].count("\n") - 1
+                offset += start[0].count("\n") - 1
                 text = "ops:\n" + textwrap.indent(text[start[0].rfind("\n") + 1 :], " ")
-            exact = read_documents(text, name, above, exact=True)
+            exact = read_documents(text, name, offset, exact=True)
             self.skipped += (gap for body in exact for gap in unknown_in_patch(entry, body))
-            for body in read_documents(text, name, above):
+            for body in read_documents(text, name, offset):
                 target = entry.last("target")
                 selected = target.text("name") if target else body.text("metadata", "name")
                 yield Patch((target or body).text("kind"), selected, body, self.top)
@@ -163,7 +163,9 @@ def read_overlays(files: Sequence[str]) -> Overlays:
                 for name, patches in rivals[0].resources.items()
             )
         ):
-            overlays.skipped[file] = "another overlay of the same resources; give its folder alone"
+            overlays.skipped[file] = (
+                "another overlay of the same resources; give its directory alone"
+            )
             guess = f"that the overlay {Path(rivals[0].top).parent} is deployed"
             report_gap(
                 Gap(guess, "pass one overlay to choose", scope=(*build.resources,), is_minor=True)
@@ -199,7 +201,7 @@ def apply_patches(resource: Directive, patches: Sequence[Patch]) -> Directive:
                 )
             resource = _merged(resource, body)
         for operation in patch.body.each("ops"):
-            resource = _operated(resource, operation.text("path").split("/")[1:], operation)
+            resource = _apply_operation(resource, operation.text("path").split("/")[1:], operation)
     return resource
 
 
@@ -223,7 +225,7 @@ def _ambiguous_lists(base: Directive, patch: Directive, *, is_custom: bool) -> I
 
 
 def _merged(base: Directive, patch: Directive) -> Directive:
-    """Mappings are merged key by key, and list items by their ``name``; all else is replaced."""
+    """Apply a merge patch: mappings by key, list items by ``name``. Anything else is replaced."""
     inside = [*base.inside]
     for key in dict.fromkeys(line.words[0] for line in patch.inside):
         old, new = [*base.each(key)], [*patch.each(key)]
@@ -240,7 +242,7 @@ def _merged(base: Directive, patch: Directive) -> Directive:
     return replace(base, inside=tuple(inside))
 
 
-def _operated(base: Directive, path: Sequence[str], operation: Directive) -> Directive:
+def _apply_operation(base: Directive, path: Sequence[str], operation: Directive) -> Directive:
     """Apply one operation of JSON Patch; a number in its path selects an item of a list."""
     if not path or operation.text("op") not in ("add", "replace", "remove"):
         return base
@@ -252,7 +254,7 @@ def _operated(base: Directive, path: Sequence[str], operation: Directive) -> Dir
         rest = rest[1:]
         chosen = slice(index, index + (bool(rest) or operation.text("op") != "add"))
     if rest:
-        items[chosen] = [_operated(item, rest, operation) for item in items[chosen]]
+        items[chosen] = [_apply_operation(item, rest, operation) for item in items[chosen]]
     else:
         values = operation.each("value")
         items[chosen] = [replace(line, words=(key, *line.words[1:])) for line in values]

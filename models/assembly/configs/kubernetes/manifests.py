@@ -1,7 +1,7 @@
-"""Split a Kubernetes file into documents, and parse only the kinds that matter.
+"""Split a Kubernetes file into documents, and parse only the relevant kinds.
 
-What kustomize and Helm print can be megabytes of schemas and permissions, so a document is parsed
-only if its kind may say something of a data store. One that is broken does not stop the others.
+Rendered output can hold megabytes of schemas and permissions, so a document is parsed only if its
+kind may describe a data store. An invalid document does not stop the others.
 """
 
 from __future__ import annotations
@@ -27,7 +27,7 @@ from sengu.models.base.files.shell.files import Text, joined
 from sengu.models.kubernetes.config import MANIFESTS
 
 IS_MANIFEST: Final = re.compile(r"^kind *: *['\"]?(\w+)", re.MULTILINE)
-_BETWEEN: Final = re.compile(r"^(?=---(?:\s|$))", re.MULTILINE)
+_DOCUMENT_START: Final = re.compile(r"^(?=---(?:\s|$))", re.MULTILINE)
 
 _PLUMBING: Final = re.compile(
     r"CustomResourceDefinition|Namespace|ServiceAccount|(?:Cluster)?Role(?:Binding)?|NetworkPolicy"
@@ -36,19 +36,19 @@ _PLUMBING: Final = re.compile(
     r"|PrometheusRule|Certificate|(?:Cluster)?Issuer|(?:Sealed|External)Secret|(?:Scheduled)?Backup"
     r"|(?:Helm|OCI|Git)Repository"
 )
-"""Kinds that decide nothing of a failover that is simulated."""
+"""Kinds that do not affect a simulated failover."""
 
 _HOLDERS: Final = re.compile(
     r"ConfigMap|Secret|\w*List|Pod|(?:Cron)?Job|Deployment|DaemonSet|PodDisruptionBudget"
     r"|OperatorConfiguration|StatefulSet|Pooler|Service|DeploymentConfig|Replica(?:Set|tionController)"
 )
-"""Kinds in which settings are looked for."""
+"""Kinds that are searched for settings."""
 
 _WORKLOADS: Final = "StatefulSet|Deployment.*|Replica(?:Set|tionController)|Job"
 _RELEASES: Final = ("HelmRelease", "HelmChart", "Application")
 _PATCHES: Final = ("patches", "patchesStrategicMerge", "patchesJson6902", "replicas", "helmCharts")
-_OF_OPERATORS: Final = re.compile(r"enable_pod_antiaffinity|enable_patroni_failsafe_mode")
-_OF_STORES: Final = re.compile(r"redis|valkey|sentinel|cloudnative-pg")
+_OPERATOR_KEYS: Final = re.compile(r"enable_pod_antiaffinity|enable_patroni_failsafe_mode")
+_STORE_IMAGES: Final = re.compile(r"redis|valkey|sentinel|cloudnative-pg")
 
 
 @dataclass(frozen=True)
@@ -82,11 +82,13 @@ def rendered_documents(
     text: str, name: str, unread: list[SpecError]
 ) -> tuple[list[Directive], int | None]:
     """Return the documents of a file, and the first line of a template that stays unfilled."""
-    broken: list[SpecError] = []
+    errors: list[SpecError] = []
     kinds = IS_MANIFEST.findall(text)
     if output := render(text, name, reports=not (kinds and all(map(_PLUMBING.fullmatch, kinds)))):
-        documents = [_at(own, output) for own in documents_in(joined(output), name, broken)]
-        if not broken:
+        documents = [
+            _with_source_lines(part, output) for part in documents_in(joined(output), name, errors)
+        ]
+        if not errors:
             open_lines = (
                 line.mark.line for line in output if re.match(r"(?!.*checksum).*<value>", line.text)
             )
@@ -96,19 +98,23 @@ def rendered_documents(
                 "a template whose output is not valid YAML", Mark(name, 1, 1)
             )
     # Flux and envsubst fill in the default of a variable that the cluster does not set.
-    given, template = strip_template(re.sub(r"(?m)(?<=: )\"?\$\{\w+:[-=](\d+)\}\"?$", r"\1", text))
+    stripped, template = strip_template(
+        re.sub(r"(?m)(?<=: )\"?\$\{\w+:[-=](\d+)\}\"?$", r"\1", text)
+    )
     # A template often has a whole file in a condition.
-    texts = (given, strip_template(text, perhaps=True).text)
-    return next(filter(None, ([*documents_in(own, name, unread)] for own in texts)), []), template
+    texts = (stripped, strip_template(text, perhaps=True).text)
+    return next(filter(None, ([*documents_in(part, name, unread)] for part in texts)), []), template
 
 
 def _stub(mark: Mark, kind: str) -> Directive:
     return directive(mark, inside=[directive(mark, "apiVersion"), directive(mark, "kind", kind)])
 
 
-def _at(line: Directive, output: Text) -> Directive:
+def _with_source_lines(line: Directive, output: Text) -> Directive:
     mark = replace(line.mark, line=output[min(line.mark.line, len(output)) - 1].mark.line)
-    return Directive(line.words, mark, tuple(_at(inner, output) for inner in line.inside))
+    return Directive(
+        line.words, mark, tuple(_with_source_lines(inner, output) for inner in line.inside)
+    )
 
 
 def items_of(manifest: Directive) -> list[Directive]:
@@ -123,17 +129,17 @@ def items_of(manifest: Directive) -> list[Directive]:
 
 def documents_in(text: str, name: str, unread: list[SpecError]) -> Iterator[Directive]:
     """Yield the documents of a file; syntax errors are added to ``unread``."""
-    above = 0
-    for part in _BETWEEN.split(text):
+    offset = 0
+    for part in _DOCUMENT_START.split(text):
         kind = IS_MANIFEST.search(part)
         if kind is not None and _PLUMBING.fullmatch(kind[1]):
-            yield _stub(Mark(name, above + 1, 1), kind[1])
+            yield _stub(Mark(name, offset + 1, 1), kind[1])
         else:
             try:
-                yield from read_documents(part, name, above)
+                yield from read_documents(part, name, offset)
             except SpecError as error:
                 unread.append(error)
-        above += part.count("\n")
+        offset += part.count("\n")
 
 
 def files_of_pods(resource: Directive) -> Iterator[PodFile]:
@@ -146,8 +152,8 @@ def files_of_pods(resource: Directive) -> Iterator[PodFile]:
     images = (line[-1] for line in words if line[0] == "image")
     if (
         kind in ("PodDisruptionBudget", "StatefulSet", "Pooler")
-        or (kind == "Deployment" and any(map(_OF_STORES.search, images)))
-        or any(_OF_OPERATORS.fullmatch(line[0]) for line in words)
+        or (kind == "Deployment" and any(map(_STORE_IMAGES.search, images)))
+        or any(_OPERATOR_KEYS.fullmatch(line[0]) for line in words)
     ):
         yield PodFile(MANIFESTS, resource)
 
@@ -158,19 +164,19 @@ def _charts(resource: Directive) -> Iterator[tuple[Chart, Directive]]:
 
 
 def unknown_kinds(documents: Iterable[Directive]) -> list[str]:
-    """List the kinds that could change an answer and are not read, each once."""
-    found: dict[str, None] = {}
+    """List the distinct kinds that are not read but could change a result."""
+    kinds: dict[str, None] = {}
     for document in documents:
         kind = kind_of(document)[1]
         if kind in ("Kustomization", "Component"):
             if any(map(document.last, _PATCHES)):
-                found["patches of a Kustomization: give what kubectl kustomize prints"] = None
+                kinds["patches of a Kustomization: give what kubectl kustomize prints"] = None
         elif kind in _RELEASES:
             if not any(_charts(document)):
-                found[f"{kind}s of charts that sengu does not know"] = None
+                kinds[f"{kind}s of charts that sengu does not know"] = None
         elif not (
             kind_of(document) in RESOURCES or _PLUMBING.fullmatch(kind) or _HOLDERS.fullmatch(kind)
         ):
-            found[kind] = None
-        found |= dict.fromkeys(unknown_kinds(document.each("items")))
-    return [*found]
+            kinds[kind] = None
+        kinds |= dict.fromkeys(unknown_kinds(document.each("items")))
+    return [*kinds]

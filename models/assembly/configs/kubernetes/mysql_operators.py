@@ -34,16 +34,16 @@ _HARMLESS: Final = (
 """Keys that are read here or change no failover; any other one is reported."""
 
 
-def galera(pods: PodSet, options: Directive | None, *more: str) -> Iterator[PodFile]:
-    """Yield the option file of each node: the user's ``options``, after the list of members."""
+def galera(pods: PodSet, options: Directive | None, *defaults: str) -> Iterator[PodFile]:
+    """Yield each node's option file: the member list, then the user's ``options``."""
     members = f"wsrep_cluster_address=gcomm://{','.join(pods.pods)}"
-    return pod_files.mysql(pods, options, "wsrep_on=ON", members, *more)
+    return pod_files.mysql(pods, options, "wsrep_on=ON", members, *defaults)
 
 
 def percona(resource: Directive, spec: Directive, name: str) -> Iterator[PodFile]:
-    """Percona XtraDB Cluster: 3 or 5 nodes, unless unsafe sizes are allowed.
+    """Yield the files of a Percona XtraDB Cluster.
 
-    HAProxy sends writes to pod 0.
+    It has 3 or 5 nodes unless unsafe sizes are allowed. HAProxy sends writes to pod 0.
     """
     pxc = spec.section("pxc")
     pods = pods_named("mysql", f"{name}-pxc", pxc, "size", 3)
@@ -73,7 +73,7 @@ def percona(resource: Directive, spec: Directive, name: str) -> Iterator[PodFile
 
 
 def innodb_cluster(resource: Directive, spec: Directive, name: str) -> Iterator[PodFile]:
-    """InnoDB Cluster: an expelled member aborts; MySQL Shell sets the other options."""
+    """Yield the files of an InnoDB Cluster. Expelled members abort; MySQL Shell sets the rest."""
     servers = replace(spec, inside=tuple(line for line in spec.inside if line.words != ("router",)))
     pods = pods_named("mysql", name, servers, "instances", 1)
     seeds = f"group_replication_group_seeds={','.join(f'{pod}:3306' for pod in pods.pods)}"
@@ -87,7 +87,7 @@ def innodb_cluster(resource: Directive, spec: Directive, name: str) -> Iterator[
 
 
 def mariadb(resource: Directive, spec: Directive, name: str) -> Iterator[PodFile]:
-    """MariaDB of mariadb-operator; only its Galera mode is simulated."""
+    """Yield the files of mariadb-operator's MariaDB. Only its Galera mode is simulated."""
     if not on(spec.at("galera", "enabled")):
         raise spec.mark.error(
             "of mariadb-operator, only a cluster with galera.enabled is simulated"

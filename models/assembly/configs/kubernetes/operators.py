@@ -41,16 +41,16 @@ from sengu.models.kubernetes.pods import (
 )
 
 Pods = Callable[[Directive, Directive, str], Iterator[PodFile]]
-"""From a resource, its ``spec`` and its name."""
+"""A translator from a resource, its ``spec`` and its name to the files of its pods."""
 
 ZALANDO_APART: Final = "enable_pod_antiaffinity: true, in the configuration of the operator"
 
-_OF_ZALANDO: Final = (
+_ZALANDO_KEYS: Final = (
     r"teamId|numberOfInstances|patroni|postgresql|users\w*|\w*[dD]atabases|additionalVolumes|clone"
     r"|\w*[cC]onnectionPooler\w*|\w*[lL]ogicalBackup\w*|\w*LoadBalancer|allowedSourceRanges"
     r"|spilo\w+|enableShmVolume"
 )
-_OF_CRUNCHY: Final = (
+_CRUNCHY_KEYS: Final = (
     r"instances|patroni|proxy|postgresVersion|postGISVersion|crVersion|backups|users|dataSource"
     r"|databaseInitSQL|metadata|openshift|pmm|expose\w*|extensions|disableDefaultPodScheduling"
 )
@@ -65,19 +65,19 @@ def cloudnative_pg(resource: Directive, spec: Directive, name: str) -> Iterator[
     """Yield a CloudNativePG cluster, whose default is preferred anti-affinity by node."""
     pods = pods_named("postgresql", name, spec, "instances", 1, first=1)
     affinity = spec.section("affinity")
-    own: Spread = ()
+    anti_affinity: Spread = ()
     if (switch := affinity.last("enablePodAntiAffinity")) is None or on(switch):
-        is_firm = affinity.values("podAntiAffinityType") == ("required",)
-        key = (NODE, *affinity.values("topologyKey"))[-1]  # a chart's default stands before
-        own = ((key, "required" if is_firm else "preferred"),)
+        is_required = affinity.values("podAntiAffinityType") == ("required",)
+        key = (NODE, *affinity.values("topologyKey"))[-1]  # a chart's default comes first
+        anti_affinity = ((key, "required" if is_required else "preferred"),)
     budget = spec.last("enablePDB")
     running = resource.values("status", "instanceNames")
-    leads = resource.values("status", "currentPrimary")
+    primaries = resource.values("status", "currentPrimary")
     names = running if len(running) == len(pods.pods) else pods.pods
     pods = replace(
         pods,
-        pods=tuple(sorted(map(as_name, names), key=lambda pod: pod not in leads)),
-        apart=(*pods.apart, *own),
+        pods=tuple(sorted(map(as_name, names), key=lambda pod: pod not in primaries)),
+        apart=(*pods.apart, *anti_affinity),
         remedy="affinity: {enablePodAntiAffinity: true, podAntiAffinityType: required}",
         hands_over="safely" if budget is None or on(budget) else "",
         more=pods.more and f"{pods.more}; or, only to drain its node, enablePDB: false",
@@ -88,12 +88,14 @@ def cloudnative_pg(resource: Directive, spec: Directive, name: str) -> Iterator[
 
 
 def _patroni(pods: PodSet, dynamic: list[Directive]) -> Iterator[PodFile]:
-    """All three operators let an old primary be rewound."""
+    """Yield Patroni's files. All three operators enable ``pg_rewind``."""
     mark = pods.mark
-    own = [
+    postgresql = [
         line for section in dynamic if section.words[0] == "postgresql" for line in section.inside
     ]
-    rewinds = directive(mark, "postgresql", inside=[directive(mark, "use_pg_rewind", "true"), *own])
+    rewinds = directive(
+        mark, "postgresql", inside=[directive(mark, "use_pg_rewind", "true"), *postgresql]
+    )
     dcs = directive(mark, "dcs", inside=[*dynamic, rewinds])
     return pod_files.patroni(
         pods, [directive(mark, "kubernetes"), directive(mark, "bootstrap", inside=[dcs])]
@@ -106,7 +108,7 @@ def _zalando(resource: Directive, spec: Directive, name: str) -> Iterator[PodFil
         remedy=ZALANDO_APART,
         hands_over="safely",
         labels={"application": "spilo", "cluster-name": name},
-        unsimulated=unknown_keys(spec, _OF_ZALANDO),
+        unsimulated=unknown_keys(spec, _ZALANDO_KEYS),
     )
     # ``TEMPLATE`` in Spilo's ``configure_spilo.py``; Patroni's own default is 1 MiB.
     lag = directive(pods.mark, "maximum_lag_on_failover", 32 * 2**20)
@@ -116,22 +118,22 @@ def _zalando(resource: Directive, spec: Directive, name: str) -> Iterator[PodFil
         yield pooler(section or switch or spec, "numberOfInstances", 2)
 
 
-def pooler(about: Directive, key: str, default: int) -> PodFile:
-    """PgBouncer, as CloudNativePG's ``Pooler`` says it."""
-    mark = (about.last(key) or about).mark
-    count = directive(mark, "instances", number(about.last(key), default))
+def pooler(section: Directive, key: str, default: int) -> PodFile:
+    """Return PgBouncer in the form of CloudNativePG's ``Pooler``."""
+    mark = (section.last(key) or section).mark
+    count = directive(mark, "instances", number(section.last(key), default))
     inside = directive(mark, "kind", "Pooler"), directive(mark, "spec", inside=[count])
     return PodFile(MANIFESTS, directive(mark, inside=inside))
 
 
 def _crunchy(resource: Directive, spec: Directive, name: str) -> Iterator[PodFile]:
-    """Each entry of ``instances`` is a set of pods. The operator sets ``ttl`` and ``loop_wait``."""
+    """Yield pods for each entry of ``instances``; the operator sets ``ttl`` and ``loop_wait``."""
     sets = [*spec.each("instances")] or [spec]
-    own = {"ttl": "leaderLeaseDurationSeconds", "loop_wait": "syncPeriodSeconds"}
+    overwritten = {"ttl": "leaderLeaseDurationSeconds", "loop_wait": "syncPeriodSeconds"}
     patroni = spec.section("patroni")
     written = patroni.inside_of("dynamicConfiguration")
-    dynamic = [item for item in written if item.words[0] not in own]
-    for key, field in own.items():
+    dynamic = [item for item in written if item.words[0] not in overwritten]
+    for key, field in overwritten.items():
         dynamic += (directive(line.mark, key, line.value) for line in patroni.each(field))
     spread: Spread = (*PREFERS_NODES, (ZONE, "preferred"))
     pods = PodSet(
@@ -148,15 +150,16 @@ def _crunchy(resource: Directive, spec: Directive, name: str) -> Iterator[PodFil
         if all(map(read_allowed_zones, sets))
         else (),
         more="replicas: 3",
-        is_guess=not all((own.text("replicas") or "1").isdecimal() for own in sets),
+        is_guess=not all((entry.text("replicas") or "1").isdecimal() for entry in sets),
         labels={"postgres-operator.crunchydata.com/cluster": name},
         budget=sets[0] if len(sets) == 1 else None,
         unsimulated=(
-            *unknown_keys(spec, _OF_CRUNCHY),
+            *unknown_keys(spec, _CRUNCHY_KEYS),
             *(
-                f"{item.words[0]}, which the operator overwrites with patroni.{own[item.words[0]]}"
+                f"{item.words[0]}, which the operator overwrites with "
+                f"patroni.{overwritten[item.words[0]]}"
                 for item in written
-                if item.words[0] in own
+                if item.words[0] in overwritten
             ),
         ),
     )
@@ -166,35 +169,35 @@ def _crunchy(resource: Directive, spec: Directive, name: str) -> Iterator[PodFil
 
 
 def _spotahome(resource: Directive, spec: Directive, name: str) -> Iterator[PodFile]:
-    """The operator gives the Sentinels its own times only if ``customConfig`` has no line."""
+    """Yield Redis and Sentinel. The operator's timers apply only if ``customConfig`` is empty."""
 
-    def pods_of(about: Directive, prefix: str) -> PodSet:
-        found = pods_named("redis", f"{prefix}-{name}", about, "replicas", 3)
-        own = () if about.last("affinity") else PREFERS_NODES
-        return replace(found, group=name, apart=(*found.apart, *own))
+    def pods_of(section: Directive, prefix: str) -> PodSet:
+        pods = pods_named("redis", f"{prefix}-{name}", section, "replicas", 3)
+        custom = () if section.last("affinity") else PREFERS_NODES
+        return replace(pods, group=name, apart=(*pods.apart, *custom))
 
     redis, sentinel = (spec.section(key) for key in ("redis", "sentinel"))
     servers = replace(pods_of(redis, "rfr"), hands_over="plain")
     saves = [directive(servers.mark, "save", *rule) for rule in ((900, 1), (300, 10))]
     yield from pod_files.redis(servers, [*saves, *lines_in(*redis.each("customConfig"))])
     watchers = replace(pods_of(sentinel, "rfs"), called=rf"rfs-{re.escape(name)}-\w+-\w+", more="")
-    own = {line.words[0]: line for line in lines_in(*sentinel.each("customConfig"))}
-    down_ms, failover_ms = (1000, 3000) if own else (5000, 10000)
+    custom = {line.words[0]: line for line in lines_in(*sentinel.each("customConfig"))}
+    down_ms, failover_ms = (1000, 3000) if custom else (5000, 10000)
     options: dict[str, Directive | int] = {
         "quorum": len(watchers.pods) // 2 + 1,
         "down-after-milliseconds": down_ms,
         "failover-timeout": failover_ms,
-        **own,
+        **custom,
     }
     yield from pod_files.sentinels(watchers, servers.pods[0], "mymaster", options)
 
 
 def _opstree_redis(resource: Directive, spec: Directive, name: str) -> Iterator[PodFile]:
-    """Only with Sentinels in the same resource is a master handed over before its pod ends."""
+    """Yield Redis. A master fails over before its pod stops only if the resource has Sentinels."""
     sentinel = spec.last("sentinel")
-    own = replace(spec, inside=tuple(line for line in spec.inside if line is not sentinel))
+    servers = replace(spec, inside=tuple(line for line in spec.inside if line is not sentinel))
     pods = replace(
-        pods_named("redis", name, own, "clusterSize", 1),
+        pods_named("redis", name, servers, "clusterSize", 1),
         hands_over="" if sentinel is None else "plain",
         more="a RedisReplication with clusterSize: 3, and Sentinels",
         unsimulated=enabled_paths(resource, "spec.redisConfig.additionalRedisConfig"),
@@ -208,17 +211,21 @@ def _opstree_redis(resource: Directive, spec: Directive, name: str) -> Iterator[
 def _opstree_sentinel(resource: Directive, spec: Directive, name: str) -> Iterator[PodFile]:
     config = spec.section("redisSentinelConfig")
     pods = pods_named("redis", f"{name}-sentinel", spec, "clusterSize", 3)
-    watched = as_name(config.text("redisReplicationName") or name)
-    return _opstree_watch(pods, watched, config.text("masterGroupName") or "myMaster", config)
+    replication = as_name(config.text("redisReplicationName") or name)
+    return _opstree_watch(pods, replication, config.text("masterGroupName") or "myMaster", config)
 
 
-def _opstree_watch(pods: PodSet, watched: str, name: str, config: Directive) -> Iterator[PodFile]:
+def _opstree_watch(
+    pods: PodSet, replication: str, name: str, config: Directive
+) -> Iterator[PodFile]:
     options = {
         "quorum": config.last("quorum") or 2,
         "down-after-milliseconds": config.last("downAfterMilliseconds") or 5000,
         "failover-timeout": config.last("failoverTimeout") or 10000,
     }
-    return pod_files.sentinels(replace(pods, group=watched, more=""), f"{watched}-0", name, options)
+    return pod_files.sentinels(
+        replace(pods, group=replication, more=""), f"{replication}-0", name, options
+    )
 
 
 def _opstree_cluster(resource: Directive, spec: Directive, name: str) -> Iterator[PodFile]:
@@ -227,8 +234,8 @@ def _opstree_cluster(resource: Directive, spec: Directive, name: str) -> Iterato
         pod_names(f"{name}-{role.lower()}", pod_count(spec.at(f"redis{role}", "replicas"), size))
         for role in ("Leader", "Follower")
     )
-    called = rf"{re.escape(name)}-(?:leader|follower)-\d+"
-    pods = PodSet("redis", name, (*leaders, *followers), spec.mark, called, read_spread(spec))
+    pattern = rf"{re.escape(name)}-(?:leader|follower)-\d+"
+    pods = PodSet("redis", name, (*leaders, *followers), spec.mark, pattern, read_spread(spec))
     yield pod_files.redis_cluster(replace(pods, hands_over="safely"), len(leaders))
 
 
@@ -249,21 +256,21 @@ RESOURCES: Final[Mapping[tuple[str, str], Pods]] = {
     ("k8s.mariadb.com", "MariaDB"): mysql_operators.mariadb,
     ("mariadb.mmontes.io", "MariaDB"): mysql_operators.mariadb,
 }
-"""By group and kind."""
+"""The translator of each API group and kind."""
 
 
 def kind_of(resource: Directive) -> tuple[str, str]:
-    """The API group and kind of a resource; the core group is empty."""
+    """Return the API group and kind of a resource; the core group is empty."""
     return resource.text("apiVersion").rpartition("/")[0], resource.text("kind")
 
 
 def name_of(resource: Directive) -> str:
-    """The name of a resource, as a valid name in a design."""
+    """Return the name of a resource, as a valid name in a design."""
     return as_name(resource.text("metadata", "name") or "database")
 
 
 def pods_of(resource: Directive) -> Iterator[PodFile]:
-    """The files in the pods of a resource, if its operator is known."""
-    if found := RESOURCES.get(kind_of(resource)):
+    """Yield the files in the pods of a resource, if its operator is known."""
+    if translate := RESOURCES.get(kind_of(resource)):
         spec = resource.section("spec")
-        yield from found(resource, spec, name_of(resource))
+        yield from translate(resource, spec, name_of(resource))

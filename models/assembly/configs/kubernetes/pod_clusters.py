@@ -1,7 +1,7 @@
-"""Give the pods of each chosen cluster, and the proxies beside them, their configuration files.
+"""Build the configuration files of each chosen cluster's pods, and of the proxies beside them.
 
 Start scripts of Redis and Patroni ask the running cluster for their role. That cannot be evaluated,
-so the first pod is taken for the first primary.
+so the first pod is assumed to be the initial primary.
 """
 
 from __future__ import annotations
@@ -68,37 +68,41 @@ def with_pods(configs: Sequence[Config], files: Sequence[str] = ()) -> list[Conf
     containers = [
         started.container for workload in (*servers, *beside) for started in workload.first
     ]
-    found = [config for workload in beside for config in _files_beside(workload, others)]
+    pod_configs = [config for workload in beside for config in _files_beside(workload, others)]
     others += scripted([command for container in containers for command in container.commands])
     for cluster, guesses in clusters:
-        found[:0] = _cluster_files(cluster, others, guesses)
+        pod_configs[:0] = _cluster_files(cluster, others, guesses)
     unread = tuple(
         workload.name
         for workload in beside
         if not workload.programs and _UNREAD.search(workload.image)
     )
-    if found and found[0].instance:
-        found[0] = replace(found[0], instance=replace(found[0].instance, unread=unread))
+    if pod_configs and pod_configs[0].instance:
+        pod_configs[0] = replace(
+            pod_configs[0], instance=replace(pod_configs[0].instance, unread=unread)
+        )
     # Drop the loose files of programs that pods run, except for their notes.
-    placed = {config.program for config in found}
+    placed = {config.program for config in pod_configs}
     sources = {manifest.name for manifest in manifests}
-    has_store = any(config.pod_set for config in (*found, *others))
-    seen = {config.program for workload in workloads for config in workload.programs if has_store}
+    has_store = any(config.pod_set for config in (*pod_configs, *others))
+    running = {
+        config.program for workload in workloads for config in workload.programs if has_store
+    }
     spare = {
         id(config): config.unread
         for config in filter(is_loose, others)
-        if config.program in (seen if config.name in sources else placed) - {MANIFESTS}
+        if config.program in (running if config.name in sources else placed) - {MANIFESTS}
     }
-    found += (config for config in others if id(config) not in spare)
+    pod_configs += (config for config in others if id(config) not in spare)
     names = pods_by_name([*servers, *beside], manifests)
-    resolved = [replace(config, root=with_pod_names(config.root, names)) for config in found]
+    resolved = [replace(config, root=with_pod_names(config.root, names)) for config in pod_configs]
     return with_notes(resolved, chain(*spare.values()))
 
 
 def _files_beside(workload: Workload, others: Sequence[Config]) -> list[Config]:
     if "pgbouncer" in workload.image:
         return [pod_config(pooler(workload.root.section("spec"), "replicas", 1))]
-    return [*_adopted(workload, others)]
+    return [*_with_nearest_files(workload, others)]
 
 
 def _workloads(manifests: Sequence[Manifest], files: Sequence[str]) -> Iterator[Workload]:
@@ -115,7 +119,7 @@ def _workloads(manifests: Sequence[Manifest], files: Sequence[str]) -> Iterator[
                 yield Workload(manifest, by_key, files)
 
 
-def _adopted(workload: Workload, others: Sequence[Config]) -> Iterator[Config]:
+def _with_nearest_files(workload: Workload, others: Sequence[Config]) -> Iterator[Config]:
     """Yield a workload's programs; one without its file adopts the nearest loose files."""
 
     def rank(file: Config) -> tuple[int, int]:
@@ -149,7 +153,7 @@ def _is_of_container(file: Config, workload: Workload) -> bool:
 
 
 def _pod_set(workloads: Sequence[Workload], guesses: tuple[str, ...]) -> PodSet:
-    """The pods of several workloads as one set; those pinned to different nodes are apart."""
+    """Merge the pods of several workloads. Pods pinned to different nodes count as anti-affine."""
     sets = [workload.pod_set for workload in workloads]
     hooks = (line for line in workloads[0].spec.everywhere() if line.words == ("preStop",))
     runs = " ".join(line.value for hook in hooks for line in hook.everywhere()).lower()
@@ -176,7 +180,7 @@ def _cluster_files(
     cluster: Sequence[Workload], others: Sequence[Config], guesses: tuple[str, ...]
 ) -> Iterator[Config]:
     """Yield the files of a cluster's pods, with their roles at the first start."""
-    configs = [config for workload in cluster for config in _adopted(workload, others)]
+    configs = [config for workload in cluster for config in _with_nearest_files(workload, others)]
     watchers = [config for config in configs if config.program is SENTINEL_FILES]
     if watchers and not watchers[0].root.last("sentinel", "monitor"):
         guesses += ("that the quorum of the Sentinels is a majority (no sentinel monitor found)",)
@@ -187,7 +191,7 @@ def _cluster_files(
     files: list[PodFile] = []
     if watchers:
         hosts = tuple(config.hosts[0] for config in watchers)
-        files += _watching(watchers, replace(sentinel_pods, pods=hosts), pods.pods[0])
+        files += _sentinel_files(watchers, replace(sentinel_pods, pods=hosts), pods.pods[0])
     has_source = watchers or any(master_line(config.root) for config in configs)
     is_created = not has_source and any(config.program is CLUSTER_NODES for config in others)
     is_sharded = is_created or runs_redis_cluster(cluster[0])
@@ -215,12 +219,12 @@ def _cluster_files(
         yield replace(config, root=next(roots, root), pod_set=pod_set)
 
 
-def _watching(configs: Sequence[Config], pods: PodSet, master: str) -> Iterator[PodFile]:
+def _sentinel_files(configs: Sequence[Config], pods: PodSet, master: str) -> Iterator[PodFile]:
     """Build the files of the Sentinels; without ``sentinel monitor``, the quorum is a majority."""
-    every = configs[0].root.each("sentinel")
+    directives = configs[0].root.each("sentinel")
     lines = [
         line
-        for line in every
+        for line in directives
         if not re.search("known-|myid|announce-[ip]", "".join(line.words[1:2]))
     ]
     options: dict[str, Directive | int] = {"quorum": len(pods.pods) // 2 + 1}
@@ -236,5 +240,5 @@ def _watching(configs: Sequence[Config], pods: PodSet, master: str) -> Iterator[
         )
     names = (line.words[2] for line in lines if len(line.words) > 3)
     name = next((word for word in names if not is_placeholder(word)), "mymaster")
-    more = [line for line in lines if "".join(line.words[1:2]) not in ("monitor", *options)]
-    return pod_files.sentinels(pods, master, name, options, more)
+    others = [line for line in lines if "".join(line.words[1:2]) not in ("monitor", *options)]
+    return pod_files.sentinels(pods, master, name, options, others)

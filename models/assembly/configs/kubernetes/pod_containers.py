@@ -53,7 +53,7 @@ _IMPLIED: Final = (
     (REDIS_FILES, r"\b16379 ", "cluster-enabled yes"),
     (MYSQL_FILES, r"\b4567 |/\S*galera", "[mysqld]\nwsrep_on=ON"),
 )
-"""The settings that it implies: the bus of Redis Cluster, and Galera's port or name."""
+"""Settings implied by the bus port of Redis Cluster, and by Galera's port or name."""
 
 _WEB_PORTS: Final = {"80", "443", "3000", "5000", "8000", "8080"}
 
@@ -63,7 +63,7 @@ class Workload:
 
     Attributes:
         spec: the specification of its pods.
-        pod_set: its pods; the only pod of a Deployment has the name of that.
+        pod_set: its pods; a Deployment's only pod is named after the Deployment.
     """
 
     def __init__(
@@ -82,8 +82,8 @@ class Workload:
         self.image = self.spec.text("containers", "image")
         pods = pods_named("", self.name, manifest.root.section("spec"), "replicas", 1)
         is_single = len(pods.pods) == 1 and self.kind != "StatefulSet"
-        called = rf"{re.escape(self.name)}-(?:\d+|(?:\w+-)?\w{{5}})"
-        self.pod_set = replace(pods, pods=(self.name,) if is_single else pods.pods, called=called)
+        pattern = rf"{re.escape(self.name)}-(?:\d+|(?:\w+-)?\w{{5}})"
+        self.pod_set = replace(pods, pods=(self.name,) if is_single else pods.pods, called=pattern)
 
     @cached_property
     def container_marks(self) -> set[Mark]:
@@ -95,11 +95,13 @@ class Workload:
         return {line.mark for container in containers for line in container.everywhere()}
 
     def selected_by(self, service: Directive) -> list[str]:
-        """Return those of its pods that a Service leads to."""
+        """Return the pods that a Service selects."""
         wanted = labels_at(service, "spec", "selector").items()
         labels = labels_at(self._template, "metadata", "labels")
-        of_pod = {pod: labels | {"statefulset.kubernetes.io/pod-name": pod} for pod in self.pods}
-        return [pod for pod in self.pods if wanted and wanted <= of_pod[pod].items()]
+        pod_labels = {
+            pod: labels | {"statefulset.kubernetes.io/pod-name": pod} for pod in self.pods
+        }
+        return [pod for pod in self.pods if wanted and wanted <= pod_labels[pod].items()]
 
     @property
     def pods(self) -> tuple[str, ...]:
@@ -126,12 +128,14 @@ class Workload:
         entry, image = processes.container.service, processes.container.image
         ports = {port.text("containerPort") for port in entry.each("ports")}
         name, label = image.rpartition("/")[2], f"{image} {entry.text('name')}"
-        is_web = ports and ports <= _WEB_PORTS and not processes.own  # Sentinels often use 5000
+        is_web = (
+            ports and ports <= _WEB_PORTS and not processes.inline_configs
+        )  # Sentinels often use 5000
         is_tool = TOOLS.search(label) or "operator" in name or is_web
         if entry.words != ("containers",) or is_tool or not image:
             return
         signs = " ".join((*sorted(ports), f"/{entry.text('name')}", image))
-        if not processes.own and all(program.store for program in processes.programs):
+        if not processes.inline_configs and all(program.store for program in processes.programs):
             evident = [program for program, pattern in _SIGNS if re.search(pattern, signs)]
             is_proxy = re.search("proxy|router|scale", label)
             if evident and not is_proxy:
@@ -197,11 +201,11 @@ class Workload:
         if not command:
             start = [*image.entrypoint, *(arguments or image.command)]
         base = split_image(image.base or entry.text("image"))[0]
-        folder = entry.text("workingDir") or image.folder
-        return Container(entry, base, variables, image.files, folder, start)
+        directory = entry.text("workingDir") or image.directory
+        return Container(entry, base, variables, image.files, directory, start)
 
     def _value_from(self, variable: Directive, pod: str) -> Directive:
-        """Evaluate ``valueFrom``; the name of a pod stands for its IP address."""
+        """Evaluate ``valueFrom``. A pod's name is used in place of its IP address."""
         source = next(iter(variable.inside_of("valueFrom")), variable)
         fields = {
             **dict.fromkeys(("metadata.name", "status.podIP"), pod),
@@ -209,15 +213,15 @@ class Workload:
             "metadata.labels['apps.kubernetes.io/pod-index']": pod.rpartition("-")[2],
         }
         unknown = "" if source is variable else f"${{{variable.text('name')}}}"
-        found = (line for line in self._data(source) if line.words[0] == source.text("key"))
-        return next(found, _line(source, "value", fields.get(source.text("fieldPath"), unknown)))
+        entries = (line for line in self._data(source) if line.words[0] == source.text("key"))
+        return next(entries, _line(source, "value", fields.get(source.text("fieldPath"), unknown)))
 
     def _manifest(self, reference: Directive) -> Manifest | None:
-        """The nearest ConfigMap or Secret of the name in a reference."""
+        """Return the nearest ConfigMap or Secret with the name in a reference."""
         kind = "Secret" if "".join(reference.words[:1]).startswith("secret") else "ConfigMap"
         key = kind, reference.text("name") or reference.text("secretName")
-        found = self._others.get(key, ())
-        return max(found, key=lambda other: closeness(other.name, self.source), default=None)
+        candidates = self._others.get(key, ())
+        return max(candidates, key=lambda other: closeness(other.name, self.source), default=None)
 
     def _data(self, reference: Directive) -> list[Directive]:
         manifest = self._manifest(reference)
@@ -251,7 +255,9 @@ class Workload:
         return sorted(files, key=lambda file: closeness(file, self.source))
 
     def _image(self, reference: str) -> Image:
-        """The image of the Dockerfile whose folder has the longest ending of its name."""
+        """Return the image of the Dockerfile whose directory is the longest suffix of the image
+        name.
+        """
         name = split_image(reference)[0]
         files = map(
             Path, self._nearest(file for file in self._files if file.endswith("Dockerfile"))
@@ -270,7 +276,7 @@ def _line(place: Directive, *words: str) -> Directive:
 
 
 def _moved(files: dict[str, Text], old: str, new: str) -> dict[str, Text]:
-    """The files at or below one path, at another."""
+    """Return the files at or below one path, moved to another."""
     below = (path for path in files if f"{path}/".startswith(f"{old}/"))
     return {new + path.removeprefix(old): files[path] for path in below}
 

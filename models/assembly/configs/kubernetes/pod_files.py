@@ -28,7 +28,7 @@ from sengu.models.sentinel.config import SENTINEL_FILES
 
 
 class PodFile(NamedTuple):
-    """The file of a program in one pod; without ``pod``, that of its whole set."""
+    """A program's file in one pod; without ``pod``, in every pod of the set."""
 
     program: ConfiguredProgram
     root: Directive
@@ -37,7 +37,7 @@ class PodFile(NamedTuple):
 
 
 def pod_config(file: PodFile) -> Config:
-    """The configuration of a pod, which is a host here."""
+    """Return the configuration of a pod, which sengu treats as a host."""
     hosts, mark = (file.pod,) if file.pod else (), file.root.mark
     is_declared = file.pod and (file.pod_set is None or file.program is MYSQL_FILES)
     instance = Instance(mark, is_container=True) if is_declared else None
@@ -49,34 +49,34 @@ def directive(mark: Mark, *words: object, inside: Iterable[Directive] = ()) -> D
     return Directive(tuple(map(str, words)), mark, tuple(inside))
 
 
-def pod_count(found: Directive | None, default: int) -> int:
-    """The number of pods; raises SpecError for a number that no design can have."""
-    count = number(found, default)
-    if found is not None and not 0 < count <= MOST_HOSTS:
-        raise found.mark.error(f"{found.words[0]} is {count}; from 1 to {MOST_HOSTS} are simulated")
+def pod_count(line: Directive | None, default: int) -> int:
+    """Return the number of pods; raise SpecError if no design can have that many."""
+    count = number(line, default)
+    if line is not None and not 0 < count <= MOST_HOSTS:
+        raise line.mark.error(f"{line.words[0]} is {count}; from 1 to {MOST_HOSTS} are simulated")
     return count
 
 
 def pods_named(
-    store: str, name: str, about: Directive, key: str, default: int, *, first: int = 0
+    store: str, name: str, section: Directive, key: str, default: int, *, first: int = 0
 ) -> PodSet:
-    """A set of numbered pods: ``key`` gives their count, its section their anti-affinity."""
-    found = about.last(key)
+    """Return a set of numbered pods; ``key`` holds their count, and ``section`` their affinity."""
+    line = section.last(key)
     return PodSet(
         store,
         name,
-        pod_names(name, pod_count(found, default), first),
-        (found or about).mark,
+        pod_names(name, pod_count(line, default), first),
+        (line or section).mark,
         called=rf"{re.escape(name)}-\d+",
-        apart=read_spread(about),
-        zones=read_allowed_zones(about),
-        more=f"{key}: 3" if found is None or found.value.isdecimal() else "",
-        is_guess=found is not None and not found.value.isdecimal(),
+        apart=read_spread(section),
+        zones=read_allowed_zones(section),
+        more=f"{key}: 3" if line is None or line.value.isdecimal() else "",
+        is_guess=line is not None and not line.value.isdecimal(),
     )
 
 
 def lines_in(*texts: Directive | None) -> list[Directive]:
-    """The lines of ``redis.conf`` that these values hold, each at the place of its value."""
+    """Parse these values as ``redis.conf``; each line gets the position of its value."""
     return [
         replace(line, mark=text.mark)
         for text in filter(None, texts)
@@ -85,7 +85,7 @@ def lines_in(*texts: Directive | None) -> list[Directive]:
 
 
 def mysql(pods: PodSet, options: Directive | None, *defaults: str) -> Iterator[PodFile]:
-    """MySQL in each pod, with these defaults and then the user's option file."""
+    """Yield MySQL's file for each pod: these defaults, then the user's option file."""
     lines = parse_synthetic(MYSQL_FILES, "\n".join(("[mysqld]", *defaults)), pods.mark)
     if options:
         lines += parse_synthetic(MYSQL_FILES, f"[mysqld]\n{options.value}", options.mark)
@@ -95,37 +95,43 @@ def mysql(pods: PodSet, options: Directive | None, *defaults: str) -> Iterator[P
 
 
 def copies(
-    program: ConfiguredProgram, text: str, name: str, about: Directive, key: str
+    program: ConfiguredProgram, text: str, name: str, section: Directive, key: str
 ) -> Iterator[PodFile]:
-    """A proxy with this file in as many pods as ``key`` says."""
-    pods = pods_named("", name, about, key, 1)
+    """Yield a proxy's file for as many pods as ``key`` specifies."""
+    pods = pods_named("", name, section, key, 1)
     root = directive(pods.mark, inside=parse_synthetic(program, text, pods.mark))
     return (PodFile(program, root, None, pod) for pod in pods.pods)
 
 
 def patroni(pods: PodSet, settings: Iterable[Directive]) -> Iterator[PodFile]:
-    """Patroni in each pod, with these sections beside its name and address."""
+    """Yield Patroni's file for each pod: these sections, with the pod's name and address."""
     mark, common = pods.mark, [*settings]
     for pod in pods.pods:
-        own = directive(
+        postgresql = directive(
             mark, "postgresql", inside=[directive(mark, "connect_address", f"{pod}:5432")]
         )
-        said = [section for section in common if section.words[0] == "postgresql"]
-        own = replace(
-            own, inside=(*(line for section in said for line in section.inside), *own.inside)
+        sections = [section for section in common if section.words[0] == "postgresql"]
+        postgresql = replace(
+            postgresql,
+            inside=(*(line for section in sections for line in section.inside), *postgresql.inside),
         )
-        lines = [*common, directive(mark, "scope", pods.group), directive(mark, "name", pod), own]
+        lines = [
+            *common,
+            directive(mark, "scope", pods.group),
+            directive(mark, "name", pod),
+            postgresql,
+        ]
         yield PodFile(PATRONI_FILES, directive(mark, inside=lines), pods, pod)
 
 
 def redis(pods: PodSet, settings: Iterable[Directive]) -> Iterator[PodFile]:
-    """Redis in each pod: all follow the first one."""
+    """Yield Redis' file for each pod. All replicate from the first."""
     mark, first = pods.mark, pods.pods[0]
-    own = re.compile(r"(?:replica|slave)(?:of|-announce-.+)|port")
-    common = [line for line in settings if not own.fullmatch(line.words[0])]
+    per_pod = re.compile(r"(?:replica|slave)(?:of|-announce-.+)|port")
+    common = [line for line in settings if not per_pod.fullmatch(line.words[0])]
     for pod in pods.pods:
-        follows = [] if pod == first else [directive(mark, "replicaof", first, 6379)]
-        yield PodFile(REDIS_FILES, directive(mark, inside=[*follows, *common]), pods, pod)
+        replicaof = [] if pod == first else [directive(mark, "replicaof", first, 6379)]
+        yield PodFile(REDIS_FILES, directive(mark, inside=[*replicaof, *common]), pods, pod)
 
 
 def sentinels(
@@ -133,28 +139,28 @@ def sentinels(
     master: str,
     name: str,
     options: Mapping[str, Directive | int],
-    more: Iterable[Directive] = (),
+    extra: Iterable[Directive] = (),
 ) -> Iterator[PodFile]:
-    """A Sentinel in each pod, which knows all others; a number among ``options`` is a default."""
+    """Yield the file of each Sentinel, listing all others. An int option is a default."""
     mark = pods.mark
-    said = {
+    settings = {
         key: directive(mark, key, entry) if isinstance(entry, int) else entry
         for key, entry in options.items()
     }
-    quorum = said.pop("quorum")
+    quorum = settings.pop("quorum")
     common = [directive(quorum.mark, "sentinel", "monitor", name, master, 6379, quorum.value)]
     common += (
-        directive(entry.mark, "sentinel", key, name, entry.value) for key, entry in said.items()
+        directive(entry.mark, "sentinel", key, name, entry.value) for key, entry in settings.items()
     )
-    common += more
+    common += extra
     ids = {entry: f"{place:040x}" for place, entry in enumerate(pods.pods, 1)}
-    for pod, own in ids.items():
+    for pod, run_id in ids.items():
         others = (
             directive(mark, "sentinel", "known-sentinel", name, entry, 26379, known_as)
             for entry, known_as in ids.items()
             if entry != pod
         )
-        lines = [directive(mark, "sentinel", "myid", own), *common, *others]
+        lines = [directive(mark, "sentinel", "myid", run_id), *common, *others]
         yield PodFile(SENTINEL_FILES, directive(mark, inside=lines), pods, pod)
 
 

@@ -30,7 +30,7 @@ def store_of(workload: Workload) -> str:
 
 
 def is_loose(config: Config) -> bool:
-    """Whether a file belongs to no host, pod or container."""
+    """Return whether a file belongs to no host, pod or container."""
     return not (config.hosts or config.pod_set or config.instance)
 
 
@@ -39,7 +39,7 @@ def _runs(workload: Workload, program: object) -> bool:
 
 
 def runs_redis_cluster(workload: Workload) -> bool:
-    """Whether a workload has ``cluster-enabled`` set."""
+    """Return whether a workload has ``cluster-enabled`` set."""
     return any(on(config.root.last("cluster-enabled")) for config in workload.programs)
 
 
@@ -61,7 +61,7 @@ def _nearest(clusters: Sequence[list[Workload]], new: Workload) -> list[Workload
 
 
 def only_watches(workload: Workload) -> bool:
-    """Whether a workload runs Sentinel without Redis."""
+    """Return whether a workload runs Sentinel without Redis."""
     return _runs(workload, SENTINEL_FILES) and not _runs(workload, REDIS_FILES)
 
 
@@ -80,9 +80,9 @@ def _belongs(new: Workload, cluster: Sequence[Workload]) -> bool:
         return False
     if only_watches(new):
         return is_near or not any(_runs(member, SENTINEL_FILES) for member in cluster)
-    follows = any(master_line(config.root) for config in new.programs)
+    is_replica = any(master_line(config.root) for config in new.programs)
     if _runs(new, REDIS_FILES) and _LEADS.search(first.name):
-        is_near &= follows or ROLE.search(new.name) is not None  # else a Redis of its own
+        is_near &= is_replica or ROLE.search(new.name) is not None  # else a Redis of its own
     have_roles = all(ROLE.search(member.name) for member in (new, first))
     return is_near and (alike(new.name, first.name) or have_roles)
 
@@ -98,10 +98,10 @@ def _fails_over(cluster: Sequence[Workload]) -> bool:
 def choose_clusters(
     clusters: Sequence[list[Workload]], others: Sequence[Config]
 ) -> Iterator[tuple[list[Workload], tuple[str, ...]]]:
-    """Yield the first cluster of each store that can fail over, with the guess that this is.
+    """Yield one cluster of each data store, with the guess that it is the intended one.
 
-    A single server is left out, unless it is the only store and a StatefulSet. The output of a
-    running Redis counts before its manifests.
+    Clusters that can fail over come first. A single server is left out, unless it is the only store
+    and a StatefulSet. The output of a running Redis takes precedence over its manifests.
     """
     pod_sets = (config.pod_set for config in others if config.pod_set)
     taken = {pod_set.store for pod_set in pod_sets if len(pod_set.pods) > 1}
@@ -122,15 +122,15 @@ def choose_clusters(
 
 
 def beside_servers(workloads: Sequence[Workload], servers: Sequence[Workload]) -> list[Workload]:
-    """Proxies, etcd and Jobs; of those with the same name or image, the nearest to the servers."""
+    """Select proxies, etcd and Jobs; among equal names or images, the nearest to the servers."""
 
     def nearness(workload: Workload) -> int:
-        folders = (str(PurePath(server.source).parent) for server in servers)
-        return max((closeness(workload.source, folder) for folder in folders), default=0)
+        directories = (str(PurePath(server.source).parent) for server in servers)
+        return max((closeness(workload.source, directory) for directory in directories), default=0)
 
-    found: dict[str, Workload] = {}
+    by_name: dict[str, Workload] = {}
     best: dict[str, int] = {}
     for workload in sorted(workloads, key=nearness, reverse=True):
         if best.setdefault(workload.image, nearness(workload)) == nearness(workload):
-            found.setdefault(workload.name, workload)
-    return [*found.values()]
+            by_name.setdefault(workload.name, workload)
+    return [*by_name.values()]

@@ -25,7 +25,7 @@ _HOST: Final = re.compile(r"(?<![\w.-])([a-z][\w-]*)(\.[\w.${}<>-]+)?(?=(:\d)?)"
 def pods_by_name(
     workloads: Sequence[Workload], manifests: Sequence[Manifest]
 ) -> dict[str, list[str]]:
-    """The pods behind the name of each pod and Service."""
+    """Return the pods behind the name of each pod and Service."""
     names = {pod: [pod] for workload in workloads if workload.programs for pod in workload.pods}
     for service in (manifest for manifest in manifests if manifest.key[0] == "Service"):
         pods = [
@@ -39,16 +39,16 @@ def pods_by_name(
 
 
 def with_pod_names(line: Directive, names: Mapping[str, list[str]]) -> Directive:
-    """Replace DNS names by those of pods; in a list of members, a Service by all its pods."""
+    """Replace DNS names with pod names. In a member list, a Service expands to all its pods."""
     key_length = 2 if line.words[:1] == ("sentinel",) else 1
     key = " ".join(line.words[:key_length])
 
-    def pod(found: re.Match[str]) -> str:
-        pods = names.get(found[1], [])
-        is_host = found[3] or _ADDRESS.search(key) or ".svc" in found[0] or key == "server"
+    def pod(match: re.Match[str]) -> str:
+        pods = names.get(match[1], [])
+        is_host = match[3] or _ADDRESS.search(key) or ".svc" in match[0] or key == "server"
         if is_host and pods and (len(pods) == 1 or _LIST.search(key)):
             return ",".join(pods)
-        return found[0]
+        return match[0]
 
     start = {"server": 2, "sentinel monitor": 3}.get(key, 1)
     words = (*line.words[:start], *(_HOST.sub(pod, word) for word in line.words[start:]))

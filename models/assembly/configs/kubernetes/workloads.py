@@ -1,7 +1,6 @@
-"""Complete the files of pods: from workloads, operator settings and tables of kubectl.
+"""Complete the files of pods from workloads, operator settings and ``kubectl get`` tables.
 
-The configuration of an operator holds for all its clusters. Tables of kubectl say what the pods are
-really called.
+An operator's configuration applies to all its clusters. The tables give the pods' real names.
 """
 
 from __future__ import annotations
@@ -23,75 +22,78 @@ from sengu.models.kubernetes.pods import NODE, PodSet, Spread
 
 def resolve_pods(configs: Sequence[Config]) -> list[Config]:
     """Return the configurations with a file for each pod; idempotent."""
-    return _as_listed(_as_zalando_is_set(with_pods(configs)))
+    return _apply_pod_names(_apply_zalando_settings(with_pods(configs)))
 
 
 def first_clusters(configs: Sequence[Config]) -> tuple[list[Config], list[PodSet]]:
-    """Split off further clusters: the first of each kind, and the pod sets left out.
+    """Return the configurations of one cluster of each kind, and the pod sets that are left out.
 
-    One that can fail over comes first, then that of production; ``db.yaml`` before ``db-old.yaml``.
+    A cluster that can fail over is preferred, then production; ``db.yaml`` precedes
+    ``db-old.yaml``.
     """
     sets = [*dict.fromkeys(config.pod_set for config in configs if config.pod_set)]
-    files = production_first({own.mark.source.rpartition(".")[0] for own in sets})
+    files = production_first({pods.mark.source.rpartition(".")[0] for pods in sets})
     order = {file: place for place, file in enumerate(files)}
-    sets.sort(key=lambda own: (len(own.pods) < 2, order[own.mark.source.rpartition(".")[0]]))
+    sets.sort(key=lambda pods: (len(pods.pods) < 2, order[pods.mark.source.rpartition(".")[0]]))
     first: dict[str, PodSet] = {}
     chosen: dict[tuple[str, str], PodSet] = {}
-    left = {
-        own: None
-        for own in sets
-        if first.setdefault(own.store, own).group != own.group
-        or chosen.setdefault((own.store, own.called), own) is not own
+    omitted = {
+        pods: None
+        for pods in sets
+        if first.setdefault(pods.store, pods).group != pods.group
+        or chosen.setdefault((pods.store, pods.called), pods) is not pods
     }
-    return [config for config in configs if config.pod_set not in left], [*left]
+    return [config for config in configs if config.pod_set not in omitted], [*omitted]
 
 
-def _as_zalando_is_set(configs: list[Config]) -> list[Config]:
-    """Anti-affinity and ``failsafe_mode`` are set for all its clusters, in a file of their own."""
+def _apply_zalando_settings(configs: list[Config]) -> list[Config]:
+    """Apply the anti-affinity and ``failsafe_mode`` of Zalando's operator to all its clusters."""
     roots = (config.root for config in configs if config.program is MANIFESTS)
     keys = {line.words[0]: line for root in roots for line in root.everywhere() if line.value}
     key = keys.get("pod_antiaffinity_topology_key")
     is_soft = on(keys.get("pod_antiaffinity_preferred_during_scheduling"))
     apart: Spread = ((key.value if key else NODE, "preferred" if is_soft else "required"),)
     firm = "pod_antiaffinity_preferred_during_scheduling: false"
-    sets = {own for config in configs if (own := config.pod_set) and own.remedy == ZALANDO_APART}
+    sets = {pods for config in configs if (pods := config.pod_set) and pods.remedy == ZALANDO_APART}
     changed = {
         pod_set: replace(pod_set, apart=(*pod_set.apart, *apart), remedy=firm)
         for pod_set in sets
         if on(keys.get("enable_pod_antiaffinity"))
     }
     failsafe = keys.get("enable_patroni_failsafe_mode")
-    found = []
+    updated = []
     for file in configs:
-        root, own = file.root, file.pod_set
+        root, pods = file.root, file.pod_set
         dcs = root.at("bootstrap", "dcs")
-        if own in sets and dcs and failsafe and on(failsafe) and not dcs.last("failsafe_mode"):
+        if pods in sets and dcs and failsafe and on(failsafe) and not dcs.last("failsafe_mode"):
             dcs = replace(
                 dcs, inside=(*dcs.inside, directive(failsafe.mark, "failsafe_mode", "true"))
             )
             root = replace(
                 root, inside=(*root.inside, directive(dcs.mark, "bootstrap", inside=[dcs]))
             )
-        found.append(replace(file, root=root, pod_set=changed.get(own, own) if own else None))
-    return found
+        updated.append(replace(file, root=root, pod_set=changed.get(pods, pods) if pods else None))
+    return updated
 
 
-def _as_listed(configs: list[Config]) -> list[Config]:
-    """Call the pods as kubectl does, if it lists as many; the primary comes first."""
+def _apply_pod_names(configs: list[Config]) -> list[Config]:
+    """Rename pods as kubectl lists them, if the counts match. The primary comes first."""
     listed = [
         pod for entry in configs if entry.program is KUBECTL for pod in listed_pods(entry.root)
     ]
     names: dict[str, str] = {}
     changed: dict[PodSet | None, PodSet] = {}
-    for own in dict.fromkeys(config.pod_set for config in configs if config.pod_set and listed):
-        found = {server.name: server for server in listed if re.fullmatch(own.called, server.name)}
-        places = {pod: place for place, pod in enumerate(own.pods)}
+    for pod_set in dict.fromkeys(config.pod_set for config in configs if config.pod_set and listed):
+        by_name = {
+            server.name: server for server in listed if re.fullmatch(pod_set.called, server.name)
+        }
+        places = {pod: place for place, pod in enumerate(pod_set.pods)}
         pods = sorted(
-            found, key=lambda entry: (not found[entry].leads, places.get(entry, len(places)))
+            by_name, key=lambda entry: (not by_name[entry].leads, places.get(entry, len(places)))
         )
-        if len(pods) == len(own.pods):
-            names |= zip(own.pods, pods, strict=True)
-            changed[own] = replace(own, pods=tuple(pods))
+        if len(pods) == len(pod_set.pods):
+            names |= zip(pod_set.pods, pods, strict=True)
+            changed[pod_set] = replace(pod_set, pods=tuple(pods))
     return [
         replace(
             config,

@@ -1,6 +1,5 @@
 """Lint rules that span several programs.
 
-Those of single systems are in their folders. Each names its source, and was checked against it.
-The fix that a rule suggests is tried with the real program: ``tests/validation/advice``.
-``every.py`` has all rules, those of the systems too.
+Rules for a single system are in that system's package. Each rule cites its source, and
+``tests/validation/advice`` tries its fix with the real program. ``every.py`` registers all rules.
 """

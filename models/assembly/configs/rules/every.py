@@ -14,18 +14,18 @@ from sengu.models.assembly.systems import SYSTEMS
 from sengu.models.base.files.findings import Rule
 
 
-def _of_systems() -> Iterator[ModuleType]:
-    """The ``rules.py`` of the systems' folders, and files whose name ends so."""
+def _system_modules() -> Iterator[ModuleType]:
+    """Yield each system's ``rules.py`` and ``*_rules.py`` modules."""
     for name in dict.fromkeys(system.name for system in SYSTEMS):
-        folder = import_module(f"sengu.models.{name}")
-        for file in iter_modules(folder.__path__, f"{folder.__name__}."):
+        package = import_module(f"sengu.models.{name}")
+        for file in iter_modules(package.__path__, f"{package.__name__}."):
             if re.search(r"[._]rules$", file.name):
                 yield import_module(file.name)
 
 
 RULES: Final[tuple[Rule, ...]] = tuple(
     value
-    for file in (patroni_members, majorities, systemd, *_of_systems())
+    for file in (patroni_members, majorities, systemd, *_system_modules())
     for value in vars(file).values()
     if isinstance(value, Rule)
 )

@@ -23,7 +23,7 @@ _LEASE_STORES: Final = ("etcd", "consul", "zookeeper", "raft")
     source="https://github.com/patroni/patroni/blob/master/docs/ha_multi_dc.rst",
 )
 def even_number_of_members(deployment: Deployment) -> Iterator[Breach]:
-    """Two, four or six members."""
+    """Find consensus stores with an even number of members."""
     for group, mark in deployment.inventory.quorums(*_LEASE_STORES):
         if len(group.voters) % 2 == 0 and not any(member_named_twice.look(deployment)):
             values = f"{group.title}: {group.describe_tolerance('members')}"
@@ -39,7 +39,7 @@ def even_number_of_members(deployment: Deployment) -> Iterator[Breach]:
     source="https://patroni.readthedocs.io/en/latest/dcs_failsafe_mode.html",
 )
 def single_member(deployment: Deployment) -> Iterator[Breach]:
-    """All files name the same member, and not each the one beside itself."""
+    """Find a consensus store of which all Patroni files name the same single member."""
     for group, mark in deployment.inventory.quorums(*_LEASE_STORES):
         if len(group.voters) == 1 and deployment.of(PATRONI_FILES):
             yield Breach(mark, f"{group.title}: {group.voters[0]} alone", "3 members")
@@ -52,12 +52,12 @@ def single_member(deployment: Deployment) -> Iterator[Breach]:
     source="https://github.com/patroni/patroni/blob/master/docs/ha_multi_dc.rst",
 )
 def member_named_twice(deployment: Deployment) -> Iterator[Breach]:
-    """The same address stands in the list more than once."""
+    """Find an address that occurs twice in a list of members."""
     for group, _ in deployment.inventory.quorums(*_LEASE_STORES):
         for config in deployment.of(PATRONI_FILES):
             lines = member_lines(config.root, group.block)
-            for address, times in Counter(address for _, address in lines).items():
-                if times > 1 and not is_placeholder(address):
+            for address, count in Counter(address for _, address in lines).items():
+                if count > 1 and not is_placeholder(address):
                     values = f"{group.title}: {address} twice, {len(group.voters)} members"
                     yield Breach(lines[0][0].mark, values, "the address of each member once")
 
@@ -70,11 +70,11 @@ def member_named_twice(deployment: Deployment) -> Iterator[Breach]:
     source="https://github.com/patroni/patroni/issues/1182",
 )
 def majority_at_one_site(deployment: Deployment) -> Iterator[Breach]:
-    """The members without those of the fullest site are no majority."""
+    """Find groups that lose their majority with their largest site."""
     inventory = deployment.inventory
     for group, mark in inventory.quorums() if len({*deployment.sites.values()}) > 1 else ():
         count, sites = len(group.voters), filter(None, map(inventory.site_of, group.voters))
-        for site, there in Counter(sites).most_common(1):
-            if count - there < group.majority:
-                values = f"{count} - {there} at {site} = {count - there} < {group.majority}"
+        for site, at_site in Counter(sites).most_common(1):
+            if count - at_site < group.majority:
+                values = f"{count} - {at_site} at {site} = {count - at_site} < {group.majority}"
                 yield Breach(mark, f"{group.title}: {values}", "a member at a third site")

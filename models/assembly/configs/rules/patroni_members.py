@@ -31,7 +31,7 @@ def _clusters(deployment: Deployment) -> Iterator[tuple[str, list[Config], int]]
 
 
 def _behind_proxy(deployment: Deployment) -> list[str]:
-    """The servers to which HAProxy leads writes, as its file names them."""
+    """Return the servers to which HAProxy routes writes, as its file names them."""
     for backend in backends(deployment):
         if backend.store == "postgresql" and backend.check.passes == "leader":
             return [" ".join(server.line.words[:4]) for server in backend.servers]
@@ -45,7 +45,7 @@ def _behind_proxy(deployment: Deployment) -> list[str]:
     source=f"{_DOCS}/yaml_configuration.html#tags",
 )
 def nobody_may_take_over(deployment: Deployment) -> Iterator[Breach]:
-    """All servers of a cluster but one have ``nofailover``, as far as the files name them."""
+    """Find clusters in which at most one known server lacks ``nofailover``."""
     for scope, members, count in _clusters(deployment):
         barred = [config for config in members if never_leads(config)]
         if barred and count - len(barred) < 2:
@@ -62,15 +62,15 @@ def nobody_may_take_over(deployment: Deployment) -> Iterator[Breach]:
     source=f"{_DOCS}/yaml_configuration.html#global-universal",
 )
 def same_name(deployment: Deployment) -> Iterator[Breach]:
-    """The same ``name`` in files with other addresses (``patroni/__main__.py``)."""
+    """Find members with one ``name`` but different addresses (``patroni/__main__.py``)."""
     for _, members, _ in _clusters(deployment):
-        seen: dict[str, str] = {}
+        addresses: dict[str, str] = {}
         for config in members:
-            name, where = config.root.at("name"), config.root.at("postgresql", "connect_address")
-            if name is None or where is None or is_placeholder(name.value + where.value):
+            name, address = config.root.at("name"), config.root.at("postgresql", "connect_address")
+            if name is None or address is None or is_placeholder(name.value + address.value):
                 continue
-            if seen.setdefault(name.value, where.value) != where.value:
-                values = f"{name.value} at {seen[name.value]} and at {where.value}"
+            if addresses.setdefault(name.value, address.value) != address.value:
+                values = f"{name.value} at {addresses[name.value]} and at {address.value}"
                 yield Breach(name.mark, values, "another name for each server")
 
 
@@ -82,13 +82,13 @@ def same_name(deployment: Deployment) -> Iterator[Breach]:
     source=f"{_DOCS}/yaml_configuration.html#postgresql",
 )
 def server_at_localhost(deployment: Deployment) -> Iterator[Breach]:
-    """``connect_address`` is local, and HAProxy has servers on other hosts."""
+    """Find a loopback ``connect_address`` while HAProxy has servers on other hosts."""
     elsewhere = [words for words in _behind_proxy(deployment) if not is_local(words)]
     for config in deployment.of(PATRONI_FILES) if len(elsewhere) > 1 else ():
-        where = config.root.at("postgresql", "connect_address")
-        if where is not None and is_local(where.value):
-            values = f"connect_address {where.value}, and HAProxy has other hosts"
-            yield Breach(where.mark, values, "the address by which other hosts reach this one")
+        address = config.root.at("postgresql", "connect_address")
+        if address is not None and is_local(address.value):
+            values = f"connect_address {address.value}, and HAProxy has other hosts"
+            yield Breach(address.mark, values, "the address by which other hosts reach this one")
 
 
 @rule(
@@ -99,11 +99,11 @@ def server_at_localhost(deployment: Deployment) -> Iterator[Breach]:
     source=f"{_DOCS}/replication_modes.html#synchronous-mode",
 )
 def strict_with_one_replica(deployment: Deployment) -> Iterator[Breach]:
-    """``synchronous_mode_strict`` in a cluster of two servers."""
+    """Find ``synchronous_mode_strict`` in a cluster of two servers."""
     for scope, members, count in _clusters(deployment):
         for config in members if count == 2 else ():
-            found = dynamic(config, "synchronous_mode_strict")
-            if found is not None and on(found):
+            strict = dynamic(config, "synchronous_mode_strict")
+            if strict is not None and on(strict):
                 values = f"{scope}: synchronous_mode_strict, 2 servers"
                 instead = setting(config, "synchronous_mode_strict: false")
-                yield Breach(found.mark, values, f"a third server, or {instead}")
+                yield Breach(strict.mark, values, f"a third server, or {instead}")

@@ -13,7 +13,7 @@ from sengu.models.base.files.placeholders import is_filled_in
 from sengu.models.sentinel.rules import emptied_by_restart
 
 _AFTER_A_CRASH: Final = ("always", "on-failure", "on-abnormal", "on-abort")
-"""Table 1 of systemd.service(5): the others leave a program that was killed as it is."""
+"""The policies that restart a killed program (table 1 of systemd.service(5))."""
 
 
 @rule(
@@ -25,7 +25,7 @@ _AFTER_A_CRASH: Final = ("always", "on-failure", "on-abnormal", "on-abort")
     source="https://www.freedesktop.org/software/systemd/man/latest/systemd.service.html#Restart=",
 )
 def nobody_restarts_it(deployment: Deployment) -> Iterator[Breach]:
-    """``Restart=`` is not set, or to a word that leaves out crashes."""
+    """Find units whose ``Restart=`` is unset or does not cover crashes."""
     for config in deployment.of(SYSTEMD):
         service = config.root.at("service")
         program = program_started(config.root)

@@ -2,9 +2,9 @@
 
 lines.py      a directive a line
 sections.py   headings, and lines below them
-persisted.py  what ``SET PERSIST`` of MySQL has set
+persisted.py  the variables saved by MySQL's ``SET PERSIST``
 hcl.py        HCL and JSON
-mappings.py   YAML
+mappings.py   YAML as directives; yaml_1_1.py: as Python values, for Ansible and Helm
 
-A format that one program alone has is in the folder of that system.
+A format that only one program uses is in that system's package.
 """

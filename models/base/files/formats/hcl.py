@@ -1,7 +1,7 @@
-"""HCL and JSON, as the configuration of Consul and consul-template has them.
+"""Parse HCL and JSON, the configuration formats of Consul and consul-template.
 
-Consul reads the first version of HCL, in which JSON is one way to write it. The library for it
-(pyhcl) gives no lines, and python-hcl2 refuses files that Consul takes (``"server" = true``).
+Consul reads HCL version 1, of which JSON is a subset. pyhcl reports no line numbers, and
+python-hcl2 rejects files that Consul accepts (``"server" = true``).
 Source: hashicorp/hcl v1, ``hcl/parser/parser.go`` and ``hcl/scanner/scanner.go``.
 """
 
@@ -25,9 +25,9 @@ _TOKEN: Final = re.compile(
     r"|(?P<sign>[{}\[\],=:])",
     re.DOTALL,
 )
-_DEEPEST: Final = 50
-_MOST: Final = 200_000
-"""Words and signs. Nobody writes so many, and reading them takes seconds."""
+_MAX_DEPTH: Final = 50
+_MAX_TOKENS: Final = 200_000
+"""The limit of tokens in a file; parsing that many takes seconds."""
 
 
 class _Token(NamedTuple):
@@ -41,32 +41,32 @@ def read_hcl(text: str, name: str, *, unescape: bool = False) -> Directive:
 
     With ``unescape``, JSON's escape sequences in strings are decoded.
     """
-    tokens = [*islice(_tokens(text, name, unescape=unescape), _MOST + 1)]
-    if len(tokens) > _MOST:
-        raise tokens[-1].mark.error(f"more than {_MOST:,} words and signs")
+    tokens = [*islice(_tokens(text, name, unescape=unescape), _MAX_TOKENS + 1)]
+    if len(tokens) > _MAX_TOKENS:
+        raise tokens[-1].mark.error(f"more than {_MAX_TOKENS:,} tokens")
     reader = _Reader(tokens, Mark(name, 1, 1))
-    if whole := reader.take("{"):
-        return Directive((), whole.mark, tuple(reader.body("}", 1)))
+    if brace := reader.take("{"):
+        return Directive((), brace.mark, tuple(reader.body("}", 1)))
     return Directive((), Mark(name, 1, 1), tuple(reader.body("", 1)))
 
 
 def _tokens(text: str, name: str, *, unescape: bool) -> Iterator[_Token]:
-    at, line, begin = 0, 1, 0
-    while at < len(text):
-        found = _TOKEN.match(text, at)
-        mark = Mark(name, line, at - begin + 1)
-        if found is None:
+    offset, line, line_start = 0, 1, 0
+    while offset < len(text):
+        match = _TOKEN.match(text, offset)
+        mark = Mark(name, line, offset - line_start + 1)
+        if match is None:
             raise mark.error("not valid HCL or JSON here; check quotes and brackets")
-        kind = found.lastgroup or ""
+        kind = match.lastgroup or ""
         if kind != "space":
-            words = found["text"][1:-1] if kind == "text" else found[kind]
+            words = match["text"][1:-1] if kind == "text" else match[kind]
             if unescape and kind == "text" and "\\" in words:
                 with contextlib.suppress(ValueError):
-                    words = json.loads(found["text"]).encode(errors="replace").decode()
+                    words = json.loads(match["text"]).encode(errors="replace").decode()
             yield _Token(kind, words, mark)
-        if breaks := found.group().count("\n"):
-            line, begin = line + breaks, text.rfind("\n", 0, found.end()) + 1
-        at = found.end()
+        if breaks := match.group().count("\n"):
+            line, line_start = line + breaks, text.rfind("\n", 0, match.end()) + 1
+        offset = match.end()
 
 
 class _Reader:
@@ -75,7 +75,7 @@ class _Reader:
         self.mark = start
 
     def next(self) -> _Token | None:
-        """The next token, or None at the end of the file."""
+        """Consume the next token; None at the end of the file."""
         if not self.tokens:
             return None
         token = self.tokens.pop()
@@ -83,16 +83,16 @@ class _Reader:
         return token
 
     def take(self, *signs: str) -> _Token | None:
-        """The next token if it is one of these signs."""
+        """Consume the next token if it is one of these punctuation marks."""
         following = self.tokens[-1] if self.tokens else None
         if following is None or following.kind != "sign" or following.text not in signs:
             return None
         return self.next()
 
     def body(self, end: str, depth: int) -> Iterator[Directive]:
-        """Settings up to the sign that ends them."""
-        if depth > _DEEPEST:
-            raise self.mark.error(f"nested more than {_DEEPEST} deep")
+        """Yield the settings up to a closing bracket."""
+        if depth > _MAX_DEPTH:
+            raise self.mark.error(f"nested more than {_MAX_DEPTH} deep")
         while True:
             while self.take(","):
                 pass
@@ -101,7 +101,7 @@ class _Reader:
             yield from self.setting(depth)
 
     def setting(self, depth: int) -> Iterator[Directive]:
-        """``key = value``, ``"key": value`` or ``kind "name" { ... }``."""
+        """Parse ``key = value``, ``"key": value`` or ``kind "name" { ... }``."""
         names: list[str] = []
         mark = self.mark
         while token := self.next():
@@ -120,7 +120,7 @@ class _Reader:
         raise self.mark.error("expected a name and its value here")
 
     def value(self, name: str, mark: Mark, depth: int) -> Iterator[Directive]:
-        """One directive, or one for each item of a list."""
+        """Yield one directive, or one for each item of a list."""
         token = self.next()
         if token is None or (token.text in ("}", "]", ",", "=", ":") and token.kind == "sign"):
             raise self.mark.error("a value is missing here")
@@ -129,9 +129,9 @@ class _Reader:
         elif token.text == "{":
             yield Directive((name,), mark, tuple(self.body("}", depth + 1)))
         else:
-            if depth > _DEEPEST:
-                raise self.mark.error(f"nested more than {_DEEPEST} deep")
+            if depth > _MAX_DEPTH:
+                raise self.mark.error(f"nested more than {_MAX_DEPTH} deep")
             while not self.take("]"):
                 if not self.take(","):
-                    at = self.tokens[-1].mark if self.tokens else self.mark
-                    yield from self.value(name, at, depth + 1)
+                    item_mark = self.tokens[-1].mark if self.tokens else self.mark
+                    yield from self.value(name, item_mark, depth + 1)

@@ -18,12 +18,12 @@ _QUOTING: Final = re.compile(r"[\"'\\]")
 
 
 def read_lines(text: str, name: str) -> Directive:
-    """The file as a directive that holds all lines; raises SpecError for an open quote."""
+    """Parse a file into one directive per line; raises SpecError for an unclosed quote."""
     lines = []
     for mark, line in numbered(text, name):
         if not line.startswith("#"):
             first, *rest = words_of(line, mark, comments=False)
-            # Each command of `sentinel` has a name of its own, which takes any case too.
+            # The subcommands of `sentinel` are case-insensitive too.
             if first.lower() == "sentinel" and rest:
                 rest[0] = rest[0].lower()
             lines.append(Directive((first.lower(), *rest), mark))
@@ -31,24 +31,24 @@ def read_lines(text: str, name: str) -> Directive:
 
 
 def read_hosts(text: str, name: str) -> Directive:
-    """``/etc/hosts``: an address and its names on each line (hosts(5))."""
-    found = ((mark, words_of(line, mark, comments=True)) for mark, line in numbered(text, name))
+    """Parse ``/etc/hosts``, which has an address and its names on each line (hosts(5))."""
+    entries = ((mark, words_of(line, mark, comments=True)) for mark, line in numbered(text, name))
     return Directive(
-        (), Mark(name, 1, 1), tuple(Directive(tuple(words), mark) for mark, words in found)
+        (), Mark(name, 1, 1), tuple(Directive(tuple(words), mark) for mark, words in entries)
     )
 
 
 def numbered(text: str, name: str) -> Iterator[tuple[Mark, str]]:
-    """Each line that is not empty, without the space around it, and its place."""
+    """Yield each non-empty line, stripped, with its position."""
     for number, line in enumerate(text.split("\n"), 1):
         if stripped := line.strip():
             yield Mark(name, number, len(line) - len(line.lstrip()) + 1), stripped
 
 
 def words_of(line: str, mark: Mark, *, comments: bool) -> list[str]:
-    """The words of a line, as a shell would take them; ``comments``: # ends the line anywhere.
+    """Split a line as a shell would; with ``comments``, a # anywhere ends the line.
 
-    Raises SpecError, without the line in it: there may be a password behind the open quote.
+    Raises SpecError for an unclosed quote. The message omits the line, which may hold a password.
     """
     if not _QUOTING.search(line):
         return (line.partition("#")[0] if comments else line).split() or [""]

@@ -1,7 +1,6 @@
-"""YAML and JSON, as Patroni has them: read like PyYAML, which takes more than a design may hold.
+"""Parse YAML and JSON to directives, as leniently as Patroni's PyYAML does.
 
-Every scalar stays the text that it is in the file. Errors never quote the file:
-the password may be on that line.
+Scalars keep their text. Errors never quote the file, because the line may hold a password.
 """
 
 from __future__ import annotations
@@ -15,38 +14,38 @@ from sengu.models.base.files.errors import Mark, SpecError
 from sengu.models.base.files.formats.hcl import read_hcl
 from sengu.models.base.files.gaps import refuse
 
-_MOST: Final = 100_000
-"""Directives: a few lines of aliases could make more than any memory holds."""
+_MAX_VALUES: Final = 100_000
+"""The limit of values in a file. A few lines of aliases could otherwise exhaust memory."""
 
 _COMPOSE_TAGS: Final = ("!reset", "!override")
 
 
 def is_yaml(name: str) -> bool:
-    """Whether a file of this name is YAML, or a template that makes one."""
+    """Return whether a file name indicates YAML, or a template of YAML."""
     return re.search(r"\.ya?ml(?:\.[a-z0-9]+)?$", name, re.IGNORECASE) is not None
 
 
 def read_yaml(text: str, name: str) -> Directive:
-    """The mapping that the file begins with; raises SpecError for what is no YAML."""
-    found = read_documents(text, name)
-    if not found:
+    """Parse the first mapping of a file; raises SpecError for invalid YAML."""
+    documents = read_documents(text, name)
+    if not documents:
         raise Mark(name, 1, 1).error("expected 'key: value' at the top level")
-    return found[0]
+    return documents[0]
 
 
 def exceeds_limit(node: Any, name: str) -> bool:
     """Return whether a YAML node has too many values with its aliases expanded, and refuse it."""
     pending, count = [node], 0
-    while pending and count <= _MOST:
+    while pending and count <= _MAX_VALUES:
         node = pending.pop()
         if node.id == "mapping":
             pending += (child for pair in node.value for child in pair if child.id != "scalar")
         elif node.id == "sequence":
             pending += (child for child in node.value if child.id != "scalar")
         count += 0 if node.id == "scalar" else len(node.value)
-    if count > _MOST:
-        refuse(SpecError(name, 0, 0, f"more than {_MOST:,} values, aliases written out"))
-    return count > _MOST
+    if count > _MAX_VALUES:
+        refuse(SpecError(name, 0, 0, f"more than {_MAX_VALUES:,} values, aliases written out"))
+    return count > _MAX_VALUES
 
 
 def expanded_size(value: object, limit: int) -> int:
@@ -89,8 +88,8 @@ def read_documents(text: str, name: str, above: int = 0, *, exact: bool = False)
             if node.id == "mapping"
         ]
     except MarkedYAMLError as error:
-        at = error.problem_mark or error.context_mark
-        mark = Mark(name, above + at.line + 1, at.column + 1) if at else top
+        position = error.problem_mark or error.context_mark
+        mark = Mark(name, above + position.line + 1, position.column + 1) if position else top
         tab = "\\t" in (error.problem or "")
         hint = "write spaces, not tabs" if tab else "check indentation, brackets and quotes"
         odd = odd_space("\n" * above + text, name)
@@ -98,35 +97,35 @@ def read_documents(text: str, name: str, above: int = 0, *, exact: bool = False)
     except YAMLError:
         raise top.error("has a control character, which YAML does not allow") from None
     except RecursionError:
-        raise top.error("is nested too deep") from None
+        raise top.error("is nested too deeply") from None
 
 
 class _Builder:
-    """Makes directives of nodes, and counts them."""
+    """A converter from YAML nodes to directives, which counts them."""
 
     def __init__(self, name: str, above: int, *, exact: bool) -> None:
-        self.name, self.above, self.exact = name, above, exact
-        self.left = _MOST
+        self.name, self.offset, self.exact = name, above, exact
+        self.remaining = _MAX_VALUES
 
     def entries(self, node: Any) -> Iterator[Directive]:
-        own = {key.value for key, _ in node.value if key.id == "scalar"}
+        defined = {key.value for key, _ in node.value if key.id == "scalar"}
         for key, value in node.value:
             if key.id != "scalar":
                 continue
             if key.value == "<<":
                 merged = value.value if value.id == "sequence" else [value]
                 for mapping in merged:  # an earlier mapping beats a later one
-                    lines = [line for line in self.entries(mapping) if line.words[0] not in own]
-                    own |= {line.words[0] for line in lines}
+                    lines = [line for line in self.entries(mapping) if line.words[0] not in defined]
+                    defined |= {line.words[0] for line in lines}
                     yield from lines
             else:
                 yield from self.directives(str(key.value), value, self.mark(key))
 
     def directives(self, key: str, node: Any, mark: Mark) -> Iterator[Directive]:
-        """One directive, or one for each item of a list."""
-        self.left -= 1
-        if self.left < 0:
-            raise mark.error(f"more than {_MOST:,} values, aliases written out")
+        """Yield one directive, or one for each item of a list."""
+        self.remaining -= 1
+        if self.remaining < 0:
+            raise mark.error(f"more than {_MAX_VALUES:,} values, aliases written out")
         if self.exact and node.tag in _COMPOSE_TAGS:
             yield Directive((key, str(node.tag)), mark)
         if self.exact and node.tag == "tag:yaml.org,2002:null":
@@ -142,4 +141,4 @@ class _Builder:
                 yield from self.directives(key, item, self.mark(item))
 
     def mark(self, node: Any) -> Mark:
-        return Mark(self.name, self.above + node.start_mark.line + 1, node.start_mark.column + 1)
+        return Mark(self.name, self.offset + node.start_mark.line + 1, node.start_mark.column + 1)

@@ -17,12 +17,12 @@ from sengu.models.base.files.errors import Mark, SpecError
 def read_persisted(text: str, name: str) -> Directive:
     """Parse the persisted variables as a ``mysqld`` section of an option file."""
     try:
-        found = [*_values(json.loads(text))]
+        variables = [*_values(json.loads(text))]
     except (json.JSONDecodeError, RecursionError) as error:
         line = getattr(error, "lineno", 1)
-        raise SpecError(name, line, 1, "is no JSON, as MySQL writes it") from None
+        raise SpecError(name, line, 1, "is not valid JSON") from None
     options = []
-    for variable, value in found:
+    for variable, value in variables:
         before = text[: text.index(json.dumps(variable))]
         line = before.count("\n") + 1
         mark = Mark(name, line, len(before) - before.rfind("\n"))
@@ -32,9 +32,9 @@ def read_persisted(text: str, name: str) -> Directive:
     return Directive((), start, (Directive(("mysqld",), start, tuple(options)),))
 
 
-def _values(above: Any) -> Iterator[tuple[str, str]]:
-    for name, held in above.items() if isinstance(above, dict) else ():
-        if isinstance(held, dict) and "Value" in held:
-            yield name, str(held["Value"])
+def _values(group: Any) -> Iterator[tuple[str, str]]:
+    for name, entry in group.items() if isinstance(group, dict) else ():
+        if isinstance(entry, dict) and "Value" in entry:
+            yield name, str(entry["Value"])
         else:
-            yield from _values(held)
+            yield from _values(entry)

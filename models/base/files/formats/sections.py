@@ -15,16 +15,16 @@ from sengu.models.base.files.errors import Mark
 from sengu.models.base.files.formats.lines import numbered
 
 _VALUE: Final = re.compile(r"""(?:"[^"]*"|'[^']*'|\\.|[^#"'\\])*""")
-"""Up to a comment, which begins with any # outside of quotes (``mysys/my_default.cc``)."""
+"""The text before a comment, which starts at any unquoted # (``mysys/my_default.cc``)."""
 
 
 def read_ini(text: str, name: str) -> Directive:
-    """``my.cnf`` as sections such as ``mysqld``, with their options inside.
+    """Parse ``my.cnf`` into sections such as ``mysqld``.
 
-    MySQL takes ``sync-binlog``, ``sync_binlog`` and ``loose_sync_binlog`` for the same.
+    MySQL treats ``sync-binlog``, ``sync_binlog`` and ``loose_sync_binlog`` as one option.
     """
     lines = ((mark, _without_comment(line)) for mark, line in numbered(text, name))
-    return _options(lines, name)
+    return _parse_sections(lines, name)
 
 
 def option_name(word: str) -> str:
@@ -33,54 +33,56 @@ def option_name(word: str) -> str:
 
 
 def read_unit(text: str, name: str) -> Directive:
-    """A unit file of systemd, in which a comment takes a whole line.
+    """Parse a systemd unit, in which comments take a whole line.
 
-    A backslash at the end of a line joins it with the next one that is no comment.
+    A trailing backslash continues a line on the next one that is not a comment.
     """
-    return _options(_joined(numbered(text, name)), name)
+    return _parse_sections(_join_continuations(numbered(text, name)), name)
 
 
 def _without_comment(line: str) -> str:
-    found = _VALUE.match(line)
-    return found[0] if found and line[0] not in "#;" else line
+    match = _VALUE.match(line)
+    return match[0] if match and line[0] not in "#;" else line
 
 
-def _joined(lines: Iterable[tuple[Mark, str]]) -> Iterator[tuple[Mark, str]]:
-    begun: tuple[Mark, str] | None = None
+def _join_continuations(lines: Iterable[tuple[Mark, str]]) -> Iterator[tuple[Mark, str]]:
+    pending: tuple[Mark, str] | None = None
     for mark, line in lines:
         if line[0] in "#;":
             continue
-        at, above = begun or (mark, "")
-        whole = f"{above}{line}"
-        begun = (at, f"{whole[:-1].rstrip()} ") if line.endswith("\\") else None
-        if begun is None:
-            yield at, whole
-    if begun is not None:
-        yield begun
+        start, prefix = pending or (mark, "")
+        logical_line = f"{prefix}{line}"
+        pending = (start, f"{logical_line[:-1].rstrip()} ") if line.endswith("\\") else None
+        if pending is None:
+            yield start, logical_line
+    if pending is not None:
+        yield pending
 
 
-def _options(lines: Iterable[tuple[Mark, str]], name: str) -> Directive:
-    above = Directive(("",), Mark(name, 1, 1))
-    found: list[tuple[Directive, list[Directive]]] = [(above, [])]
+def _parse_sections(lines: Iterable[tuple[Mark, str]], name: str) -> Directive:
+    heading = Directive(("",), Mark(name, 1, 1))
+    sections: list[tuple[Directive, list[Directive]]] = [(heading, [])]
     for mark, line in lines:
         if line[:1] in ("", "#", ";"):
             continue
         if line[0] == "[":
-            above = Directive((line[1:].partition("]")[0].strip().lower(),), mark)
-            found.append((above, []))
+            heading = Directive((line[1:].partition("]")[0].strip().lower(),), mark)
+            sections.append((heading, []))
         elif line[0] == "!":  # an include, which has sections of its own
-            found.append((Directive(tuple(line.split(maxsplit=1)), mark), []))
+            sections.append((Directive(tuple(line.split(maxsplit=1)), mark), []))
         else:
-            if found[-1][0].words[0].startswith("!"):
-                found.append((above, []))
+            if sections[-1][0].words[0].startswith("!"):
+                sections.append((heading, []))
             key, _, value = line.partition("=")
             value = value.strip().strip("\"'")
             key = option_name((key.split() or [""])[0])
-            found[-1][1].append(Directive((key, value) if value else (key,), mark))
-    return build_sections(found, name)
+            sections[-1][1].append(Directive((key, value) if value else (key,), mark))
+    return build_sections(sections, name)
 
 
-def build_sections(found: Iterable[tuple[Directive, list[Directive]]], name: str) -> Directive:
+def build_sections(
+    headed_lines: Iterable[tuple[Directive, list[Directive]]], name: str
+) -> Directive:
     """Build the root directive of a file from its sections and their lines."""
-    sections = (Directive(head.words, head.mark, tuple(lines)) for head, lines in found)
+    sections = (Directive(head.words, head.mark, tuple(lines)) for head, lines in headed_lines)
     return Directive((), Mark(name, 1, 1), tuple(sections))

@@ -18,19 +18,19 @@ _NUMBER: Final = re.compile(r"\d{1,18}")
 
 
 def negated(result: bool | None) -> bool | None:
-    """Logical not."""
+    """Return the logical negation."""
     return None if result is None else not result
 
 
 def either(left: bool | None, right: bool | None) -> bool | None:
-    """Logical or."""
+    """Return the logical disjunction."""
     if left or right:
         return True
     return None if None in (left, right) else False
 
 
 def both(left: bool | None, right: bool | None) -> bool | None:
-    """Logical and."""
+    """Return the logical conjunction."""
     return negated(either(negated(left), negated(right)))
 
 
@@ -64,6 +64,6 @@ def evaluate(
 def _matches(text: str, pattern: str, variables: dict[str, list[str]]) -> bool | None:
     if (compiled := compile_pattern(pattern)) is None:
         return None
-    found = compiled.search(text[:MOST_WORDS])
-    variables["BASH_REMATCH"] = [found[0], *found.groups("")] if found else []
-    return found is not None
+    match = compiled.search(text[:MOST_WORDS])
+    variables["BASH_REMATCH"] = [match[0], *match.groups("")] if match else []
+    return match is not None

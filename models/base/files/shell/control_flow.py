@@ -34,9 +34,9 @@ from sengu.models.base.files.shell.probes import is_action, is_first_start, unkn
 if TYPE_CHECKING:
     from tree_sitter import Node, Parser
 
-_MOST_STEPS: Final = 20_000
+_MAX_STEPS: Final = 20_000
 MOST_LINES: Final = 20_000
-_MOST_DEPTH: Final = 12
+_MAX_DEPTH: Final = 12
 _LOOKUP: Final = re.compile(
     r"\s*(?:getent\s+\w+|dig(?:\s+\+\w+)*|nslookup|host|ping(?:\s+-\w\s*\d*)*"
     r"|(?:sudo\s+)?docker\s+inspect(?:\s+(?:-f|--format)[ =](?:'[^']*'|\"[^\"]*\"))?)\s+([^\s|]+)"
@@ -84,10 +84,10 @@ class ControlFlow:
     A method ``_on_TYPE`` evaluates the syntax nodes of that type.
     """
 
-    def __init__(self, variables: Mapping[str, str], files: Files, folder: str = "/") -> None:
+    def __init__(self, variables: Mapping[str, str], files: Files, directory: str = "/") -> None:
         self.variables = {name: [value] for name, value in variables.items()}
         self.files = files
-        self.folder: str = folder
+        self.directory: str = directory
         self.expander: Expander = Expander(self.variables, self._substitution)
         self._functions: dict[str, tuple[Node, Text]] = {}
         self._script: Text = ()
@@ -130,19 +130,19 @@ class ControlFlow:
     @contextlib.contextmanager
     def subshell(self) -> Iterator[None]:
         """Restore the variables and the working directory after the block."""
-        variables, gaps, folder = dict(self.variables), dict(self.expander.gaps), self.folder
+        variables, gaps, directory = dict(self.variables), dict(self.expander.gaps), self.directory
         exported, jumps = {*self._exported}, dict(self._jump_gaps)
         try:
             yield
         finally:
             self.variables.clear()
             self.variables.update(variables)
-            self.expander.gaps, self.folder = gaps, folder
+            self.expander.gaps, self.directory = gaps, directory
             self._exported, self._jump_gaps = exported, jumps
 
     def path(self, word: str) -> str:
         """Return the absolute path of a word."""
-        return posixpath.normpath(posixpath.join(self.folder, word))
+        return posixpath.normpath(posixpath.join(self.directory, word))
 
     def run(self, script: Text, arguments: Sequence[str] | None = None) -> None:
         """Evaluate a script; without ``arguments`` it has those of its caller."""
@@ -150,7 +150,7 @@ class ControlFlow:
 
     def _enter(self, node: Node, script: Text, arguments: Sequence[str] | None) -> bool | None:
         """Evaluate a script or the body of a function, then restore the caller's state."""
-        if self._depth >= _MOST_DEPTH or not script:
+        if self._depth >= _MAX_DEPTH or not script:
             return None
         outer_script, outer_branches = self._script, self._uncertain_branches
         outer_arguments, outer_locals = self.variables.get("@"), self._locals
@@ -200,7 +200,7 @@ class ControlFlow:
     def _node(self, node: Node) -> bool | None:
         """Evaluate a statement; return whether it succeeds, or None if that is unknown."""
         self._steps += 1 + len(self._stdout) // 1000
-        if self._steps > _MOST_STEPS:
+        if self._steps > _MAX_STEPS:
             self._taint_all("the rest of a script that takes too many steps")
             raise Leave("exit")
         self._mark = self.expander.mark = self._mark_of(node)
@@ -282,8 +282,8 @@ class ControlFlow:
         is_and = any(child.type == "&&" for child in node.children)
         left = self._node(first)
         reached = left if is_and else negated(left)
-        whole = (node.parent if last else None) or node  # with the redirection
-        gap = self._gap_of(reached, first, second, *whole.named_children[1:])
+        statement = (node.parent if last else None) or node  # with the redirection
+        gap = self._gap_of(reached, first, second, *statement.named_children[1:])
         gap = None if is_and and is_action(first) else gap
         if last and reached is not False:
             outer_gap, self._branch_gap = self._branch_gap, self._branch_gap or gap
@@ -376,7 +376,7 @@ class ControlFlow:
         self._loop(node, rounds())
 
     def _on_while_statement(self, node: Node) -> None:
-        """A loop that does not count waits for something, and runs once."""
+        """Evaluate ``while`` or ``until``. A loop that waits rather than counts runs once."""
         tests = [child for child in node.children_by_field_name("condition") if child.is_named]
         counts = any(_COMPARES_NUMBERS.search(source_of(test)) for test in tests)
 
@@ -435,8 +435,8 @@ class ControlFlow:
             self._condition_gap = self.expander.take_gap() or self._condition_gap
 
     def _on_test_command(self, node: Node) -> bool | None:
-        def operands(above: Node) -> Iterator[str]:
-            for child in above.children:
+        def operands(parent: Node) -> Iterator[str]:
+            for child in parent.children:
                 if child.type.endswith("ary_expression"):
                     yield from operands(child)
                 elif child.type not in ("[", "]", "[[", "]]"):
@@ -464,9 +464,9 @@ class ControlFlow:
         return spans
 
     def _glob(self, word: str) -> list[str]:
-        folder, name = posixpath.split(word)
+        directory, name = posixpath.split(word)
         if "*" not in name or word == "*":
             return [word]
-        paths = self.files.within(self.path(folder))
+        paths = self.files.within(self.path(directory))
         names = fnmatch.filter(map(posixpath.basename, paths), name)
-        return [posixpath.join(folder, match) for match in names] or [word]
+        return [posixpath.join(directory, match) for match in names] or [word]

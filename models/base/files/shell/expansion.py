@@ -21,7 +21,7 @@ from sengu.models.base.files.shell.files import SCRIPT_REMEDY
 MOST_WORDS: Final = 1000
 """Limit of a range or a list of words."""
 
-_MOST_CHARACTERS: Final = 100_000
+_MAX_CHARACTERS: Final = 100_000
 
 # Control characters that mark up a word while it is expanded.
 _SEPARATOR: Final = "\0"  # between fields
@@ -71,7 +71,7 @@ _OPERATORS: Final[dict[type, Callable[[int, int], Any]]] = {
 
 
 def is_known(value: str) -> bool:
-    """Whether a value has no placeholder."""
+    """Return whether a value has no placeholder."""
     return _PLACEHOLDER.search(value) is None
 
 
@@ -98,7 +98,7 @@ def compile_pattern(pattern: str, *, extended: bool = True) -> re.Pattern[str] |
         return None
 
 
-def _trimmed(value: str, action: str, pattern: str) -> str:
+def _trim(value: str, action: str, pattern: str) -> str:
     """Remove the shortest matching prefix (``#``) or suffix (``%``); if doubled, the longest."""
     lengths = range(min(len(value), MOST_WORDS) + 1)
     for length in reversed(lengths) if action in ("##", "%%") else lengths:
@@ -157,40 +157,40 @@ class Expander:
 
     def _parts(self, source: str) -> Iterator[str]:
         """Yield the expanded pieces of a word, marked up with ``_SEPARATOR`` and ``_QUOTED``."""
-        for found in _IN_WORD.finditer(source):
-            if found["single"] is not None:
-                yield _QUOTED + (unescape(found["single"]) if found["dollar"] else found["single"])
-            elif found["double"] in ("$@", "${@}") and self.variables.get("@") == []:
+        for match in _IN_WORD.finditer(source):
+            if match["single"] is not None:
+                yield _QUOTED + (unescape(match["single"]) if match["dollar"] else match["single"])
+            elif match["double"] in ("$@", "${@}") and self.variables.get("@") == []:
                 continue
-            elif found["double"] is not None:
-                yield _QUOTED + self._text(found["double"], '$`\\"')
-            elif (plain := found["plain"] or found["escaped"]) is not None:
-                yield "" if found[0] == "\\\n" else plain
+            elif match["double"] is not None:
+                yield _QUOTED + self._text(match["double"], '$`\\"')
+            elif (plain := match["plain"] or match["escaped"]) is not None:
+                yield "" if match[0] == "\\\n" else plain
             else:
-                yield re.sub(r"\s+", _SEPARATOR, self._substitute(found))
+                yield re.sub(r"\s+", _SEPARATOR, self._substitute(match))
 
     def text(self, source: str) -> str:
         """Expand the body of a here-document."""
         return self._text(source, "$`\\").replace(_SEPARATOR, " ")
 
     def _text(self, source: str, escapable: str) -> str:
-        def replacement(found: re.Match[str]) -> str:
-            if (escaped := found["escaped"]) is None:
-                return self._substitute(found)
+        def replacement(match: re.Match[str]) -> str:
+            if (escaped := match["escaped"]) is None:
+                return self._substitute(match)
             if escaped == "\n":
                 return ""
-            return escaped if escaped in escapable else found[0]
+            return escaped if escaped in escapable else match[0]
 
         return _IN_TEXT.sub(replacement, source)
 
-    def _substitute(self, found: re.Match[str]) -> str:
-        if (group := found["group"] or "").startswith("((") and group.endswith("))"):
+    def _substitute(self, match: re.Match[str]) -> str:
+        if (group := match["group"] or "").startswith("((") and group.endswith("))"):
             number = self.arithmetic(group[2:-2])
             return "${number}" if number is None else str(number)
-        if group or found["command"] is not None:
-            return self.output(group[1:-1] or found["command"] or "")
-        value = self._parameter(found["name"] or found["braced"] or "")
-        return value if len(value) < _MOST_CHARACTERS else "${value}"
+        if group or match["command"] is not None:
+            return self.output(group[1:-1] or match["command"] or "")
+        value = self._parameter(match["name"] or match["braced"] or "")
+        return value if len(value) < _MAX_CHARACTERS else "${value}"
 
     def _parameter(self, source: str) -> str:
         """Expand the inside of ``${...}``."""
@@ -220,10 +220,10 @@ class Expander:
         is_pattern = action.startswith("/") and re.match(r"[#%]|[^/]*[*?\[]", operand)
         if is_pattern or (operand and not action):
             self.gap = unevaluated(f"${{{name}{action}...}}", self.mark, SCRIPT_REMEDY)
-        return self._edited(value, action, operand) if is_known(value) else value
+        return self._apply_operator(value, action, operand) if is_known(value) else value
 
     def _values(self, name: str, index: str | None) -> list[str] | None:
-        """The selected items of a variable; None if it is not set."""
+        """Return the selected items of a variable; None if it is not set."""
         if name.isdecimal() and name != "0":
             name, index = "@", str(int(name[:9]) - 1)
         values = self.variables.get("@" if name in "*#" else name)
@@ -234,7 +234,7 @@ class Expander:
         place = self.arithmetic(index) if index else 0
         return None if place is None else values[place:][:1]
 
-    def _edited(self, value: str, action: str, operand: str) -> str:
+    def _apply_operator(self, value: str, action: str, operand: str) -> str:
         """Apply ``#``, ``%``, ``/`` or a substring."""
         if action.startswith("/"):
             old, _, new = operand.partition("/")
@@ -244,7 +244,7 @@ class Expander:
             start, length = map(self.arithmetic, f"{operand}:{len(value)}".split(":")[:2])
             return value[start:][:length]
         pattern = self.word(operand)
-        return _trimmed(value, action, pattern) if action.startswith(("#", "%")) else value
+        return _trim(value, action, pattern) if action.startswith(("#", "%")) else value
 
     def arithmetic(self, source: str) -> int | None:
         """Evaluate integer arithmetic, with assignments such as ``i++``; None if it is unknown."""

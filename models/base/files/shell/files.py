@@ -15,7 +15,7 @@ SCRIPT_REMEDY: Final = "pass the file that the script writes"
 
 
 class Span(NamedTuple):
-    """A line or a word, and the place in the user's files that it comes from."""
+    """A line or word, with its origin in the user's files."""
 
     text: str
     mark: Mark
@@ -26,7 +26,7 @@ Text = tuple[Span, ...]
 
 
 def lines_at(text: str, mark: Mark, *, numbered: bool = False) -> Text:
-    """Split a text into lines, all at one place, or ``numbered`` on from it."""
+    """Split a text into lines, all at one position or ``numbered`` consecutively from it."""
     lines = enumerate(text.removesuffix("\n").split("\n"), mark.line)
     return tuple(
         Span(line, Mark(mark.source, number, 1) if numbered else mark) for number, line in lines
@@ -54,9 +54,9 @@ class Files:
 
     Attributes:
         read: returns the text of a real file; empty if it is unreadable.
-        mounts: the real file or folder at each path.
+        mounts: the real file or directory at each path.
         written: files that a script wrote, or that a manifest holds.
-        incomplete: those of which only a script's edits are known.
+        incomplete: files whose original content is unknown; only edits are recorded.
         gaps: the mounted files that a command may have changed.
     """
 
@@ -68,12 +68,12 @@ class Files:
     _listed: dict[int, list[str]] = field(default_factory=dict)
 
     def real(self, path: str) -> Iterator[str]:
-        """Yield the real files or folders at a path, the last mount first."""
+        """Yield the real files or directories at a path, the last mount first."""
         for target, source in reversed(self.mounts):
             if f"{path}/".startswith(f"{target.rstrip('/')}/"):
-                found = os.path.normpath(f"{source}/{path[len(target) :]}")
-                if os.path.exists(found):
-                    yield found
+                file = os.path.normpath(f"{source}/{path[len(target) :]}")
+                if os.path.exists(file):
+                    yield file
 
     def _is_real_file(self, path: str) -> bool:
         return any(map(os.path.isfile, self.real(path)))
@@ -94,16 +94,20 @@ class Files:
         else:
             self.gaps[path] = gap
 
-    def within(self, folder: str) -> list[str]:
-        """List the paths directly in a folder."""
-        real = filter(os.path.isdir, self.real(folder))
-        names = (name for found in real if os.access(found, os.R_OK) for name in os.listdir(found))
-        listed = (posixpath.join(folder, name) for name in names)
+    def within(self, directory: str) -> list[str]:
+        """List the paths directly in a directory."""
+        real = filter(os.path.isdir, self.real(directory))
+        names = (
+            name for source in real if os.access(source, os.R_OK) for name in os.listdir(source)
+        )
+        listed = (posixpath.join(directory, name) for name in names)
         in_memory = (*self.written, *(target for target, _ in self.mounts))
-        return sorted({*listed, *(path for path in in_memory if posixpath.dirname(path) == folder)})
+        return sorted(
+            {*listed, *(path for path in in_memory if posixpath.dirname(path) == directory)}
+        )
 
     def paths(self) -> list[str]:
-        """List the written and the mounted files, and those directly in mounted folders."""
+        """List the written and the mounted files, and those directly in mounted directories."""
         if (count := len(self.mounts)) not in self._listed:  # mounts are only ever added
             below = {
                 path: None for target, _ in self.mounts for path in (target, *self.within(target))
@@ -118,7 +122,7 @@ class Files:
         """
         if path in self.written or self._is_real_file(path):
             return path
-        alike = [other for other in self.paths() if other.endswith(path[path.rfind("/") :])]
-        if len({next(self.real(other), other) for other in alike}) == 1:
-            return alike[0]
+        namesakes = [other for other in self.paths() if other.endswith(path[path.rfind("/") :])]
+        if len({next(self.real(other), other) for other in namesakes}) == 1:
+            return namesakes[0]
         return ""

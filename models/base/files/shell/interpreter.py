@@ -36,8 +36,8 @@ _READERS: Final = re.compile(
 class Shell(ControlFlow):
     """The state of a shell: its variables, its files, and the commands that it has started."""
 
-    def __init__(self, variables: Mapping[str, str], files: Files, folder: str = "/") -> None:
-        super().__init__(variables, files, folder)
+    def __init__(self, variables: Mapping[str, str], files: Files, directory: str = "/") -> None:
+        super().__init__(variables, files, directory)
         self.commands: list[Command] = []
         self._host = ""
         self._unknown_outputs: list[Gap] = []
@@ -168,7 +168,7 @@ class Shell(ControlFlow):
             if (variable := re.fullmatch(r"(\w+)=(.*)", word.text)) and not host:
                 self.assign(variable[1], [variable[2]], word.mark.gap)
                 self._exported.add(variable[1])
-        command = Command(tuple(spans), self._stdin, host or self._host, self.folder)
+        command = Command(tuple(spans), self._stdin, host or self._host, self.directory)
         if command.name in self._functions:
             self._pass_gap(command.spans[1:])
             return self._enter(*self._functions[command.name], command.arguments)
@@ -243,8 +243,8 @@ class Shell(ControlFlow):
                 # A script that gives up lacks something that its real environment has.
                 if codes in ([], ["0"]) or command.name != "exit":
                     self._jump(command.name)
-            case "cd", [*_, folder]:
-                self.folder = self.path(folder) if is_known(folder) else self.folder
+            case "cd", [*_, directory]:
+                self.directory = self.path(directory) if is_known(directory) else self.directory
             case "set", ["--", *arguments]:
                 self.assign("@", arguments, first_gap(command.spans))
             case "set", ["-a" | "+a" as flag] | ["-o" | "+o" as flag, "allexport"]:

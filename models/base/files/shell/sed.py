@@ -32,7 +32,7 @@ _EDIT: Final = re.compile(
 
 
 def sed(shell: Shell, command: Command) -> Text | None:
-    """Edit files or a stream. A package's file is not here, so it gets each replacement."""
+    """Edit files or a stream. If a file's content is unknown, each replacement is appended."""
     words, operands = command.arguments, [word for word in command.operands if word]
     scripts = [after for word, after in pairwise(words) if word == "-e"] or operands[:1]
     script = "\n".join(scripts)
@@ -46,7 +46,7 @@ def sed(shell: Shell, command: Command) -> Text | None:
             shell.files.incomplete |= paths
         for edit in _EDIT.finditer(script):
             before = text or ()
-            text = tuple(_edited(before, edit, command.mark, extended=extended))
+            text = tuple(_apply_edit(before, edit, command.mark, extended=extended))
             if text == before and paths & shell.files.incomplete:
                 text += _new_text(edit, command.mark)
         if text and not _is_understood(script, flags, extended=extended):
@@ -69,12 +69,12 @@ def _is_understood(script: str, flags: str, *, extended: bool) -> bool:
 
 
 def _new_text(edit: re.Match[str], mark: Mark) -> Text:
-    """The lines that an edit writes; none if they depend on the text that it matches."""
+    """Return the lines that an edit writes; none if they depend on the matched text."""
     literal = re.sub(r"\\(\W)", r"\1", unescape(edit["new"] or edit["added"] or ""))
     return () if "&" in literal or "\\" in literal else lines_at(literal, mark)
 
 
-def _edited(text: Text, edit: re.Match[str], mark: Mark, *, extended: bool) -> Iterator[Span]:
+def _apply_edit(text: Text, edit: re.Match[str], mark: Mark, *, extended: bool) -> Iterator[Span]:
     """Apply one edit to each line."""
     parts = edit.groupdict("")
     # In Python's notation: punctuation is not escaped, and \g<0> replaces &.

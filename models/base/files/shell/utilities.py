@@ -30,14 +30,14 @@ class Command:
         spans: its words with their places.
         stdin: what is piped or redirected into it.
         host: the container, pod or host of ``docker exec``, ``kubectl exec`` or ``ssh``.
-        folder: its working directory.
+        directory: its working directory.
         variables: those of the shell at that time.
     """
 
     spans: tuple[Span, ...]
     stdin: Text = ()
     host: str = ""
-    folder: str = "/"
+    directory: str = "/"
     variables: Mapping[str, str] = field(default_factory=dict)
 
     @property
@@ -94,10 +94,10 @@ _WRAPPER: Final = re.compile(
 def unwrap(spans: Sequence[Span]) -> tuple[Sequence[Span], str]:
     """Strip ``sudo``, ``exec``, ``docker exec`` and the like; also return the host, if any."""
     host = ""
-    while found := _WRAPPER.match("".join(f"{span.text}\0" for span in spans)):
-        spans = spans[found[0].count("\0") :]
-        host = found["inside"] or found["remote"] or host
-        if found["remote"] and spans and " " in spans[0].text:
+    while match := _WRAPPER.match("".join(f"{span.text}\0" for span in spans)):
+        spans = spans[match[0].count("\0") :]
+        host = match["inside"] or match["remote"] or host
+        if match["remote"] and spans and " " in spans[0].text:
             spans = [Span("sh", spans[0].mark), Span("-c", spans[0].mark), *spans]
     return spans, host
 
@@ -140,8 +140,8 @@ def _copy(shell: Shell, command: Command) -> Text:
                 text = tainted(text, shell.skip("cp onto an existing file", hides_lines=True))
             name = posixpath.basename(source)
             is_file = "." in posixpath.basename(target).removesuffix(".d") or "." not in name
-            into_folder = len(sources) > 1 or command.operands[-1].endswith("/") or not is_file
-            shell.write(posixpath.join(target, name) if into_folder else target, text)
+            into_directory = len(sources) > 1 or command.operands[-1].endswith("/") or not is_file
+            shell.write(posixpath.join(target, name) if into_directory else target, text)
         else:
             shell.files.mounts += [(target, real) for real in shell.files.real(source)]
             for path, lines in [*shell.files.written.items()]:
@@ -183,7 +183,7 @@ def _seq(shell: Shell, command: Command) -> Text | None:
 
 
 def _filter(shell: Shell, command: Command) -> Text | None:
-    """The filters that take a pod's number from its name, for one line of input."""
+    """Evaluate the filters that extract a pod's number from its name, for one line of input."""
     text, words = joined(command.stdin), " ".join(command.arguments)
     fields = text.split(command.option("-d", "-F") or None)
     # cut -f2, awk '{print $NF}'
@@ -193,16 +193,16 @@ def _filter(shell: Shell, command: Command) -> Text | None:
         case _ if len(command.stdin) != 1 or not is_known(text):
             return None
         case "cut" | "awk" if column:
-            found = fields[-1:] if column[1] == "NF" else fields[int(column[1]) - 1 :][:1]
+            output = fields[-1:] if column[1] == "NF" else fields[int(column[1]) - 1 :][:1]
         case "rev":
-            found = [text[::-1]]
+            output = [text[::-1]]
         case "tr" if re.fullmatch(r"-(?:dc|cd) (?:\[?0-9\]?|\[:digit:\])", words):
-            found = [re.sub(r"\D", "", text)]
+            output = [re.sub(r"\D", "", text)]
         case "grep" if pattern and re.search(r"-\w*o", words):
-            found = [match[0] for match in pattern.finditer(text[:MOST_WORDS]) if match[0]]
+            output = [match[0] for match in pattern.finditer(text[:MOST_WORDS]) if match[0]]
         case _:
             return None
-    return lines_at("\n".join(found), with_gap(command.mark, first_gap(command.stdin)))
+    return lines_at("\n".join(output), with_gap(command.mark, first_gap(command.stdin)))
 
 
 def _expr(shell: Shell, command: Command) -> Text | None:
@@ -223,7 +223,7 @@ UTILITIES: Final[Mapping[str, Callable[[Shell, Command], Text | None]]] = {
     **dict.fromkeys(("cut", "awk", "rev", "tr", "grep"), _filter),
     "hostname": lambda shell, command: lines_at(shell.expander.word("$HOSTNAME"), command.mark),
     "expr": _expr,
-    "pwd": lambda shell, command: lines_at(shell.folder, command.mark),
+    "pwd": lambda shell, command: lines_at(shell.directory, command.mark),
     "dirname": lambda shell, command: lines_at(
         posixpath.dirname("".join(command.operands[:1])) or ".", command.mark
     ),
