@@ -288,7 +288,9 @@ class _Service(Processes):
         stores = [config for config in self.inline_configs if config.program.store]
         derived = [p for p in self.programs if p.store and any(p.in_container(self.container))]
         if derived and not stores:
-            stores = [replace(self._merged(derived[0], Instance(self.container.mark)), hosts=())]
+            stores = [
+                replace(self._merge_settings(derived[0], Instance(self.container.mark)), hosts=())
+            ]
         return [*stores, *others]
 
 

@@ -175,20 +175,20 @@ def _rank(file: str) -> tuple[bool, int, bool, str]:
 def _adopt_files(configs: list[Config]) -> list[Config]:
     """Give instances without a file their program's only loose file, as if their image held it."""
     for program in dict.fromkeys(config.program for config in configs if config.instance):
-        candidate = [config for config in configs if config.program is program]
+        of_program = [config for config in configs if config.program is program]
         loose = [
             config
-            for config in candidate
+            for config in of_program
             if not config.instance and any(program.machines(config.root))
         ]
         bare = [
             config
-            for config in candidate
+            for config in of_program
             if config.instance and config.hosts and not _files_of(config)
         ]
         if program.in_parts and loose and all(map(_is_template, loose)):  # alternatives
             loose = [max(loose, key=lambda config: len([*config.root.everywhere()]))]
-        names = [name for file in loose for candidate in calls(file) for name in candidate.names]
+        names = [name for file in loose for aliases in calls(file) for name in aliases.names]
         is_shared = len(bare) == 1 or all(map(is_placeholder, names))
         if program.images and bare and len(loose) == 1 and not loose[0].hosts and is_shared:
             adopted = {id(config): _with_file(config, loose[0]) for config in bare}

@@ -16,9 +16,9 @@ _LEASE_STORES: Final = ("etcd", "consul", "zookeeper", "raft")
 
 @rule(
     "warning",
-    "An even number of members tolerates no more failures than one member less",
-    happens="More than half of them must be there. With two, the loss of either stops the store; "
-    "with four, that of any two. It then takes no writes, and Patroni without its store makes "
+    "An even number of members tolerates no more failures than one member fewer",
+    happens="A majority must be up. With two members, losing either stops the store; "
+    "with four, losing any two does. It then rejects writes, and Patroni makes "
     "every PostgreSQL read-only.",
     source="https://github.com/patroni/patroni/blob/master/docs/ha_multi_dc.rst",
 )
@@ -34,8 +34,8 @@ def even_number_of_members(deployment: Deployment) -> Iterator[Breach]:
     "warning",
     "Patroni's store is a single member",
     happens="When it fails, Patroni makes every PostgreSQL read-only, and no replica takes over. "
-    "If there are others, name them too: a Patroni that starts while this one is down "
-    "finds none.",
+    "If there are other members, list them too: otherwise Patroni cannot start while this one "
+    "is down.",
     source="https://patroni.readthedocs.io/en/latest/dcs_failsafe_mode.html",
 )
 def single_member(deployment: Deployment) -> Iterator[Breach]:
@@ -48,7 +48,7 @@ def single_member(deployment: Deployment) -> Iterator[Breach]:
 @rule(
     "warning",
     "A member of the store is named twice",
-    happens="There is one member less than it seems, or Patroni does not know one.",
+    happens="The store has fewer members than it appears to, or Patroni lacks one address.",
     source="https://github.com/patroni/patroni/blob/master/docs/ha_multi_dc.rst",
 )
 def member_named_twice(deployment: Deployment) -> Iterator[Breach]:
@@ -65,8 +65,8 @@ def member_named_twice(deployment: Deployment) -> Iterator[Breach]:
 @rule(
     "error",
     "One site has the majority: its loss ends all failover",
-    happens="The members at the other sites are too few to agree. If the site with the master is "
-    "lost, nobody takes over, however many replicas there are.",
+    happens="The members at the other sites cannot form a majority. If the master's site is "
+    "lost, no failover occurs, however many replicas there are.",
     source="https://github.com/patroni/patroni/issues/1182",
 )
 def majority_at_one_site(deployment: Deployment) -> Iterator[Breach]:

@@ -58,7 +58,7 @@ def nobody_may_take_over(deployment: Deployment) -> Iterator[Breach]:
 @rule(
     "error",
     "Two servers of one cluster have the same name",
-    happens="Patroni does not start on the second one, so there is a replica less than it seems.",
+    happens="Patroni does not start on the second one, so the cluster has one replica fewer.",
     source=f"{_DOCS}/yaml_configuration.html#global-universal",
 )
 def same_name(deployment: Deployment) -> Iterator[Breach]:
@@ -76,9 +76,9 @@ def same_name(deployment: Deployment) -> Iterator[Breach]:
 
 @rule(
     "error",
-    "A server tells the others that it is at their own host",
-    happens="Replicas connect to connect_address. Where that is 127.0.0.1, they find themselves: "
-    "they copy nothing, and none of them may take over.",
+    "A server advertises a loopback address",
+    happens="Replicas connect to connect_address. With 127.0.0.1 they reach themselves, so "
+    "they replicate nothing, and none can be promoted.",
     source=f"{_DOCS}/yaml_configuration.html#postgresql",
 )
 def server_at_localhost(deployment: Deployment) -> Iterator[Breach]:

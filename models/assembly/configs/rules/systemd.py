@@ -18,7 +18,7 @@ _AFTER_A_CRASH: Final = ("always", "on-failure", "on-abnormal", "on-abort")
 
 @rule(
     "warning",
-    "Nobody starts this program again after a crash",
+    "This program is not restarted after a crash",
     happens="It stays down until an operator restarts it. A dead Patroni leaves its PostgreSQL "
     "unfenced, and a dead proxy or Sentinel reduces redundancy. consul-template also exits by "
     "itself after 5 minutes without Consul, and its files then go stale.",

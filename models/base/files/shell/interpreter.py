@@ -207,9 +207,9 @@ class Shell(ControlFlow):
         self.commands.append(command)
         if command.name in ("source", "."):
             self.expander.unset_gap = self.skip("a sourced file that is not here")
-        elif (gap := self._note_unknown(command)) and not (
-            command.host or _READERS.fullmatch(command.name)
-        ):
+            return
+        gap = self._note_unknown(command)
+        if not (command.host or _READERS.fullmatch(command.name)):
             for path in map(self.path, command.operands):
                 if self.files.get(path):
                     self.files.taint(path, gap)
