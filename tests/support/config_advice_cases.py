@@ -160,7 +160,7 @@ DEAD_HOST, DEAD_PROXY = f"down {A} at 60s for 10min", "down haproxy@proxy1 at 60
 ADVICE = {
     "begins-a-new-cluster": Advice(
         f"wsrep_cluster_address = gcomm://{A},{B},{C}",
-        {"one.cnf": galera(()), "two.cnf": galera(own=B)},
+        {"one.cnf": galera(()), "two.cnf": galera(node=B)},
         {"one.cnf": galera()},
         f"kill mysql@{A} at 60s; down {B} at 8min for 6min",
     ),
@@ -178,7 +178,7 @@ ADVICE = {
     ),
     "stays-out-after-restart": Advice(
         "group_replication_start_on_boot = ON",
-        {"my.cnf": group(more="group_replication_start_on_boot = OFF")},
+        {"my.cnf": group(extra="group_replication_start_on_boot = OFF")},
         {"my.cnf": group()},
         f"kill mysql@{B} at 60s; kill mysql@{C} at 3min; down {A} at 6min for 10min",
     ),
@@ -232,14 +232,14 @@ ADVICE = {
     ),
     "never-comes-back": Advice(
         "group_replication_autorejoin_tries = 3",
-        {"my.cnf": group(more="group_replication_autorejoin_tries = 0")},
+        {"my.cnf": group(extra="group_replication_autorejoin_tries = 0")},
         {"my.cnf": group()},
         f"isolate {B} at 60s for 60s; down {C} at 8min for 6min",
     ),
     "expels-too-late": Advice(
         "group_replication_member_expel_timeout = 30 or less",
-        {"my.cnf": group(more="group_replication_member_expel_timeout = 120")},
-        {"my.cnf": group(more="group_replication_member_expel_timeout = 30")},
+        {"my.cnf": group(extra="group_replication_member_expel_timeout = 120")},
+        {"my.cnf": group(extra="group_replication_member_expel_timeout = 30")},
         f"kill mysql@{A} at 60s",
     ),
     "most-masters-on-one-host": Advice(

@@ -275,7 +275,7 @@ def test_a_url_needs_no_file(capsys: pytest.CaptureFixture[str]) -> None:
 
 
 @pytest.mark.parametrize(
-    ("words", "told"),
+    ("words", "message"),
     [
         (["design", "a.conf", "--version", "nonsense=3"], "--version: expected one of redis, "),
         (["design", "a.conf", "--version", "redis=new"], "redis=new: expected a number"),

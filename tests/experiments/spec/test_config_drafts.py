@@ -467,7 +467,7 @@ def vrrp(priority: int, extra: str = "state BACKUP") -> str:
 
 
 @pytest.mark.parametrize(
-    ("one", "two", "priorities", "stays"),
+    ("first", "second", "priorities", "stays"),
     [
         ((255,), (254,), (254, 253), False),
         ((150,), (100,), (150, 100), False),
@@ -478,13 +478,13 @@ def vrrp(priority: int, extra: str = "state BACKUP") -> str:
     ],
 )
 def test_the_address_is_where_keepalived_has_it(
-    entry: tuple, two: tuple, priorities: tuple[int, int], *, stays: bool
+    first: tuple, second: tuple, priorities: tuple[int, int], *, stays: bool
 ) -> None:
     """The virtual IP would start at the replica, or stay where the real one moves."""
-    actual = draft(sentinel=SENTINEL, one=vrrp(*entry), two=vrrp(*two))
-    (address,) = sengu.parse_design(actual).spec.keepalived.values()
+    text = draft(sentinel=SENTINEL, one=vrrp(*first), two=vrrp(*second))
+    (address,) = sengu.parse_design(text).spec.keepalived.values()
     assert (tuple(address.priority.values()), address.nopreempt) == (priorities, stays)
-    assert actual.count("nopreempt") == int("nopreempt" in str((entry, two)))
+    assert text.count("nopreempt") == int("nopreempt" in str((first, second)))
 
 
 def test_the_version_supports_the_options_in_the_file() -> None:

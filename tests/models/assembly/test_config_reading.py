@@ -81,7 +81,7 @@ def test_a_program_is_detected_from_its_file(
 
 
 @pytest.mark.parametrize(
-    ("text", "told"),
+    ("text", "message"),
     [
         ("[pgbouncer]\nlisten_port = 6432\n", "has no connection to a data store"),
         ("max_connections = 100\n#wal_level = replica\n", "of PostgreSQL itself; .* patroni.yml"),
@@ -193,7 +193,7 @@ def test_containers_have_their_settings_in_docker_compose() -> None:
 
 
 @pytest.mark.parametrize(
-    ("text", "told"),
+    ("text", "message"),
     [
         (
             "apiVersion: kubegres.reactive-tech.io/v1\nkind: Kubegres\n",
@@ -371,7 +371,7 @@ bootstrap:
 
 
 @pytest.mark.parametrize(
-    ("name", "text", "told"),
+    ("name", "text", "message"),
     [
         ("empty.conf", "\n \n", "the file is empty"),
         (

@@ -30,7 +30,7 @@ PODS = {"CloudNativePG": "shop-1 shop-2 shop-3"}
 
 
 @pytest.mark.parametrize(
-    ("name", "hosts", "found"),
+    ("name", "hosts", "expected"),
     [
         ("options-in-command", GROUP, {"same-server-id", "writes-without-a-group"}),
         ("new-cluster-at-each-start", GALERA, {"begins-a-new-cluster"}),

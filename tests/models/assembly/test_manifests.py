@@ -176,7 +176,7 @@ BUDGET = HEAD.format("policy/v1", "PodDisruptionBudget") + (
 
 
 @pytest.mark.parametrize(
-    ("rule", "wrong", "right"),
+    ("rule", "expected", "right"),
     [
         ("single-instance", [ZALANDO.replace(": 2", ": 1")], [ZALANDO]),
         (
