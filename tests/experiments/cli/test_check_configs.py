@@ -284,10 +284,10 @@ def test_a_url_needs_no_file(capsys: pytest.CaptureFixture[str]) -> None:
             "patroni=3: none of these files belongs to patroni",
         ),
         (["a.conf", "--client", "jedis"], "--client: there is no URL"),
-        (["design", "a.conf", "--site", "mars=10.9.*"], "--site mars=10.9.*: no host"),
+        (["design", "a.conf", "--site", "mars=10.9.*"], "--site mars=10.9.*: matches no host"),
         (["design", "--template", "mysql", "--site", "a=b"], "an example takes no other"),
         *(
-            ([*command, "sentinel-3-hosts", *message], "is for configuration files")
+            ([*command, "sentinel-3-hosts", *message], "applies to configuration files")
             for command in (["check"], ["tune"], [])
             for message in (["--version", "redis=5"], ["--site", "a=b"], ["--client", "jedis"])
         ),

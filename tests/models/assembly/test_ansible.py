@@ -258,7 +258,7 @@ def test_a_missing_role_is_reported(tmp_path: Path) -> None:
 
 def test_endless_includes_are_cut_short(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     """Reading would hang, or a partial reading be called complete."""
-    monkeypatch.setattr(plays, "_MOST_WORK", 500)
+    monkeypatch.setattr(plays, "_MAX_WORK", 500)
     files = {"site.yml": INSTALL + "  - include: x.yml\n", "x.yml": "- include: x.yml\n" * 3}
     assert "too long" in summarise(read(tmp_path, CLUSTER | files)).uncertain[0]
 

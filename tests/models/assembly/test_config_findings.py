@@ -331,7 +331,7 @@ def test_advice_uses_the_option_names_of_the_version() -> None:
 
 def test_an_invalid_value_is_reported_once() -> None:
     """Several rules read the value, and each would repeat the same note."""
-    with pytest.warns(UserWarning, match="'ttl' is no time") as noted:
+    with pytest.warns(UserWarning, match="'ttl' is not a time") as noted:
         found(patroni="scope: a\nttl: ${TTL}\nconsul: {host: a}", haproxy=HAPROXY)
     assert len(noted) == 1
 
