@@ -85,10 +85,10 @@ class Connection:
         return "socketTimeout" in self.driver.write
 
     @property
-    def writes_at_first(self) -> bool:
+    def writes_to_first_host(self) -> bool:
         """Whether its driver allows writes only on the first host."""
         option = self.option("failOverReadOnly")
-        return self.driver.writes_at_first if option is None else option.value != "false"
+        return self.driver.writes_to_first_host if option is None else option.value != "false"
 
     @property
     def balances_load(self) -> bool:
@@ -102,7 +102,7 @@ class Connection:
 
         Source: ``FailoverConnectionProxy`` of Connector/J 9.1.
         """
-        if len(self.hosts) < 2 or self.writes_at_first or self.option(MULTI_HOST_MODE):
+        if len(self.hosts) < 2 or self.writes_to_first_host or self.option(MULTI_HOST_MODE):
             return False
         limits = [self.option(name) for name in FALL_BACK if name in self.driver.options]
         return any(limit is None or limit.value != "0" for limit in limits)
@@ -216,7 +216,7 @@ def _design_value(option: Option, text: str) -> str | int | None:
     if value_s is None:
         return None
     if value_s > 0 and not text.startswith("-"):
-        ignored = option.key == "max-lifetime" and value_s * 1000 < option.least_ms
+        ignored = option.key == "max-lifetime" and value_s * 1000 < option.min_ms
         return None if ignored else format_duration(from_seconds(value_s))
     return "null" if option.key == "max-lifetime" else _SYSTEM.get(option.key)
 
@@ -291,7 +291,7 @@ def _resolver_options(
         connection.driver.store == "mysql"
         and connection.is_java
         and len(reached) > 1
-        and not connection.writes_at_first
+        and not connection.writes_to_first_host
     ):
         if connection.balances_load or connection.falls_back:
             behaviour = (
@@ -321,7 +321,7 @@ def _client_options(draft: Draft, connection: Connection) -> dict[str, Sourced]:
             key: Sourced(value, connection.name) for key, value in connection.default_times.items()
         }
     else:
-        if connection.driver.store != "redis" or connection.driver.whose:
+        if connection.driver.store != "redis" or connection.driver.clients:
             draft.doubts.append(
                 f"{origin} does not say which client uses it. Name yours, such as "
                 f"--client {connection.driver.like}"

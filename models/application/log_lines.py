@@ -153,7 +153,9 @@ APPLICATION_LOG: Final = ProgramLog(
         *(LogLine("not-written", text) for text in COULD_NOT_WRITE),
         # PostgreSQL logs the same line.
         LogLine(
-            "duplicate", "Key ({column...})=({value...}) already exists", same="{column}={value}"
+            "duplicate",
+            "Key ({column...})=({value...}) already exists",
+            shared_id="{column}={value}",
         ),
     ),
 )

@@ -61,8 +61,8 @@ def _describe(connection: Connection) -> tuple[str, str, str]:
         instead = connection.written(driver.write)
         name = next(name for name in driver.write if connection.options[name].key in ENDS_SILENCE)
         unset = f", {name} not set"
-    if driver.whose:
-        instead = f"{instead} for {driver.whose}; for others, name yours with --client"
+    if driver.clients:
+        instead = f"{instead} for {driver.clients}; for others, name yours with --client"
     if KERNEL not in instead and "tcp_user_timeout" not in instead:
         instead += "; it ends slow queries too, so take 3 times your longest"
     return f"{connection.name}{unset}: up to {_minutes(connection.hangs_s)}", instead, driver.source
@@ -118,7 +118,7 @@ def timeout_in_seconds(deployment: Deployment) -> Iterator[Breach]:
             value_ms = int(line.value)
             # 1800 was meant as seconds; 15000 is too short, but was meant as milliseconds.
             looks_like_seconds = value_ms < 1000 or value_ms % 1000 != 0
-            if looks_like_seconds and 0 < value_ms < option.least_ms <= value_ms * 1000:
+            if looks_like_seconds and 0 < value_ms < option.min_ms <= value_ms * 1000:
                 values = f"{''.join(line.words[1:])} is {seconds(int(line.value) / 1000)}"
                 instead = f"{line.words[1]}{line.value}000"
                 source = connection.source if name in connection.driver.options else ""
@@ -139,7 +139,7 @@ def takes_any_host(deployment: Deployment) -> Iterator[Breach]:
     port.
     """
     for connection in connections(deployment):
-        if len(connection.hosts) > 1 and connection.writes_at_first:
+        if len(connection.hosts) > 1 and connection.writes_to_first_host:
             values = (
                 f"{len(connection.hosts)} hosts, and {connection.name} writes only at the first"
             )
@@ -227,14 +227,14 @@ def no_connect_timeout(deployment: Deployment) -> Iterator[Breach]:
         if (
             len(connection.hosts) < 2
             or not (connection.driver.role or connection.is_java)
-            or connection.writes_at_first
+            or connection.writes_to_first_host
         ):
             continue  # most clients support only one host, or write only to the first
         count, waits_s = (
             f"{len(connection.hosts)} hosts",
             to_seconds(connection.spec.connect_timeout),
         )
-        since = connection.driver.passes_silent
+        since = connection.driver.skips_silent_since
         if since == "never":
             values = f"{count}, and {connection.name} has one timeout for all: {waits_s:.0f} s"
             yield Breach(connection.mark, values, _ONE_ADDRESS, connection.source)

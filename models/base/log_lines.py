@@ -1,11 +1,10 @@
 """Log message patterns: the types behind each system's ``log_lines.py``.
 
-Each system has one table, beside its model. A line is written as the program's source has it, with
-``{word}`` for a value of one word and ``{several words...}`` for a longer one. The names of events
-are those that the models log, and timelines show, where there are any.
+Each system has one table, next to its model. A pattern is written as in the program's source, with
+``{word}`` for a one-word value and ``{several words...}`` for a longer one. Event names match those
+of the trace and of timelines, where these have one.
 
-The same table reads real logs and writes those of simulated outages. So what is written is what is
-understood, and a wrong word shows in both.
+The same table parses real logs and renders simulated ones, so a wrong pattern shows in both.
 """
 
 from __future__ import annotations
@@ -24,12 +23,12 @@ Meaning = Literal[
     "elected",
     "promoted",
     "published",
-    # What a program takes itself or another for.
+    # The role of a server.
     "leads",
     "follows",
     "steps down",
     "withdrawn",
-    # What came before.
+    # Causes and related events.
     "ordered",
     "killed",
     "refused",
@@ -47,7 +46,7 @@ Meaning = Literal[
     "restarts",
     "reloads",
     "found",
-    # Nothing but an event of the timeline.
+    # A timeline event without further meaning.
     "",
 ]
 """What a line says about an outage.
@@ -85,59 +84,59 @@ class LogLine(NamedTuple):
     """A message pattern: its event name, the text that the program writes, and its meaning.
 
     Attributes:
-        same: a name for the event on every host that logs it at that moment, to compare clocks.
+        shared_id: identifies the event on all hosts that log it at once, to compare clocks.
         setting: the option that governs it.
         at: the start of the trace record that causes it; empty if it is not simulated.
-        more, level: the rest of the line and its log level, for simulated logs.
-        again: the program repeats it every ten seconds.
-        sometimes: only some versions or log levels have it.
+        suffix, level: the rest of the line and its log level, for simulated logs.
+        repeats: the program repeats it every ten seconds.
+        optional: only some versions or log levels have it.
     """
 
     event: str
-    says: str
+    template: str
     means: Meaning = ""
-    same: str = ""
+    shared_id: str = ""
     setting: str = ""
     at: str = ""
-    more: str = ""
+    suffix: str = ""
     level: str = ""
-    again: bool = False
-    sometimes: bool = False
+    repeats: bool = False
+    optional: bool = False
 
     @property
     def literal(self) -> str:
-        """The longest part without a value, by which the line is found."""
-        return max((text for text, *_ in Formatter().parse(self.says)), key=len)
+        """The longest fixed part of the pattern, which the scanner searches for."""
+        return max((text for text, *_ in Formatter().parse(self.template)), key=len)
 
     def text(self, values: Mapping[str, str]) -> str:
-        """The line as the program writes it."""
+        """Render the line as the program writes it."""
         return "".join(
             literal + ("" if name is None else str(values[name.removesuffix("...")]))
-            for literal, name, *_ in Formatter().parse(self.says + self.more)
+            for literal, name, *_ in Formatter().parse(self.template + self.suffix)
         )
 
     def pattern(self) -> re.Pattern[str]:
-        """The line as a regular expression, each value a named group."""
+        """Compile the pattern to a regular expression with a named group for each value."""
         parts = []
-        for text, name, *_ in Formatter().parse(self.says):
+        for text, name, *_ in Formatter().parse(self.template):
             parts.append(re.escape(text))
             if name is not None:
                 value = ".+?" if name.endswith("...") else r"[^\s,;]+?"
                 parts.append(f"(?P<{name.removesuffix('...')}>{value})")
-        if self.says.endswith("...}"):
+        if self.template.endswith("...}"):
             parts.append("$")
-        elif self.says.endswith("}"):
+        elif self.template.endswith("}"):
             parts.append(r"(?=[\s,;]|:\s|$)")
         return re.compile("".join(parts))
 
 
 class Notice(NamedTuple):
-    """An observation of a program that the trace lacks, in the trace's vocabulary.
+    """A condition that a program observes and the trace lacks, in the trace's vocabulary.
 
-    It is ``told`` when it has lasted for ``after_s``; and then also ``ends``, when it is over.
+    ``record`` is emitted once the condition has lasted ``after_s``, and ``ends`` when it is over.
     """
 
-    told: str
+    record: str
     after_s: float = 0.0
     ends: str = ""
 
@@ -145,7 +144,8 @@ class Notice(NamedTuple):
 class LogContext(NamedTuple):
     """The context of a log line: the values that a program adds to the trace's event.
 
-    ``group``: the cluster's name, ``leader`` the host of its master, ``address_of`` a host.
+    ``group`` is the cluster's name, ``leader`` the host of its master, and ``address_of`` maps a
+    host to its address.
     """
 
     host: str
@@ -154,27 +154,28 @@ class LogContext(NamedTuple):
     address_of: Callable[[str], str]
 
     def member_of(self, host: str) -> str:
-        """The number by which members of etcd and Sentinels call each other."""
+        """Return the ID by which etcd members and Sentinels refer to a host."""
         return f"{crc32(host.encode()):08x}{crc32(self.group.encode() + host.encode()):08x}"
 
 
 Values = Callable[[Mapping[str, str], LogContext], Mapping[str, str]]
-"""From the words of the trace to those of a line."""
+"""A function that maps the fields of a trace record to those of a log line."""
 
 
 class ProgramLog:
-    """The log of one program.
+    """The log format and message table of one program.
 
-    ``tags`` are its names in syslog and the journal. ``form`` tells a line of its own log file, and
-    of what it writes to syslog: what follows is what the table has. Without ``tags`` and ``form``
-    the lines may stand anywhere in the log of any other program.
-
-    ``known_by``: one of these words stands in its log, where others write lines of the same form.
-    ``child``: a program that it starts, whose lines may stand among its own.
-
-    ``begins`` and ``ends``: what it writes around each line; ``level``: how grave most are to it.
-    ``file``: its own below ``/var/log``; without one, it writes to syslog. ``values``: what it
-    calls things. ``notices``: what its model is aware of now.
+    Attributes:
+        tags: its identifiers in syslog and the journal.
+        form: matches the prefix of its lines, which precedes the table's text. Without
+            ``tags`` and ``form``, the lines may appear anywhere in any other program's log.
+        known_by: words that distinguish its log from others of the same format.
+        child: a program that it starts, whose lines may be mixed with its own.
+        begins, ends: the prefix and suffix of each simulated line.
+        level: the default log level.
+        file: its log file below ``/var/log``; empty if it logs to syslog.
+        values: supplies the fields of a simulated line.
+        notices: returns the conditions that its model currently observes.
     """
 
     def __init__(
@@ -189,7 +190,7 @@ class ProgramLog:
         ends: str = "",
         level: str = "INFO",
         file: str = "",
-        values: Values = lambda words, scene: {},
+        values: Values = lambda words, context: {},
         notices: Callable[[Any], Iterable[Notice]] | None = None,
     ) -> None:
         self.name, self.lines, self.tags = name, lines, tags
@@ -199,23 +200,23 @@ class ProgramLog:
         self.file, self.values, self.notices = file, values, notices
 
     def head(self, text: str) -> re.Match[str] | None:
-        """What stands before the words of the table, if it is a line of this program's form."""
+        """Match the prefix of a line; return None if it is not in this program's format."""
         return self.form.match(text) if self.form is not None else None
 
-    def lines_at(self, told: str) -> list[LogLine]:
-        """What it writes when the trace tells that, such as ``role role=master``."""
-        some = self._at.get(told.partition(" ")[0], ())
-        return [line for line in some if f"{told} ".startswith(f"{line.at} ")]
+    def lines_at(self, record: str) -> list[LogLine]:
+        """Return the lines caused by a trace record, such as ``role role=master``."""
+        candidates = self._at.get(record.partition(" ")[0], ())
+        return [line for line in candidates if f"{record} ".startswith(f"{line.at} ")]
 
     @cached_property
     def _at(self) -> dict[str, list[LogLine]]:
-        found: dict[str, list[LogLine]] = {}
+        by_event: dict[str, list[LogLine]] = {}
         for line in self.lines:
             if line.at:
-                found.setdefault(line.at.partition(" ")[0], []).append(line)
-        return found
+                by_event.setdefault(line.at.partition(" ")[0], []).append(line)
+        return by_event
 
     @cached_property
     def patterns(self) -> tuple[tuple[LogLine, str, re.Pattern[str]], ...]:
-        """Each line with the words by which it is found, and its expression."""
+        """Each line with its search literal and its regular expression."""
         return tuple((line, line.literal, line.pattern()) for line in self.lines)

@@ -23,17 +23,18 @@ CONSUL_LOG: Final = ProgramLog(
     },
     lines=(
         LogLine(
-            "new-leader", "New leader elected: payload={leader}", same="Consul leader {leader}",
+            "new-leader", "New leader elected: payload={leader}",
+            shared_id="Consul leader {leader}",
             at="leader-elected",
         ),
-        LogLine("new-leader", "New leader elected: {leader}", same="Consul leader {leader}"),
+        LogLine("new-leader", "New leader elected: {leader}", shared_id="Consul leader {leader}"),
         LogLine("leadership-acquired", "cluster leadership acquired", at="leader-established"),
         LogLine("stands", "heartbeat timeout reached, starting election"),
         LogLine("removes-peer", "removed peer, stopping replication"),
         LogLine("leadership-lost", "cluster leadership lost", at="leader-lost"),
         LogLine(
             "member-failed", "EventMemberFailed: {member} ", "cut off", at="EventMemberFailed",
-            more="left",
+            suffix="left",
         ),
         LogLine("member-failed", "serf: EventMemberFailed: {member} ", "cut off"),
         # Logged at every failed run of a check, so it does not mark the first failure.

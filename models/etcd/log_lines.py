@@ -55,14 +55,15 @@ ETCD_LOG: Final = ProgramLog(
     lines=(
         # A candidate and its voters log the election within one round trip.
         LogLine(
-            "candidate", "{member} became candidate at term {term}", same="vote {member} {term}",
+            "candidate", "{member} became candidate at term {term}",
+            shared_id="vote {member} {term}",
             at="became-leader",
         ),
         LogLine(
             "asked",
             "{voter} [term: {old}] received a MsgVote message with higher term "
             "from {member} [term: {term}]",
-            same="vote {member} {term}", at="asked",
+            shared_id="vote {member} {term}", at="asked",
         ),
         LogLine(
             "elected", "raft.node: {id} elected leader {leader} at term {term}",
@@ -89,7 +90,7 @@ ETCD_LOG: Final = ProgramLog(
         ),
         LogLine(
             "slow-disk", "slow fdatasync", "slow disk", at="slow-disk", level="warn",
-            more=" took={took} expected-duration=1s",
+            suffix=" took={took} expected-duration=1s",
         ),
         LogLine("slow-disk", "sync duration of {duration}, expected less than", "slow disk"),
         # etcd blames the disk, but logs the same after any pause of the process.

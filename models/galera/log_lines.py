@@ -77,29 +77,30 @@ GALERA_LOG: Final = ProgramLog(
         ),
         _wsrep_line(
             "silent", "{self...} connection to peer {member} with addr {address} timed out",
-            "cut off", at="peer-silent", more=", no messages seen in PT3S",
+            "cut off", at="peer-silent", suffix=", no messages seen in PT3S",
         ),
         _wsrep_line(
             "peer-refuses", "Failed to establish connection: Connection refused", "cut off",
-            at="peer-refuses", sometimes=True,
+            at="peer-refuses", optional=True,
         ),
         _wsrep_line(
-            "suspects", "{self...} suspecting node: {member}", "agreed", same="suspects {member}",
-            at="suspecting", sometimes=True,  # not every node logs it
+            "suspects", "{self...} suspecting node: {member}", "agreed",
+            shared_id="suspects {member}",
+            at="suspecting", optional=True,  # not every node logs it
         ),
         _wsrep_line(
             "view",
             "New COMPONENT: primary = yes, bootstrap = {bootstrap}, my_idx = {place}, memb_num = "
-            "{members}", "promoted", same="{members} nodes", at="component primary=yes",
+            "{members}", "promoted", shared_id="{members} nodes", at="component primary=yes",
         ),
-        _wsrep_line("removed", "forgetting {member} ({address})", "elected", same="removed"),
+        _wsrep_line("removed", "forgetting {member} ({address})", "elected", shared_id="removed"),
         _wsrep_line(
             "all-reachable", "{self...} turning message relay requesting off", "found",
             at="all-reachable",
         ),
         _wsrep_line(
             "stood-still", "last inactive check more than PT1.5S ago (PT{seconds}S)", "hung",
-            at="resumed", more=", skipping check", level="Warning",
+            at="resumed", suffix=", skipping check", level="Warning",
         ),
         _wsrep_line(
             "no-majority", "New COMPONENT: primary = no", "steps down", at="component primary=no"
@@ -118,11 +119,11 @@ GALERA_LOG: Final = ProgramLog(
         LogLine(
             "stops", "{path} (initiated by: {who...}): Normal shutdown", "ordered", at="shutdown"
         ),
-        LogLine("starts", "Starting MariaDB ", "starts", at="started", more="10.11.19-MariaDB"),
+        LogLine("starts", "Starting MariaDB ", "starts", at="started", suffix="10.11.19-MariaDB"),
         LogLine("ready", "{path}: ready for connections.", "starts"),
         LogLine(
             "disk-full", "{path}: Disk is full writing '{file...}'", "full disk",
-            at="waits-for-space", more=' (Errcode: 28 "No space left on device").',
+            at="waits-for-space", suffix=' (Errcode: 28 "No space left on device").',
         ),
         LogLine("disk-full", "{what...}No space left on device", "full disk"),
         LogLine(

@@ -12,9 +12,9 @@ if TYPE_CHECKING:
     from sengu.models.group_replication.member import GroupMember
 
 
-def _plugin_line(event: str, pattern: str, means: Meaning = "", **more: Any) -> LogLine:
-    line = LogLine(event, f"Plugin group_replication reported: '{pattern}", means, **more)
-    return line._replace(more=f"{line.more}'")
+def _plugin_line(event: str, pattern: str, means: Meaning = "", **options: Any) -> LogLine:
+    line = LogLine(event, f"Plugin group_replication reported: '{pattern}", means, **options)
+    return line._replace(suffix=f"{line.suffix}'")
 
 
 def _values(words: Mapping[str, str], scene: LogContext) -> Mapping[str, str]:
@@ -55,7 +55,7 @@ GROUP_LOG: Final = ProgramLog(
         # With log_error_verbosity 3: the peer's host is up, and has closed the connection.
         _plugin_line(
             "closed", "[GCS] Failure reading from fd={socket} n=0 from {member}", "cut off",
-            at="closed", level="Note", sometimes=True,
+            at="closed", level="Note", optional=True,
         ),
         _plugin_line(
             "unreachable", "Member with address {member} has become unreachable.", "noticed",
@@ -71,17 +71,17 @@ GROUP_LOG: Final = ProgramLog(
         ),
         _plugin_line(
             "majority-restored", "The member has resumed contact with a majority", "found",
-            at="majority-restored", level="Warning", more=" of the members in the group.",
+            at="majority-restored", level="Warning", suffix=" of the members in the group.",
         ),
         _plugin_line("removed", "Members removed from the group: {member}", at="expelled"),
         _plugin_line(
             "primary-left",
             "Primary server with address {source} left the group. Electing new Primary.", "agreed",
-            same="primary left {source}",
+            shared_id="primary left {source}",
         ),
         _plugin_line(
             "primary-elected", "A new primary with address {member} was elected. ", "elected",
-            same="elected {member}", at="primary-elected",
+            shared_id="elected {member}", at="primary-elected",
         ),
         _plugin_line("switchover", "Starting group operation local execution: Primary", "ordered"),
         _plugin_line("takes-writes", "Setting super_read_only=OFF.", "promoted", at="takes-writes"),
@@ -90,10 +90,10 @@ GROUP_LOG: Final = ProgramLog(
         ),
         _plugin_line(
             "follows", "This server is working as secondary member with primary member address "
-            "{primary}:", "follows", at="is-secondary", more="3306.",
+            "{primary}:", "follows", at="is-secondary", suffix="3306.",
         ),
         _plugin_line(
-            "view", "Group membership changed to {members...} on view {view}.", same="{view}",
+            "view", "Group membership changed to {members...} on view {view}.", shared_id="{view}",
             at="view",
         ),
         _plugin_line(

@@ -27,14 +27,14 @@ HAPROXY_LOG: Final = ProgramLog(
     lines=(
         LogLine(
             "UP", "Server {backend}/{server} is UP", "published", at="UP",
-            more=", reason: Layer7 {reason}, check duration: 2ms" + _LEFT + " remaining in queue.",
+            suffix=", reason: Layer7 {reason}, check duration: 2ms" + _LEFT + " remaining in queue.",
         ),
         LogLine("UP", "Backup Server {backend}/{server} is UP", "published"),
         # The check got no answer: from the host, or from the program on it.
         LogLine("DOWN", "Server {backend}/{server} is DOWN, reason: {layer} timeout", "withdrawn"),
         LogLine(
             "DOWN", "Server {backend}/{server} is DOWN", "withdrawn", at="DOWN",
-            more=", reason: {reason}, check duration: 3001ms" + _LEFT + " remaining in queue.",
+            suffix=", reason: {reason}, check duration: 3001ms" + _LEFT + " remaining in queue.",
         ),
         LogLine("DOWN", "Backup Server {backend}/{server} is DOWN", "withdrawn"),
         LogLine("DOWN", "Server {backend}/{server} is going DOWN for maintenance", "withdrawn"),
@@ -44,11 +44,11 @@ HAPROXY_LOG: Final = ProgramLog(
         LogLine("refuses-file", "Fatal errors found in configuration", "refused"),
         LogLine(
             "refuses-file", "config : Fatal errors found in configuration", "refused",
-            at="refuses-file", more=".",
+            at="refuses-file", suffix=".",
         ),
         LogLine("reloads", "Reloading HAProxy", "reloads"),
         LogLine("reloads", "Reexecuting Master process", "reloads"),
-        LogLine("stops", "Exiting Master process", "ordered", at="stopped", more="..."),
+        LogLine("stops", "Exiting Master process", "ordered", at="stopped", suffix="..."),
         LogLine("starts", "Loading success.", "starts"),
         LogLine("starts", "New worker ({pid}) forked", "starts", at="started"),
         LogLine("starts", "New worker #{number} ({pid}) forked", "starts"),

@@ -41,19 +41,19 @@ def _notices(server: MySqlServer) -> Iterator[Notice]:
 
 SERVER_LINES: Final = (
     LogLine("starts", "{program} (mysqld {version}) starting as process ", "starts", at="started",
-            more="{pid}"),
+            suffix="{pid}"),
     LogLine(
         "ready", "{program}: ready for connections.", "starts", at="ready-for-connections",
-        more=" Version: '8.4.2'  socket: '/run/mysqld/mysqld.sock'  port: 3306",
+        suffix=" Version: '8.4.2'  socket: '/run/mysqld/mysqld.sock'  port: 3306",
     ),
-    LogLine("crashed", "Starting XA crash recovery", "crashed", at="recovers", more="..."),
+    LogLine("crashed", "Starting XA crash recovery", "crashed", at="recovers", suffix="..."),
     LogLine("crashed", "Starting crash recovery", "crashed"),
     LogLine("crashed", "InnoDB: Starting crash recovery", "crashed"),
     LogLine("crashed", "Database was not shutdown normally!", "crashed"),
     LogLine("killed", "mysqld got signal {signal}", "killed"),
     LogLine(
         "disk-full", "Disk is full writing '{file...}'", "full disk", at="waits-for-space",
-        more=" (OS errno 28 - No space left on device). Waiting for someone to free space...",
+        suffix=" (OS errno 28 - No space left on device). Waiting for someone to free space...",
     ),
     LogLine("disk-full", "{what...}: No space left on device", "full disk"),
     LogLine(
@@ -68,7 +68,7 @@ SERVER_LINES: Final = (
 
 STOPS: Final = LogLine(
     "stops", "Received SHUTDOWN from user {user...}. Shutting down", "ordered", at="stopped",
-    more=" mysqld (Version: 8.4.2).",
+    suffix=" mysqld (Version: 8.4.2).",
 )  # fmt: skip
 
 MYSQL_LOG: Final = ProgramLog(
@@ -95,16 +95,16 @@ MYSQL_LOG: Final = ProgramLog(
         # Error 111: the host is up and the process is gone. 110 and 113: the host does not answer.
         LogLine(
             "master-refuses", "{attempt...}: Can't connect to MySQL server on '{source}' (111",
-            "cut off", at="connects found=refused", level="ERROR", more=")",
+            "cut off", at="connects found=refused", level="ERROR", suffix=")",
         ),
         LogLine(
             "master-unreachable", "{attempt...}: Can't connect to MySQL server on '{source}' (11",
-            "cut off", at="connects found=silent", level="ERROR", more="0)", sometimes=True,
+            "cut off", at="connects found=silent", level="ERROR", suffix="0)", optional=True,
         ),
         LogLine(
             "master-hangs",
             "{attempt...}: Lost connection to MySQL server at 'waiting for initial communication",
-            "cut off", at="connects found=hung", level="ERROR", more=" packet'", sometimes=True,
+            "cut off", at="connects found=hung", level="ERROR", suffix=" packet'", optional=True,
         ),
         LogLine("lost-master", "{error...}connecting to source '{source}'"),
         LogLine("lost-master", "{error...}connecting to master '{source}'"),

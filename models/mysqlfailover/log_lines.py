@@ -20,7 +20,7 @@ MYSQLFAILOVER_LOG: Final = ProgramLog(
     lines=(
         LogLine(
             "master-may-be-down", "Master may be down. Waiting for {seconds} seconds", "noticed",
-            at="master-may-be-down", more=".",
+            at="master-may-be-down", suffix=".",
         ),
         LogLine("master-ok", "Master is Ok. Resuming watch.", "found", at="master-ok"),
         LogLine(
@@ -29,15 +29,15 @@ MYSQLFAILOVER_LOG: Final = ProgramLog(
         ),
         LogLine(
             "master-is-confirmed-down", "Master is confirmed to be down or unreachable", "agreed",
-            at="master-is-confirmed-down", level="CRITICAL", more=".",
+            at="master-is-confirmed-down", level="CRITICAL", suffix=".",
         ),
         LogLine(
             "failover-starting", "Failover starting in '{mode}' mode", "elected",
-            at="failover-starting", more="...",
+            at="failover-starting", suffix="...",
         ),
         LogLine(
             "will-become-the-new-master", "Candidate slave {leader} will become the new master",
-            at="will-become-the-new-master", more=".",
+            at="will-become-the-new-master", suffix=".",
         ),
         LogLine(
             "failover-complete", "Failover complete.", "promoted", at="failover-complete"

@@ -29,8 +29,10 @@ def _notices(node: Orchestrator) -> Iterator[Notice]:
 def _analysis_line(analysis: str, means: Meaning) -> LogLine:
     pattern = f"executeCheckAndRecoverFunction: proceeding with {analysis} detection on {{source}}"
     is_actionable = str(means == "agreed").lower()
-    more = f"; isActionable?: {is_actionable}; skipProcesses: false"
-    return LogLine(analysis, pattern, means, at=analysis, more=more, sometimes=means == "noticed")
+    suffix = f"; isActionable?: {is_actionable}; skipProcesses: false"
+    return LogLine(
+        analysis, pattern, means, at=analysis, suffix=suffix, optional=means == "noticed"
+    )
 
 
 def _audit_line(event: str, pattern: str, means: Meaning) -> LogLine:
@@ -53,11 +55,11 @@ ORCHESTRATOR_LOG: Final = ProgramLog(
         LogLine(
             "refused",
             "DiscoverInstance({source}) instance is nil in {took...}: connection refused",
-            "cut off", at="refused", level="WARNING", sometimes=True,
+            "cut off", at="refused", level="WARNING", optional=True,
         ),
         LogLine(
             "no-answer", "DiscoverInstance({source}) instance is nil in ", "cut off",
-            at="no-answer", level="WARNING", more="10.005s, error=invalid connection",
+            at="no-answer", level="WARNING", suffix="10.005s, error=invalid connection",
         ),
         _analysis_line("UnreachableMaster", "noticed"),
         _analysis_line("UnreachableMasterWithLaggingReplicas", "noticed"),
@@ -77,7 +79,7 @@ ORCHESTRATOR_LOG: Final = ProgramLog(
         LogLine("recoveries-disabled", "NOT Recovering host (disabled globally)", "held back"),
         LogLine(
             "graceful-master-takeover", "GracefulMasterTakeover: Will demote {source} and promote ",
-            "ordered", at="graceful-master-takeover", more="{leader} instead",
+            "ordered", at="graceful-master-takeover", suffix="{leader} instead",
         ),
         LogLine("starts", "continuous discovery: starting", "starts", at="started"),
     ),

@@ -33,13 +33,13 @@ PATRONI_LOG: Final = ProgramLog(
         # Members poll each other when the leader key expires, or on a switchover.
         LogLine(
             "leader-race", "Got response from {member} ", "noticed", "leader race", at="asks",
-            more='{url}/patroni: {{"state": "running", "role": "replica", "server_version": '
+            suffix='{url}/patroni: {{"state": "running", "role": "replica", "server_version": '
             '150010, "dcs_last_seen": 1766416035, "patroni": {{"version": "3.0.2"}}}}',
         ),
         LogLine(
             "leader-race", "Request failed to {member}: GET ", "noticed", "leader race",
             at="asks-in-vain", level="WARNING",
-            more="{url}/patroni (HTTPConnectionPool(host='{address}', port=8008): Max retries "
+            suffix="{url}/patroni (HTTPConnectionPool(host='{address}', port=8008): Max retries "
             "exceeded with url: /patroni (Caused by ConnectTimeoutError('timed out')))",
         ),
         LogLine("released-lock", "Leader key released", "noticed", at="released-lock"),
@@ -68,14 +68,14 @@ PATRONI_LOG: Final = ProgramLog(
         ),
         LogLine(
             "leads", "no action. I am ({leader}), the leader with the lock", "leads",
-            at="no action. I am the leader with the lock", again=True,
+            at="no action. I am the leader with the lock", repeats=True,
         ),
         LogLine("leads", "no action. I am ({leader}) the leader with the lock", "leads"),
         LogLine("leads", "no action.  i am the leader with the lock", "leads"),
         LogLine(
             "follows",
             "no action. I am ({name}), a secondary, and following a leader ({leader})",
-            "follows", at="no action. I am a secondary", again=True,
+            "follows", at="no action. I am a secondary", repeats=True,
         ),
         LogLine(
             "follows",
@@ -101,12 +101,12 @@ PATRONI_LOG: Final = ProgramLog(
         LogLine("no-DCS", "failed to update leader lock", "cut off"),
         LogLine(
             "failsafe", "continue to run as a leader because failsafe mode is enabled",
-            at="continue to run as a leader because failsafe", again=True,
-            more=" and all members are accessible",
+            at="continue to run as a leader because failsafe", repeats=True,
+            suffix=" and all members are accessible",
         ),
         # Logged when Patroni starts beside a running server, and on a reload.
         LogLine("starts", "No PostgreSQL configuration items changed", "starts", at="started",
-                more=", nothing to reload."),
+                suffix=", nothing to reload."),
         LogLine("late", "Loop time exceeded, rescheduling immediately.", level="WARNING"),
         LogLine("rewinds", "running pg_rewind from {leader}", at="running pg_rewind"),
         LogLine("reinitialises", "Removing data directory: "),

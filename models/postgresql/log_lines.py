@@ -29,7 +29,7 @@ POSTGRESQL_LOG: Final = ProgramLog(
     lines=(
         LogLine(
             "starts", "starting PostgreSQL ", "starts", at="started",
-            more="15.10 (Debian 15.10-0+deb12u1) on x86_64-pc-linux-gnu",
+            suffix="15.10 (Debian 15.10-0+deb12u1) on x86_64-pc-linux-gnu",
         ),
         LogLine("promoting", "received promote request", at="promoted"),
         LogLine(
@@ -60,16 +60,16 @@ POSTGRESQL_LOG: Final = ProgramLog(
         # The crash of a backend, a parallel worker or the checkpointer ends all others.
         LogLine(
             "killed", "{process...} (PID {pid}) was terminated by signal {signal}", "killed",
-            at="crashed", more=": Killed",
+            at="crashed", suffix=": Killed",
         ),
         LogLine("restarts", "all server processes terminated; reinitializing", at="crashed"),
         LogLine(
             "crashed", "database system was interrupted; last known up at", "crashed",
-            at="recovers", more=" {then}",
+            at="recovers", suffix=" {then}",
         ),
         LogLine(
             "crashed", "database system was not properly shut down", "crashed", at="recovers",
-            more="; automatic recovery in progress",
+            suffix="; automatic recovery in progress",
         ),
         LogLine(
             "too-many", "sorry, too many clients already", "overloaded", setting="max_connections",
@@ -103,7 +103,8 @@ POSTGRESQL_LOG: Final = ProgramLog(
         LogLine("disk-full", "{what...}: No space left on device", "full disk"),
         # The client's log quotes the same line.
         LogLine(
-            "duplicate", "Key ({column...})=({value...}) already exists", same="{column}={value}"
+            "duplicate", "Key ({column...})=({value...}) already exists",
+            shared_id="{column}={value}"
         ),
     ),
 )  # fmt: skip

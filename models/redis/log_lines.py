@@ -31,39 +31,43 @@ REDIS_LOG: Final = ProgramLog(
     lines=(
         LogLine(
             "master", "MASTER MODE enabled", "promoted", at="promoted",
-            more=" (user request from 'id=7 addr={address}:41212 name=sentinel-91bd2a38-cmd')",
+            suffix=" (user request from 'id=7 addr={address}:41212 name=sentinel-91bd2a38-cmd')",
         ),
         LogLine("master", "PRIMARY MODE enabled", "promoted"),
         LogLine(
             "replica", "REPLICAOF {master} enabled", "follows", at="role role=slave",
-            more=" (user request from 'id=7 addr={address}:41212 name=sentinel-91bd2a38-cmd')",
+            suffix=" (user request from 'id=7 addr={address}:41212 name=sentinel-91bd2a38-cmd')",
         ),
         LogLine("replica", "SLAVE OF {master} enabled", "follows"),
         LogLine("ready", "Ready to accept connections", "starts", at="started"),
         LogLine("ready", "The server is now ready to accept connections", "starts"),
         LogLine("loaded", "Done loading RDB, keys loaded: {keys}"),
         LogLine("loaded", "DB loaded from {file...}: "),
-        LogLine("lost-master", "Connection with master lost", at="link-down", more=".", level="#"),
+        LogLine(
+            "lost-master", "Connection with master lost", at="link-down", suffix=".", level="#"
+        ),
         LogLine("lost-master", "Connection with primary lost"),
         LogLine("master-silent", "MASTER timeout: no data nor PING received", "cut off"),
         LogLine("master-silent", "PRIMARY timeout: no data nor PING received", "cut off"),
         # Master and replica log each of these two pairs within a round trip.
-        LogLine("sends-snapshot", "Starting BGSAVE for SYNC", same="full resync"),
+        LogLine("sends-snapshot", "Starting BGSAVE for SYNC", shared_id="full resync"),
         LogLine(
-            "full-resync", "Full resync from master: {id}", same="full resync",
+            "full-resync", "Full resync from master: {id}", shared_id="full resync",
             at="full-resync-started",
         ),
-        LogLine("full-resync", "Full resync from primary: {id}", same="full resync"),
+        LogLine("full-resync", "Full resync from primary: {id}", shared_id="full resync"),
         LogLine(
             "partial-resync", "Trying a partial resynchronization (request {id}:{offset}).",
-            same="resync at {offset}",
+            shared_id="resync at {offset}",
         ),
         LogLine(
             "partial-resync",
             "Partial resynchronization request from {replica} accepted. Sending {size} bytes of "
-            "backlog starting from offset {offset}.", same="resync at {offset}",
+            "backlog starting from offset {offset}.", shared_id="resync at {offset}",
         ),
-        LogLine("stops", "User requested shutdown", "ordered", at="stopped", more="...", level="#"),
+        LogLine(
+            "stops", "User requested shutdown", "ordered", at="stopped", suffix="...", level="#"
+        ),
         LogLine("stops", "Received SIGTERM scheduling shutdown", "ordered"),
         LogLine("slow-disk", "Asynchronous AOF fsync is taking too long", "slow disk"),
         LogLine(
@@ -73,7 +77,7 @@ REDIS_LOG: Final = ProgramLog(
         LogLine("disk-full", "{what...}: No space left on device", "full disk"),
         LogLine(
             "refuses-file", "*** FATAL CONFIG FILE ERROR", "refused", at="refuses-file",
-            more=" (Redis 7.0.15) ***",
+            suffix=" (Redis 7.0.15) ***",
         ),
         LogLine("crashed", "{program} {version} crashed by signal: {signal}", "killed"),
     ),

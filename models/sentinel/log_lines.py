@@ -46,21 +46,21 @@ SENTINEL_LOG: Final = ProgramLog(
         # If the peers are down too, this Sentinel is partitioned from them.
         LogLine(
             "misses", "+sdown sentinel {id} {address} ", "cut off", at="+sdown role=sentinel",
-            more="26379" + _SENTINEL_SUFFIX,
+            suffix="26379" + _SENTINEL_SUFFIX,
         ),
         LogLine(
             "misses-replica", "+sdown slave {replica} ", at="+sdown role=slave",
-            more=_REPLICA_SUFFIX,
+            suffix=_REPLICA_SUFFIX,
         ),
         LogLine("finds-replica", "-sdown slave {replica} "),
         LogLine("-sdown", "-sdown master {master} {address} {port}", at="-sdown role=master"),
         LogLine(
             "+odown", "+odown master {master} {address} {port}", "agreed", at="+odown role=master",
-            more=" #quorum 2/2",
+            suffix=" #quorum 2/2",
         ),
         LogLine("-odown", "-odown master {master} {address} {port}", at="-odown role=master"),
         LogLine(
-            "+vote-for-leader", "+vote-for-leader {leader} {epoch}", same="vote {epoch}",
+            "+vote-for-leader", "+vote-for-leader {leader} {epoch}", shared_id="vote {epoch}",
             at="+vote-for-leader",
         ),
         LogLine(
@@ -72,38 +72,38 @@ SENTINEL_LOG: Final = ProgramLog(
         ),
         LogLine(
             "+promoted-slave", "+promoted-slave slave {replica} ", at="+promoted-slave",
-            more=_REPLICA_SUFFIX,
+            suffix=_REPLICA_SUFFIX,
         ),
         LogLine(
             "+switch-master", "+switch-master {master} {old} {port} {leader} ", "published",
-            at="+switch-master", more="{port}",
+            at="+switch-master", suffix="{port}",
         ),
         LogLine(
             "+convert-to-slave", "+convert-to-slave slave {replica} ", at="+convert-to-slave",
-            more=_REPLICA_SUFFIX,
+            suffix=_REPLICA_SUFFIX,
         ),
         LogLine(
             "finds", "-sdown sentinel {id} {address} ", at="-sdown role=sentinel",
-            more="26379" + _SENTINEL_SUFFIX,
+            suffix="26379" + _SENTINEL_SUFFIX,
         ),
         LogLine(
             "+reboot", "+reboot master {master} {address} {port}", "restarts",
             at="+reboot role=master",
         ),
-        LogLine("+tilt", "+tilt", "hung", at="+tilt", more=" #tilt mode entered"),
+        LogLine("+tilt", "+tilt", "hung", at="+tilt", suffix=" #tilt mode entered"),
         LogLine("+monitor", "+monitor master {master} {address} {port} quorum {quorum}"),
         LogLine("+failover-order", "Executing user requested FAILOVER of '{master}'", "ordered"),
         LogLine(
             "-failover-abort-not-elected",
             "-failover-abort-not-elected master {master}",
-            "held back", at="-failover-abort-not-elected", more=" {address} {port}",
+            "held back", at="-failover-abort-not-elected", suffix=" {address} {port}",
         ),
         # All replicas were down, or had no connection to the master for too long, or have a
         # replica-priority of 0.
         LogLine(
             "-failover-abort-no-good-slave",
             "-failover-abort-no-good-slave master {master}",
-            "held back", at="-failover-abort-no-good-slave", more=" {address} {port}",
+            "held back", at="-failover-abort-no-good-slave", suffix=" {address} {port}",
         ),
         LogLine(
             "-failover-abort-slave-timeout",
@@ -114,7 +114,7 @@ SENTINEL_LOG: Final = ProgramLog(
         # Logged by each Sentinel that has just voted for another.
         LogLine("waits", "Next failover delay: I will not start a failover before"),
         LogLine("starts", "Sentinel ID is {own}", "starts", at="started"),
-        LogLine("stops", "User requested shutdown", "ordered", at="stopped", more="..."),
+        LogLine("stops", "User requested shutdown", "ordered", at="stopped", suffix="..."),
         LogLine("refuses-file", "*** FATAL CONFIG FILE ERROR", "refused", at="refuses-file"),
     ),
 )  # fmt: skip

@@ -29,7 +29,7 @@ from sengu.sim.clock import NS_PER_S, format_duration
 
 _TRIALS: Final = 2
 
-_LEAST_GAIN: Final = 0.05
+_MIN_GAIN_SHARE: Final = 0.05
 _MIN_GAIN_S: Final = 1.0
 """Chosen: the smallest saving, as a share of the outage and in seconds, worth recommending."""
 
@@ -39,10 +39,14 @@ _SWITCHOVER_LEAD_S: Final = 30.0
 _MIN_WAIT_S: Final = 2.0
 """Chosen: a line this close to the promotion did not delay it."""
 
-_KNOWN: Final = ("patroni", "sentinel", "haproxy", "keepalived")
+_WITH_SPECIFIC_ADVICE: Final = ("patroni", "sentinel", "haproxy", "keepalived")
 """Systems with specific advice here; for the others, the timeouts of `tune` are tried."""
 
-_FOR_WRITES: Final = {"synchronous_mode": "true", "appendonly": "yes", "min-replicas-to-write": "1"}
+_DURABILITY_SETTINGS: Final = {
+    "synchronous_mode": "true",
+    "appendonly": "yes",
+    "min-replicas-to-write": "1",
+}
 """Settings that save writes. Any time that they save in a trial is noise."""
 
 _RUNBOOK: Final = "your runbook"
@@ -86,21 +90,21 @@ def advice_for(incident: Incident, seed: int = 0) -> list[Advice]:
     design, played = incident.stood, incident.fit.played
     before = _simulate(design, played, Advice("", "", "", "", ""), seed)
     helpful: list[tuple[float, Advice]] = []
-    for advice in (*_proposed(design.spec), *_changes_for_cause(design.spec, played)):
+    for advice in (*_general_changes(design.spec), *_changes_for_cause(design.spec, played)):
         after = _simulate(design, played, advice, seed)
         if not before or not after:
             continue
         saved_s = [old.down_s - new.down_s for old, new in zip(before, after, strict=True)]
         saved = [old.writes_lost - new.writes_lost for old, new in zip(before, after, strict=True)]
         # An acknowledged write that is lost counts as much as a second without service.
-        worth = min(map(add, saved_s, saved))
-        by_chance = advice.better == _FOR_WRITES.get(advice.setting) and fmean(saved) < 1
-        if worth >= max(_MIN_GAIN_S, _LEAST_GAIN * before[0].down_s) and not by_chance:
+        benefit = min(map(add, saved_s, saved))
+        is_noise = advice.better == _DURABILITY_SETTINGS.get(advice.setting) and fmean(saved) < 1
+        if benefit >= max(_MIN_GAIN_S, _MIN_GAIN_SHARE * before[0].down_s) and not is_noise:
             down_s = fmean(outcome.down_s for outcome in after)
             saves_writes = fmean(saved) > max(fmean(saved_s), 1)
             lost = max(outcome.writes_lost for outcome in after) if saves_writes else None
             gain_s = max(0.0, incident.down_s - down_s)
-            helpful.append((worth, advice._replace(down_s=down_s, lost=lost, gain_s=gain_s)))
+            helpful.append((benefit, advice._replace(down_s=down_s, lost=lost, gain_s=gain_s)))
     # Prefer a setting to a manual step, which can be forgotten.
     helpful.sort(key=lambda pair: (pair[1].habit and not pair[1].orders, -pair[0]))
     simulated: dict[str, Advice] = {}
@@ -115,11 +119,11 @@ def _simulate(
     """Replay a fault with a change; return nothing if the programs would refuse the change."""
     if advice.habit and not advice.orders:
         return [NOTHING] * _TRIALS
-    suspect = played.suspect._replace(orders=advice.orders or played.suspect.orders)
+    hypothesis = played.suspect._replace(orders=advice.orders or played.suspect.orders)
     try:
         changed = replace(design, design=Design.of(design.design, advice.changes))
         runners = (HypothesisRunner(changed, seed + trial) for trial in range(_TRIALS))
-        return [runner.run(suspect, played.lasts_s) for runner in runners]
+        return [runner.run(hypothesis, played.lasts_s) for runner in runners]
     except (SpecError, ValueError):
         return []
 
@@ -133,7 +137,7 @@ def _named_in_logs(incident: Incident) -> Iterator[Advice]:
             yield Advice(event.line.setting, event.program, "", "", reason)
 
 
-def _proposed(design: DesignSpec) -> Iterator[Advice]:
+def _general_changes(design: DesignSpec) -> Iterator[Advice]:
     """Yield the changes that could help against any fault."""
     for name, patroni in design.patroni.items():
         yield from _patroni_changes(f"patroni.{name}", patroni)
@@ -175,11 +179,13 @@ def _proposed(design: DesignSpec) -> Iterator[Advice]:
                 (f"keepalived.{name}.track-script={{haproxy: {{of: {proxy}}}}}",),
             )  # fmt: skip
     for system in SYSTEMS:
-        for path, _, block in groups_of(design, system) if system.name not in _KNOWN else ():
+        for path, _, block in (
+            groups_of(design, system) if system.name not in _WITH_SPECIFIC_ADVICE else ()
+        ):
             for name, (minimum, _) in block.tunable.items():
                 yield Advice(
                     name, system.singular, format_duration(getattr(block, name)), minimum,
-                    "a server counts as gone only after that time",
+                    "a server is considered down only after that time",
                     (f"{path}.{name.replace('_', '-')}={minimum}",),
                 )  # fmt: skip
 
@@ -202,7 +208,7 @@ def _patroni_changes(path: str, patroni: Any) -> Iterator[Advice]:
     if not patroni.failsafe_mode:
         yield Advice(
             "failsafe_mode", file, "false", "true",
-            "a healthy primary goes on while the DCS is down (since Patroni 3.0)",
+            "a healthy primary keeps running while the DCS is down (since Patroni 3.0)",
             (f"{path}.failsafe-mode=yes",),
         )  # fmt: skip
     if patroni.pause:
@@ -282,37 +288,37 @@ def _keepalived_changes(path: str, address: Any) -> Iterator[Advice]:
 
 def _changes_for_cause(design: DesignSpec, played: SimulatedOutcome) -> Iterator[Advice]:
     """Yield the changes that help against one kind of cause."""
-    suspect = played.suspect
-    program = suspect.program.replace("_", "-")
-    # A container has no unit, and the kubelet starts it again.
-    contained = any(design.hosts[host].pod for host in suspect.where)
-    if suspect.kind == "program killed" and suspect.lasts and not contained:
-        blocks: Mapping[str, Any] | Any = getattr(design, suspect.program, {})
+    hypothesis = played.suspect
+    program = hypothesis.program.replace("_", "-")
+    # A container has no systemd unit; the kubelet restarts it.
+    is_container = any(design.hosts[host].pod for host in hypothesis.where)
+    if hypothesis.kind == "program killed" and hypothesis.lasts and not is_container:
+        blocks: Mapping[str, Any] | Any = getattr(design, hypothesis.program, {})
         names = [f".{name}" for name in blocks] if isinstance(blocks, Mapping) else [""]
-        killed = tuple(f"kill {order.split()[1]} at {BEGINS_S:.0f}s" for order in suspect.orders)
+        killed = tuple(f"kill {order.split()[1]} at {BEGINS_S:.0f}s" for order in hypothesis.orders)
         yield Advice(
             "Restart", f"{program}.service", "no", "on-failure",
             "systemd restarts the program",
             tuple(f"{program}{name}.restart=100ms" for name in names), killed,
         )  # fmt: skip
-    elif suspect.kind == "planned work" and suspect.program != "store":
+    elif hypothesis.kind == "planned work" and hypothesis.program != "store":
         copies = {
             placed_program.group
             for placed_program in design.programs()
-            if placed_program.copies in suspect.where
+            if placed_program.copies in hypothesis.where
         }
         for store in design.stores:
             if store in copies:
-                handed = f"switchover {store} at {BEGINS_S - _SWITCHOVER_LEAD_S:.0f}s"
+                switchover = f"switchover {store} at {BEGINS_S - _SWITCHOVER_LEAD_S:.0f}s"
                 yield Advice(
                     "switchover", _RUNBOOK, "none", "before work on the primary",
-                    "the primary is handed over before it stops",
-                    orders=(handed, *suspect.orders), habit=True,
+                    "a replica takes over before the primary stops",
+                    orders=(switchover, *hypothesis.orders), habit=True,
                 )  # fmt: skip
-    elif suspect.kind == "bad change":
+    elif hypothesis.kind == "bad change":
         check = {"haproxy": "haproxy -c", "keepalived": "keepalived --config-test"}
-        since = " (from keepalived 2.0.4 on)" * (suspect.program == "keepalived")
+        since = " (from keepalived 2.0.4 on)" * (hypothesis.program == "keepalived")
         yield Advice(
-            check.get(suspect.program, "a trial start"), _RUNBOOK, "none", "before each restart",
-            f"a wrong file is found while the old process still runs{since}", habit=True,
+            check.get(hypothesis.program, "a trial start"), _RUNBOOK, "none", "before each restart",
+            f"an invalid file is detected while the old process still runs{since}", habit=True,
         )  # fmt: skip

@@ -146,11 +146,13 @@ class Explanation(Rows):
             return IncidentReport(incident, finder, trials, seed, clock)
 
         incidents = sorted(
-            finder.incidents(), key=lambda new: (not new.affects_writes, -new.down_s)
+            finder.incidents(), key=lambda incident: (not incident.affects_writes, -incident.down_s)
         )
-        reports = [*map(report, sorted(incidents[:_MAX_INCIDENTS], key=lambda new: new.window))]
-        self.incidents = [new for new in reports if new.incident.affects_writes]
-        self.other_faults = [new for new in reports if not new.incident.affects_writes]
+        reports = [
+            *map(report, sorted(incidents[:_MAX_INCIDENTS], key=lambda incident: incident.window))
+        ]
+        self.incidents = [report for report in reports if report.incident.affects_writes]
+        self.other_faults = [report for report in reports if not report.incident.affects_writes]
         self.notes = (
             *_clock_notes(logs),
             *self._input_notes(len(incidents) - len(reports), why_not),
@@ -162,8 +164,10 @@ class Explanation(Rows):
             (finder.start_up_errors, "the cluster was starting"),
             (finder.unrelated_errors, "nothing ties them to a data store"),
         ):
-            if long := [period for period in periods if period.end_s > period.start_s]:
-                start_s, end_s, runs = max(long, key=lambda period: period.end_s - period.start_s)
+            if lasting := [period for period in periods if period.end_s > period.start_s]:
+                start_s, end_s, runs = max(
+                    lasting, key=lambda period: period.end_s - period.start_s
+                )
                 when = f"{clock.day(start_s)}, {clock.time(start_s)} to {clock.time(end_s)}"
                 yield f"client errors ({when}, {runs[0].first}) are not counted: {reason}"
         for reason, files in self.logs.left_out.items():
@@ -189,7 +193,10 @@ class Explanation(Rows):
     def csv(self) -> str:
         """Return the outages as a table for `sengu learn`."""
         rows = [("start", "end", "what", "where")]
-        rows += [(str(new.start), str(new.end), new.what, new.where) for new in self.outages]
+        rows += [
+            (str(outage.start), str(outage.end), outage.what, outage.where)
+            for outage in self.outages
+        ]
         text = StringIO()
         csv.writer(text, lineterminator="\n").writerows(map(protect_cell, row) for row in rows)
         return text.getvalue()

@@ -97,24 +97,24 @@ def stated_wait_s(text: str) -> float:
 
 
 def find_error_periods(
-    runs: Sequence[ErrorRun], troubles: Sequence[float] | None
+    runs: Sequence[ErrorRun], fault_times: Sequence[float] | None
 ) -> tuple[list[ErrorPeriod], list[ErrorPeriod]]:
     """Return the periods that concern a data store, and those that nothing ties to one.
 
-    Generic errors count only near specific ones, or near ``troubles``: the times of faults in
+    Generic errors count only near specific ones, or near ``fault_times``: the faults in
     server logs, None without such logs.
     """
     bursts = [*_unusual_bursts(runs)]
     specific = [
         (run.start_s, run.end_s) for burst in bursts for run in burst if not run.kind.generic
     ]
-    near = merge_spans([*specific, *((at_s, at_s) for at_s in troubles or ())], 2 * _NEAR_S)
+    near = merge_spans([*specific, *((at_s, at_s) for at_s in fault_times or ())], 2 * _NEAR_S)
     related, unrelated = list[ErrorRun](), list[ErrorRun]()
     for burst in bursts:
         # An application's own file suffices; in syslog, the error may come from any program.
-        alone = troubles is None and not burst[0].kind.tag
+        is_own_log = fault_times is None and not burst[0].kind.tag
         is_near = any(start - _NEAR_S <= burst[0].start_s <= end + _NEAR_S for start, end in near)
-        (related if alone or is_near else unrelated).extend(burst)
+        (related if is_own_log or is_near else unrelated).extend(burst)
     return sorted(_join(related)), sorted(_join(unrelated))
 
 

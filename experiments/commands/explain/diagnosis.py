@@ -56,7 +56,7 @@ def diagnose(logs: Logs, reports: Sequence[Report]) -> list[Fault]:
         for report in reports
         if not _is_joining(logs, report) and not _is_waking(logs, report)
     ]
-    faults += _partitions(logs, [new for new in reports if _shows_link(new, faults)])
+    faults += _partitions(logs, [report for report in reports if _shows_link(report, faults)])
     reports = sorted([*reports, *_patroni_pauses(logs)], key=lambda report: report.at_s)
     cuts = [fault for fault in faults if fault.cause.kind == "network cut"]
     reports = [report for report in reports if not any(cut.explains(report) for cut in cuts)]
@@ -71,7 +71,7 @@ def diagnose(logs: Logs, reports: Sequence[Report]) -> list[Fault]:
     for report in reports:  # last, as a name without a log may be another name of a known host
         ongoing = any(fault.at_s - LAG_S < report.at_s < fault.until_s + LAG_S for fault in faults)
         if report.subject not in logs.by_host and not ongoing:
-            faults.append(_without_log(report))
+            faults.append(_judge_without_log(report))
     faults += _dcs_outages(logs, faults[:])
     return sorted((_allow_for_skew(logs, fault) for fault in faults), key=lambda fault: fault.at_s)
 
@@ -82,7 +82,7 @@ def _allow_for_skew(logs: Logs, fault: Fault) -> Fault:
     hosts = logs.clocks.uncertain & {*fault.cause.where, *witnesses}
     if not hosts or fault.cause.sure == LOGGED:
         return fault
-    return fault.doubted(f"the clock of {join_words(sorted(hosts))} is uncertain")
+    return fault.with_doubt(f"the clock of {join_words(sorted(hosts))} is uncertain")
 
 
 def _is_joining(logs: Logs, report: Report) -> bool:
@@ -116,7 +116,7 @@ def _shows_link(report: Report, stated: Sequence[Fault]) -> bool:
     return not is_stopping and report.event.program != "patroni"
 
 
-def _paused(logs: Logs, host: str, from_s: float, until_s: float) -> Event | None:
+def _find_pause(logs: Logs, host: str, from_s: float, until_s: float) -> Event | None:
     """Return a line in which a program on the host reports that it was paused."""
     lines = (event for event in logs.by_host[host] if event.line.means == "hung")
     return next((event for event in lines if from_s <= event.at_s <= until_s), None)
@@ -124,7 +124,7 @@ def _paused(logs: Logs, host: str, from_s: float, until_s: float) -> Event | Non
 
 def _is_waking(logs: Logs, report: Report) -> bool:
     """Return whether the reporter has just resumed after a hang, with all its timeouts expired."""
-    return bool(_paused(logs, report.event.host, report.at_s - TOGETHER_S, report.at_s + 1.0))
+    return bool(_find_pause(logs, report.event.host, report.at_s - TOGETHER_S, report.at_s + 1.0))
 
 
 def _partitions(logs: Logs, reports: Sequence[Report]) -> Iterator[Fault]:
@@ -132,27 +132,27 @@ def _partitions(logs: Logs, reports: Sequence[Report]) -> Iterator[Fault]:
     groups: list[list[tuple[Report, Report]]] = []
     for report in reports:
         reporter, window = report.event.host, (report.at_s - TOGETHER_S, report.at_s + TOGETHER_S)
-        answers = (
+        mutual_reports = (
             other
             for other in reports
             if window[0] <= other.at_s <= window[1]
             and other.event.host == report.subject != reporter
             if other.subject == reporter or other.subject not in logs.by_host
         )
-        if (answer := next(answers, None)) is None:
+        if (mutual := next(mutual_reports, None)) is None:
             continue
         if not groups or report.at_s - groups[-1][0][0].at_s > 2 * TOGETHER_S:
             groups.append([])
-        groups[-1].append((report, answer))
+        groups[-1].append((report, mutual))
     for group in groups:
         links = [{report.event.host, report.subject} for report, _ in group]
         hosts = set.intersection(*links) or set.union(*links)
         lines = [report for pair in group for report in pair]
         until_s = max((line.until_s for line in lines if line.until_s < inf), default=inf)
-        first, answer = group[0]
+        first, mutual = group[0]
         clues = [
             *reported([first]),
-            Clue(f"{first.subject} was running, and lost a peer at the same time", answer.event),
+            Clue(f"{first.subject} was running, and lost a peer at the same time", mutual.event),
         ]
         yield make_fault(
             hosts, first.at_s, until_s, clues, Option("network cut", "network", LIKELY)
@@ -178,22 +178,26 @@ def _judge_report(logs: Logs, report: Report, reports: Sequence[Report]) -> Faul
     """Diagnose a host that was reported unreachable, did not restart, and missed no peer."""
     host, at_s = report.subject, report.at_s
     last_s = min(report.until_s, at_s + 2 * LAG_S)
-    same = [new for new in reports if new.subject == host and at_s <= new.at_s < last_s]
-    clues = reported(same)
-    if all(new.event.fields.get("layer") == "Layer4" for new in same):
+    related = [other for other in reports if other.subject == host and at_s <= other.at_s < last_s]
+    clues = reported(related)
+    if all(other.event.fields.get("layer") == "Layer4" for other in related):
         option = Option("network cut", "network", POSSIBLE)
         return make_fault({host, report.event.host}, at_s, report.until_s, clues, option)
-    back_s = logs.activity.around(LogSource(host), at_s + 1.0)[1]
-    next_events = (event for event in logs.by_host[host] if 0 <= event.at_s - back_s < LAG_S)
+    resumed_s = logs.activity.around(LogSource(host), at_s + 1.0)[1]
+    next_events = (event for event in logs.by_host[host] if 0 <= event.at_s - resumed_s < LAG_S)
     steps = [event for event in next_events if is_start(event) or event.line.event == "stops"]
     if steps and is_start(steps[0]):  # its earlier lines were rotated away
-        return judge_restart(logs, [*filter(is_start, steps)], same)
-    until_s = max([back_s, *(new.until_s for new in same if new.until_s < inf)])
-    clue, options = _never_back(logs, same) if back_s == inf else _came_back(logs, same, until_s)
+        return judge_restart(logs, [*filter(is_start, steps)], related)
+    until_s = max([resumed_s, *(other.until_s for other in related if other.until_s < inf)])
+    clue, options = (
+        _judge_permanent_loss(logs, related)
+        if resumed_s == inf
+        else _judge_temporary_loss(logs, related, until_s)
+    )
     return make_fault([host], at_s, until_s, [*clues, clue], *options)
 
 
-def _never_back(logs: Logs, reports: Sequence[Report]) -> tuple[Clue, list[Option]]:
+def _judge_permanent_loss(logs: Logs, reports: Sequence[Report]) -> tuple[Clue, list[Option]]:
     host, programs = reports[0].subject, {report.program for report in reports} - {""}
     killed = Option("program killed", min(programs, default=""), POSSIBLE)
     lost, hung = Option("host lost", "host", POSSIBLE), Option("program hung", "", POSSIBLE)
@@ -206,14 +210,16 @@ def _never_back(logs: Logs, reports: Sequence[Report]) -> tuple[Clue, list[Optio
     return clue, [lost, killed, hung]
 
 
-def _came_back(logs: Logs, reports: Sequence[Report], until_s: float) -> tuple[Clue, list[Option]]:
+def _judge_temporary_loss(
+    logs: Logs, reports: Sequence[Report], until_s: float
+) -> tuple[Clue, list[Option]]:
     host, at_s = reports[0].subject, reports[0].at_s
     reporters = {report.event.host for report in reports}
     programs = {report.program for report in reports} - {""}
     # Patroni also stalls while its PostgreSQL does.
     program = "host" if len(programs) > 1 else min(programs - {"patroni"}, default="")
     hung = Option("program hung", program, LIKELY)
-    if pause := _paused(logs, host, at_s - TOGETHER_S, until_s + TOGETHER_S):
+    if pause := _find_pause(logs, host, at_s - TOGETHER_S, until_s + TOGETHER_S):
         return Clue("it then logged that it had not run for a while", pause), [hung]
     nearby_events = (event for event in logs.by_host[host] if abs(event.at_s - until_s) < LAG_S)
     if start := next((event for event in nearby_events if event.line.means == "starts"), None):
@@ -222,8 +228,8 @@ def _came_back(logs: Logs, reports: Sequence[Report], until_s: float) -> tuple[C
     resumed = all(logs.activity.around(LogSource(host, name), at_s)[1] < inf for name in programs)
     if not resumed and all(report.until_s == inf for report in reports):
         options = [hung._replace(score=POSSIBLE), Option("program killed", program, POSSIBLE)]
-        return Clue("other programs on it went on logging"), options
-    clue = Clue("it went on later without a restart")
+        return Clue("other programs on it continued to log"), options
+    clue = Clue("it resumed later without a restart")
     if host in reporters:
         return clue, [hung]
     cut = Option("network cut", "network", UNLIKELY, "it reported no unreachable peer itself")
@@ -232,7 +238,7 @@ def _came_back(logs: Logs, reports: Sequence[Report], until_s: float) -> tuple[C
     return clue, [hung._replace(score=POSSIBLE), cut._replace(score=POSSIBLE)]
 
 
-def _without_log(report: Report) -> Fault:
+def _judge_without_log(report: Report) -> Fault:
     """Diagnose a host without a log; to its peers, down, hung and partitioned look alike."""
     clues = [*reported([report]), Clue(f"no log could be matched to {report.subject}")]
     options = [
@@ -261,7 +267,8 @@ def _dcs_outages(logs: Logs, known_faults: Sequence[Fault]) -> Iterator[Fault]:
         clues = [Clue(f"Patroni on {join_words(hosts)} could not reach the DCS", lines[0])]
         at_s, until_s, option = lines[0].at_s, lines[-1].at_s, Option("unknown", "dcs", LIKELY)
         late = (
-            _paused(logs, host, at_s, until_s + LAG_S) for host in sorted(logs.hosts_with("etcd"))
+            _find_pause(logs, host, at_s, until_s + LAG_S)
+            for host in sorted(logs.hosts_with("etcd"))
         )
         if heartbeat := next(filter(None, late), None):
             clues.append(Clue("etcd sent heartbeats late, which it blames on its disk", heartbeat))

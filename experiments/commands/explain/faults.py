@@ -60,15 +60,16 @@ class Fault(NamedTuple):
         """The best hypothesis."""
         return self.hypotheses[0].cause
 
-    def located(self, hosts: Iterable[str]) -> Fault:
+    def with_hosts(self, hosts: Iterable[str]) -> Fault:
         """Return the same fault on other hosts."""
         sorted_hosts = tuple(sorted(hosts))
         moved = [
-            old._replace(cause=old.cause._replace(where=sorted_hosts)) for old in self.hypotheses
+            hypothesis._replace(cause=hypothesis.cause._replace(where=sorted_hosts))
+            for hypothesis in self.hypotheses
         ]
         return self._replace(hypotheses=moved)
 
-    def doubted(self, reason: str) -> Fault:
+    def with_doubt(self, reason: str) -> Fault:
         """Return the fault with evidence against all its hypotheses, so that none is likely."""
         hypotheses = [
             Hypothesis(
@@ -121,7 +122,7 @@ def merge_hosts(faults: Iterable[Fault]) -> list[Fault]:
         if last is None or not is_alike or fault.at_s - last.at_s > within_s:
             merged.append(fault)
             continue
-        combined = last.located({*last.cause.where, *cause.where})
+        combined = last.with_hosts({*last.cause.where, *cause.where})
         merged[-1] = combined._replace(until_s=max(last.until_s, fault.until_s))
     return merged
 

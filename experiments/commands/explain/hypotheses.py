@@ -13,13 +13,13 @@ from sengu.experiments.simulation.logs.entries import Stories
 BEGINS_S: Final = 60.0
 """The time of the main fault, from the start of the script."""
 
-_OF_HOST: Final[dict[Kind, str]] = {
+_HOST_FAULTS: Final[dict[Kind, str]] = {
     "host lost": "down {host} {when} for {lasts}",
     "planned work": "reboot {host} {when} for {lasts}",
     "program hung": "hang {host} {when} for {lasts}",
     "network cut": "isolate {host} {when} for {lasts}",
 }
-_OF_PROCESS: Final[dict[Kind, str]] = {
+_PROCESS_FAULTS: Final[dict[Kind, str]] = {
     "program killed": "restart {process} {when} after {lasts}",
     "planned work": "down {process} {when} for {lasts}",
     "bad change": "down {process} {when} for {lasts}",
@@ -83,8 +83,8 @@ def _variants(cause: Cause, design: InferredDesign, hosts: Sequence[str]) -> lis
     if cause.kind == "network cut" and len(hosts) == 2:
         return [[f"cut {hosts[0]}-{hosts[1]} {{when}} for {{lasts}}"]]
     variants = []
-    if cause.program in ("host", "network", "") and cause.kind in _OF_HOST:
-        variants.append([_OF_HOST[cause.kind].replace("{host}", host) for host in hosts])
+    if cause.program in ("host", "network", "") and cause.kind in _HOST_FAULTS:
+        variants.append([_HOST_FAULTS[cause.kind].replace("{host}", host) for host in hosts])
     if cause.kind == "network cut":  # server logs do not show whether clients still reached it
         servers = {program.host for program in programs if program.system.stores_data}
         pairs = ((host, other) for host in hosts for other in sorted(servers - {*hosts}))
@@ -94,6 +94,6 @@ def _variants(cause: Cause, design: InferredDesign, hosts: Sequence[str]) -> lis
         for program in programs
         if program.host in hosts and program.system.log and program.system.log.name == cause.program
     ]
-    if order := _OF_PROCESS.get(cause.kind):
+    if order := _PROCESS_FAULTS.get(cause.kind):
         variants.append([order.replace("{process}", process) for process in processes])
     return variants

@@ -81,9 +81,9 @@ class _StageListener(Listener):
 
     def attach(self, trial: Trial) -> None:
         super().attach(trial)
-        trial.recorder.stages.listen(self._spend)
+        trial.recorder.stages.listen(self._record_stage)
 
-    def _spend(self, stage: Stage | None, start_ns: int, end_ns: int) -> None:
+    def _record_stage(self, stage: Stage | None, start_ns: int, end_ns: int) -> None:
         if stage is not None:
             self.stages.append((stage, start_ns, end_ns))
 
@@ -94,21 +94,23 @@ class HypothesisRunner:
     def __init__(self, design: InferredDesign, seed: int) -> None:
         self.design = design
         self._listener = _StageListener()
-        self._rig = TrialRunner(TrialConfig(design.spec, (), 0, seed), self._listener.attach)
+        self._trial_runner = TrialRunner(
+            TrialConfig(design.spec, (), 0, seed), self._listener.attach
+        )
 
-    def run(self, suspect: FaultHypothesis, lasts_s: float) -> SimulatedOutcome:
+    def run(self, hypothesis: FaultHypothesis, lasts_s: float) -> SimulatedOutcome:
         """Simulate a fault of this duration; raises ValueError if the design cannot have it."""
         lasts = format_duration(from_seconds(max(lasts_s, 0.1)))
-        names = self._rig.names
-        script = tuple(parse_fault(order, names) for order in suspect.script(lasts))
-        over_s = BEGINS_S + (lasts_s if suspect.lasts else 0.0) + AFTER_S
-        trial = self._rig.run(script, from_seconds(over_s))
-        fault_ns = trial.start_ns + from_seconds(BEGINS_S) if suspect.earlier else trial.fault_ns
-        entries = entries_of(trial, self._listener, suspect.stories)
+        names = self._trial_runner.names
+        script = tuple(parse_fault(order, names) for order in hypothesis.script(lasts))
+        end_of_trial_s = BEGINS_S + (lasts_s if hypothesis.lasts else 0.0) + AFTER_S
+        trial = self._trial_runner.run(script, from_seconds(end_of_trial_s))
+        fault_ns = trial.start_ns + from_seconds(BEGINS_S) if hypothesis.earlier else trial.fault_ns
+        entries = entries_of(trial, self._listener, hypothesis.stories)
         down = [
             (to_seconds(start - fault_ns), to_seconds(end - fault_ns))
-            for second, start, end in trial.classes
-            if second == "down" and end > fault_ns
+            for service_class, start, end in trial.classes
+            if service_class == "down" and end > fault_ns
         ]
         masterless = merge_spans(
             (
@@ -122,10 +124,10 @@ class HypothesisRunner:
         for stage, start, end in self._listener.stages:
             stages[stage] = stages.get(stage, 0.0) + to_seconds(end - start)
         return SimulatedOutcome(
-            suspect,
-            lasts_s if suspect.lasts else 0.0,
+            hypothesis,
+            lasts_s if hypothesis.lasts else 0.0,
             dict(self._signs(entries)),
-            [*self._silent(trial, entries, over_s)],
+            [*self._silent(trial, entries, end_of_trial_s)],
             merge_spans(down, 0.5),
             masterless,
             stages,
@@ -140,10 +142,10 @@ class HypothesisRunner:
                 yield key, (entry.at_s - BEGINS_S, entry.line)
 
     def _silent(
-        self, trial: Trial, entries: Sequence[Entry], over_s: float
+        self, trial: Trial, entries: Sequence[Entry], end_of_trial_s: float
     ) -> Iterator[tuple[LogSource, Span]]:
         programs = programs_of(trial)
-        for entity, spans in silences(trial, entries, over_s).items():
+        for entity, spans in silences(trial, entries, end_of_trial_s).items():
             program = programs.get(entity)
             host = self.design.name(program.host if program else entity)
             log = program.system.log if program else None

@@ -51,10 +51,10 @@ SHORTEST_S: Final = 0.5
 MARGIN_S: Final = 60.0
 """The lines this long before and after an incident belong to it."""
 
-_TOGETHER_S: Final = 120.0
+_INCIDENT_GAP_S: Final = 120.0
 """Chosen: signs of trouble with less time between them are one incident."""
 
-_TOGETHER_IF_SKEWED_S: Final = 600.0
+_SKEWED_INCIDENT_GAP_S: Final = 600.0
 """Chosen: the same if a clock is uncertain, which can split one incident into two."""
 
 _DETECTION_S: Final = 35.0
@@ -66,7 +66,7 @@ _SETTLING_S: Final = 10.0
 _FAILOVERS: Final = ("+elected-leader", "+switch-master", "primary-left")
 """Lines that show a failover even without the logs of the servers."""
 
-_NAMED_TO_CLIENTS: Final[dict[str, Kind]] = {
+_KIND_BY_CLIENT_ERROR: Final[dict[str, Kind]] = {
     "overloaded": "no connections",
     "full disk": "disk full",
     "full memory": "memory full",
@@ -248,9 +248,9 @@ class Incident:
             for host in cause.where
         }
         spans = (
-            (max(loser.start_s, winner.start_s), loser.end_s)
-            for loser, winner in self.overlaps
-            if loser.host in running or loser.start_s > winner.start_s
+            (max(demoted.start_s, survivor.start_s), demoted.end_s)
+            for demoted, survivor in self.overlaps
+            if demoted.host in running or demoted.start_s > survivor.start_s
         )
         return merge_spans(spans, 0.0)
 
@@ -287,8 +287,8 @@ class IncidentFinder:
         self._stalls = find_interruptions(logs, self.peers, self.tenures, reports)
         self._signs = [*self._server_signs()]
         has_servers = logs.hosts_with(*(program.name for program in PROGRAMS[:-1]))
-        troubles = [at_s for span in self._signs for at_s in span] if has_servers else None
-        errors, self.unrelated_errors = find_error_periods(logs.errors, troubles)
+        fault_times = [at_s for span in self._signs for at_s in span] if has_servers else None
+        errors, self.unrelated_errors = find_error_periods(logs.errors, fault_times)
         self.start_up_errors = [*filter(self._is_start_up, errors)]
         self._errors = [period for period in errors if not self._is_start_up(period)]
 
@@ -297,7 +297,7 @@ class IncidentFinder:
         if fault.cause.program != "store":
             return fault
         primary = primary_at(self.tenures, fault.at_s - 1.0)
-        return fault.located([primary] if primary != PRIMARY else [])
+        return fault.with_hosts([primary] if primary != PRIMARY else [])
 
     def _is_start_up(self, period: ErrorPeriod) -> bool:
         """Return whether errors began while a new cluster started, and ended before any fault."""
@@ -305,8 +305,8 @@ class IncidentFinder:
             return False
         if any(start_s < period.end_s + _SETTLING_S for start_s, _ in self._signs):
             return False
-        firsts = (self.logs.activity.times(source)[0] for source in self.logs.activity)
-        started_s = max(at_s for at_s in firsts if at_s < formed_s + _TOGETHER_S)
+        first_lines_s = (self.logs.activity.times(source)[0] for source in self.logs.activity)
+        started_s = max(at_s for at_s in first_lines_s if at_s < formed_s + _INCIDENT_GAP_S)
         return period.start_s < started_s + _SETTLING_S
 
     def _server_signs(self) -> Iterator[Span]:
@@ -330,7 +330,7 @@ class IncidentFinder:
     def incidents(self) -> list[Incident]:
         """Return the incidents in order, also those that affected no writes."""
         errors = [(period.start_s, period.end_s) for period in self._errors]
-        gap_s = _TOGETHER_IF_SKEWED_S if self.logs.clocks.uncertain else _TOGETHER_S
+        gap_s = _SKEWED_INCIDENT_GAP_S if self.logs.clocks.uncertain else _INCIDENT_GAP_S
         windows = merge_spans([*self._signs, *errors], gap_s)
         # A single client error without any server-side sign is not an incident.
         signs = [*self._signs, *(span for span in errors if span[1] - span[0] >= SHORTEST_S)]
@@ -344,7 +344,9 @@ class IncidentFinder:
         start_s, end_s = window
         errors = [period for period in self._errors if start_s <= period.start_s <= end_s]
         stalls = [stall for stall in self._stalls if start_s <= stall.start_s <= end_s]
-        faults = [new for new in self._faults if new.at_s <= end_s and new.until_s >= start_s]
+        faults = [
+            fault for fault in self._faults if fault.at_s <= end_s and fault.until_s >= start_s
+        ]
         ends_s = (fault.until_s for fault in faults if fault.until_s < end_s + 5 * MARGIN_S)
         from_s = max(start_s - MARGIN_S, self.logs.activity.first_s)
         until_s = min(max([end_s, *ends_s]) + MARGIN_S, self.logs.activity.last_s)
@@ -366,13 +368,15 @@ class IncidentFinder:
         moments = find_moments(in_order, primary_at(self.tenures, start_s))
         if (around := _errors_around(errors, moments)) and around[1] > max(moments.values()) - 1.0:
             moments["reconnected"] = around[1]
-        faults = faults or [*_named_to_clients(errors)]
+        faults = faults or [*_faults_from_client_errors(errors)]
         overlaps = [
-            (loser, winner)
-            for loser, winner in permutations(reigns, 2)
-            if loser.gave_up and loser.ended and loser.ended.program in ("redis", "postgresql")
-            if max(loser.start_s, winner.start_s) + 1.0 < loser.end_s <= winner.end_s
-            if self.logs.clocks.uncertain.isdisjoint((loser.host, winner.host))
+            (demoted, survivor)
+            for demoted, survivor in permutations(reigns, 2)
+            if demoted.gave_up
+            and demoted.ended
+            and demoted.ended.program in ("redis", "postgresql")
+            if max(demoted.start_s, survivor.start_s) + 1.0 < demoted.end_s <= survivor.end_s
+            if self.logs.clocks.uncertain.isdisjoint((demoted.host, survivor.host))
         ]
         incident = Incident(window, errors, stalls, reigns, overlaps, events, moments, faults)
         return self._with_main_fault(incident)
@@ -397,13 +401,15 @@ class IncidentFinder:
             main = next((fault for fault in ongoing if primary in fault.cause.where), ongoing[0])
         elif len(faults) == 1:
             reason = "nothing connects it to the outage, so another fault may be the cause"
-            main = faults[0] = faults[0].doubted(reason)
+            main = faults[0] = faults[0].with_doubt(reason)
         else:
             main = min(earlier, key=lambda fault: abs(fault.at_s - impact_s))
         unseen = [host for host in main.cause.where if host not in self.logs.by_host]
         # Faults of several replicas can cost a quorum, or the replicas that a commit needs.
-        matters = bool(signs or critical) or len({fault.cause.where for fault in faults}) > 1
-        return replace(incident, faults=faults, main=main, affects_writes=matters, unseen=unseen)
+        affects_writes = bool(signs or critical) or len({fault.cause.where for fault in faults}) > 1
+        return replace(
+            incident, faults=faults, main=main, affects_writes=affects_writes, unseen=unseen
+        )
 
     def _is_critical(self, fault: Fault, impact_s: float) -> bool:
         """Return whether a fault hit a server that writes depend on, or may have."""
@@ -414,7 +420,7 @@ class IncidentFinder:
         if primary not in self.logs.by_host or self.logs.hosts_with("galera"):
             host_events = self.logs.by_host.get(cause.where[0], ())
             was_replica = any(
-                old.line.means == "follows" and old.at_s < at_s for old in host_events
+                event.line.means == "follows" and event.at_s < at_s for event in host_events
             )
             return cause.kind != "planned work" or not was_replica
         if self.logs.hosts_with("mysql") and cause.kind != "planned work":
@@ -429,11 +435,11 @@ class IncidentFinder:
         return is_server and not {primary, replica, *proxies}.isdisjoint(cause.where)
 
 
-def _named_to_clients(errors: Sequence[ErrorPeriod]) -> Iterator[Fault]:
+def _faults_from_client_errors(errors: Sequence[ErrorPeriod]) -> Iterator[Fault]:
     """Yield the fault that a server named in its error; Redis does not log ``maxmemory`` itself."""
     for period in errors:
         for run in period.runs:
-            if kind := _NAMED_TO_CLIENTS.get(NAMES_CAUSE.get(run.kind.words, "")):
+            if kind := _KIND_BY_CLIENT_ERROR.get(NAMES_CAUSE.get(run.kind.words, "")):
                 clue = Clue(f'clients got the error "{run.kind.words.strip()}" ({run.first})')
                 cause = Cause(kind, at_s=run.start_s, lasted_s=period.end_s - run.start_s)
                 yield Fault(run.start_s, period.end_s, [Hypothesis(cause, [clue])])

@@ -27,7 +27,9 @@ def _verdict(fault: Fault) -> str:
     best = fault.cause
     if best.sure >= LIKELY:
         return f"{'' if best.sure == LOGGED else 'probably '}{describe_cause(best)}"
-    equal = [new.cause for new in fault.hypotheses if new.cause.sure >= POSSIBLE] or [best]
+    equal = [
+        hypothesis.cause for hypothesis in fault.hypotheses if hypothesis.cause.sure >= POSSIBLE
+    ] or [best]
     return f"cannot tell; possibly {', or '.join(map(describe_cause, equal))}"
 
 

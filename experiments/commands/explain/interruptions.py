@@ -68,7 +68,7 @@ def _times(period: Interruption) -> tuple[float, float]:
 def _down_by(logs: Logs, tenure: PrimaryTenure, reports: Sequence[Report]) -> Event | None:
     """Return a line by whose time a primary certainly accepted no more writes.
 
-    A report that it is unreachable is not enough: across a partition, clients may go on writing to
+    A report that it is unreachable is not enough: across a partition, clients may keep writing to
     it. It counts only if the host logged nothing from then until it restarted.
     """
     if tenure.gave_up:
@@ -120,11 +120,13 @@ def _without_primary(
         if began is None or began.line.means == "follows":  # it follows another primary
             continue
         if any(
-            other.start_s <= began.at_s and (end_s, place) > (began.at_s, index)
-            for place, (other, end_s) in enumerate(zip(tenures, ends_s, strict=True))
+            other.start_s <= began.at_s and (end_s, other_index) > (began.at_s, index)
+            for other_index, (other, end_s) in enumerate(zip(tenures, ends_s, strict=True))
         ):
             continue
-        successors = (new.began for new in tenures if new.began and new.start_s > began.at_s)
+        successors = (
+            later.began for later in tenures if later.began and later.start_s > began.at_s
+        )
         hints = (
             event
             for event in logs.events
@@ -153,10 +155,8 @@ def _is_conclusive(logs: Logs, began: Event, ended: Event | None) -> bool:
     """Return whether no server without a log can have been primary between two lines."""
     if ended is None or ended.host != began.host:
         return ended is not None
-    restart_as_primary = (
-        "mysql",
-        "redis",
-    )  # they come back as primaries even if they have been replaced
+    # These programs restart as primaries even if they have been replaced.
+    restart_as_primary = ("mysql", "redis")
     between = (line for line in logs.by_host[began.host] if began.at_s <= line.at_s <= ended.at_s)
     return not any(
         line.line.means == "follows" or line.program in restart_as_primary for line in between
@@ -201,14 +201,16 @@ def _waiting_for_replica(
         ]
         for event in host_events:
             if event.line.event == "no-standby":
-                later = (new for new in changes if new.at_s > event.at_s and new.fields)
+                later = (change for change in changes if change.at_s > event.at_s and change.fields)
                 if ended := next(later, None):
                     reason = "commits waited, as there was no synchronous replica"
                     yield Interruption(event.at_s, ended.at_s, reason, event, ended)
         for report in reports:
             if report.event.host != host or primary_at(tenures, report.at_s) != host:
                 continue
-            ended = next((new for new in changes if report.at_s < new.at_s < report.until_s), None)
+            ended = next(
+                (change for change in changes if report.at_s < change.at_s < report.until_s), None
+            )
             if ended is None or primary_at(tenures, ended.at_s) != host:
                 continue
             if synchronous_replica(logs, peers, host, report.at_s) in ("", report.subject):
@@ -235,9 +237,11 @@ def _group_without_primary(
     for report in missed:
         if report.subject != primary_at(tenures, report.at_s):
             continue
-        same = [old for old in missed if old.subject == report.subject]
-        same = [old for old in same if 0 <= report.at_s - old.at_s < _GROUP_AGREES_S]
-        reporters = {old.event.host for old in same}
+        concurrent = [other for other in missed if other.subject == report.subject]
+        concurrent = [
+            other for other in concurrent if 0 <= report.at_s - other.at_s < _GROUP_AGREES_S
+        ]
+        reporters = {other.event.host for other in concurrent}
         ends = (
             event
             for event in logs.by_host[report.event.host]
@@ -249,7 +253,7 @@ def _group_without_primary(
             and (end := next(ends, None))
         ):
             reason = f"the group could not reach its primary {report.subject}"
-            end_s = min(end.at_s, *(old.until_s for old in same))
+            end_s = min(end.at_s, *(other.until_s for other in concurrent))
             yield Interruption(report.at_s, end_s, reason, report.event, end)
 
 
@@ -266,7 +270,7 @@ def _proxy_without_server(logs: Logs, peers: Peers) -> Iterator[Interruption]:
             if event.line.event == "no-server" and not READS.search(backend):
                 began.setdefault(backend, event)
             elif event.line.means in ("starts", "reloads"):
-                began.clear()  # a new process takes all servers for up, and logs no UP
+                began.clear()  # a new process assumes that all servers are up, and logs no UP
             elif event.line.event == "UP" and (first := began.pop(backend, None)):
                 server = peers.resolve(event.fields["server"])
                 if server in stores or server not in logs.by_host:

@@ -90,8 +90,8 @@ def parse_line(raw: str, until_s: float) -> Line | None:
         text = message_in(hostless["text"])
         return Line(stamp, "", hostless["tag"], text)
     text = _without_collector(raw, stamp)
-    if text.startswith("{") and (inside := _from_json(text, until_s)):
-        return inside._replace(stamp=stamp, service=service)
+    if text.startswith("{") and (nested := _from_json(text, until_s)):
+        return nested._replace(stamp=stamp, service=service)
     return Line(stamp, "", "", message_in(text), service)
 
 
@@ -115,12 +115,12 @@ def message_in(text: str) -> str:
     return text
 
 
-def _as_text(entry: Mapping[str, Any], otherwise: str) -> str:
+def _as_text(entry: Mapping[str, Any], default: str) -> str:
     """Return a JSON entry as the program would write it in plain text."""
     if isinstance(entry.get("record"), dict):  # CloudNativePG wraps PostgreSQL's lines
         entry = entry["record"]
     name = next((key for key in _TEXTS if key in entry), "")
-    text = str(entry[name]).rstrip("\n") if name else otherwise
+    text = str(entry[name]).rstrip("\n") if name else default
     if name == "log":  # Docker keeps each line as it was written
         return message_in(text)
     level = next((str(entry[key]) for key in _LEVELS if key in entry), "")
@@ -142,9 +142,9 @@ def _from_json(raw: str, until_s: float) -> Line | None:
     stamp = stamp_in(timestamp, until_s)
     if stamp is None:
         return None
-    if (inner := str(entry.get("log"))).startswith("{") and (inside := _from_json(inner, until_s)):
-        return inside._replace(stamp=stamp)
+    if (inner := str(entry.get("log"))).startswith("{") and (nested := _from_json(inner, until_s)):
+        return nested._replace(stamp=stamp)
     text = _as_text(entry, raw)
-    of_etcd = _ETCD_CALLER.search(str(entry.get("caller", "")))
-    tag = str(entry.get("SYSLOG_IDENTIFIER", "etcd" if of_etcd else ""))
+    is_etcd = _ETCD_CALLER.search(str(entry.get("caller", "")))
+    tag = str(entry.get("SYSLOG_IDENTIFIER", "etcd" if is_etcd else ""))
     return Line(stamp, str(entry.get("_HOSTNAME", "")), tag, text)

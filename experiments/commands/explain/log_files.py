@@ -25,7 +25,7 @@ HEAD_BYTES: Final = 20_000
 HEAD_LINES: Final = 50
 """The part of a file by which a log is distinguished from configuration."""
 
-FEWEST_TIMES: Final = 3
+_MIN_TIMESTAMPS: Final = 3
 """Chosen: no configuration file starts with a timestamp and has this many."""
 
 _COMPRESSED: Final = (
@@ -51,9 +51,9 @@ def open_log(path: Path) -> IO[bytes]:
         raise UnreadableLog("a binary journal; convert it with journalctl -o export")
     if head.startswith(b"\x28\xb5\x2f\xfd"):
         raise UnreadableLog("compressed with zstd; unpack it first")
-    for magic, unpacked in _COMPRESSED:
+    for magic, opener in _COMPRESSED:
         if head.startswith(magic):
-            return unpacked(path, "rb")  # type: ignore[return-value]
+            return opener(path, "rb")  # type: ignore[return-value]
     return path.open("rb")
 
 
@@ -73,7 +73,7 @@ def is_log(path: Path) -> bool:
     ]
     timed = [parse_line(line, 0.0) is not None for line in lines]
     # A traceback has a timestamp only in its first line.
-    return sum(timed) > len(lines) / 3 or (timed[:1] == [True] and sum(timed) >= FEWEST_TIMES)
+    return sum(timed) > len(lines) / 3 or (timed[:1] == [True] and sum(timed) >= _MIN_TIMESTAMPS)
 
 
 def read_chunks(file: IO[bytes]) -> Iterator[bytes]:
@@ -88,12 +88,12 @@ def read_chunks(file: IO[bytes]) -> Iterator[bytes]:
         return
     rest = b""
     while start:
-        complete, newline, begun = start.rpartition(b"\n")
+        complete, newline, partial_line = start.rpartition(b"\n")
         if newline:
             yield rest + complete
-            rest = begun
+            rest = partial_line
         elif len(rest) < LONGEST_LINE_BYTES:
-            rest += begun
+            rest += partial_line
         start = _read(file, CHUNK_BYTES)
     if rest:
         yield rest

@@ -313,7 +313,7 @@ class _Scanner:
         for entry, literal, pattern in APPLICATION_LOG.patterns:
             if literal not in line.text:
                 continue
-            if entry.same:
+            if entry.shared_id:
                 if matched := pattern.search(line.text):
                     self._store(line, APPLICATION_LOG, entry, matched.groupdict(), position)
             elif kind := classify_error(self._host(line), line.tag, line.text, literal):
@@ -329,10 +329,10 @@ class _Scanner:
         position: Position,
     ) -> None:
         host, at_s, known_zone = self._host(line), line.stamp.at_s, line.stamp.zone_s is not None
-        if entry.same:
-            self.result.shared[host, known_zone].add(entry.same.format_map(fields), at_s)
+        if entry.shared_id:
+            self.result.shared[host, known_zone].add(entry.shared_id.format_map(fields), at_s)
         if entry.event in _CLIENT_ERRORS:
-            kind = ErrorKind(host, program.name, entry.says, *_CLIENT_ERRORS[entry.event])
+            kind = ErrorKind(host, program.name, entry.template, *_CLIENT_ERRORS[entry.event])
             self.result.add_error(kind, at_s, position, 0.0)
         elif entry.event != "duplicate":
             event = Event(at_s, known_zone, host, program.name, entry, fields, position)

@@ -126,13 +126,13 @@ def _primaries(incident: Incident, logs: Logs, clock: LocalTime) -> Iterator[str
     if len(tenures) == 1 and not incident.reigns[0].ended:
         tenures.append("no later change is logged")
     yield f"Primary: {'; '.join(tenures)}."
-    for loser, winner in incident.overlaps:
-        when = _span(max(loser.start_s, winner.start_s), loser.end_s, clock)
-        if not logs.clocks.agree(loser.host, winner.host):
+    for demoted, survivor in incident.overlaps:
+        when = _span(max(demoted.start_s, survivor.start_s), demoted.end_s, clock)
+        if not logs.clocks.agree(demoted.host, survivor.host):
             when = "If their clocks agree, which no shared event confirms"
         yield (
-            f"{when}: {winner.host} was primary, and {loser.host} had not given up that role. "
-            f"If {loser.host} accepted writes meanwhile, they may be lost."
+            f"{when}: {survivor.host} was primary, and {demoted.host} had not given up that role. "
+            f"If {demoted.host} accepted writes meanwhile, they may be lost."
         )
 
 
@@ -223,7 +223,7 @@ def _words(message: str) -> set[str]:
 def _message(event: Event) -> str:
     """Return a line as far as its pattern goes, with free text left out."""
     parts = []
-    for literal, field, *_ in Formatter().parse(event.line.says):
+    for literal, field, *_ in Formatter().parse(event.line.template):
         name = (field or "").removesuffix("...")
         is_safe = name == field or name in _SAFE_TEXT or not field
         parts += [literal, event.fields.get(name, "") if is_safe else "..."]

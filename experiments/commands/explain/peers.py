@@ -16,7 +16,7 @@ from sengu.experiments.commands.explain.log_merge import Logs
 PRIMARY: Final = "the primary"
 """The name of a primary that no line names."""
 
-_MISSES: Final = {
+_UNREACHABLE_EVENTS: Final = {
     ("sentinel", "+sdown"): ("address", "redis"),
     ("sentinel", "misses"): ("address", "sentinel"),
     ("sentinel", "misses-replica"): ("replica", "redis"),
@@ -37,7 +37,7 @@ _MISSES: Final = {
 }
 """Lines that report a peer as unreachable: the field with its name, and the program missed."""
 
-_FINDS: Final = {
+_REACHABLE_EVENTS: Final = {
     ("sentinel", "-sdown"): ("address", "redis"),
     ("sentinel", "finds"): ("address", "sentinel"),
     ("sentinel", "finds-replica"): ("replica", "redis"),
@@ -115,7 +115,7 @@ class Peers:
     def subject_of(self, event: Event) -> str:
         """Return the other host that a line is about; empty if it names none."""
         key = event.program, event.line.event
-        field = (_MISSES.get(key) or _FINDS.get(key) or ("",))[0]
+        field = (_UNREACHABLE_EVENTS.get(key) or _REACHABLE_EVENTS.get(key) or ("",))[0]
         if event.line.event == "+switch-master":
             field = "leader"
         names = (field, "primary", "source", "address", "member")
@@ -157,10 +157,10 @@ class Peers:
             if len(hosts) > 1 and len(rest := self._logs.hosts_with(program) - hosts) == 1:
                 self._hosts.setdefault(name, *rest)
         for name, host in self._primaries():
-            misses_it = any(
-                host in hosts for (_, old), hosts in reporters.items() if old == _key(name)
+            reports_it_down = any(
+                host in hosts for (_, missed), hosts in reporters.items() if missed == _key(name)
             )
-            if _key(name) not in self._logs.by_host and not misses_it:
+            if _key(name) not in self._logs.by_host and not reports_it_down:
                 self._hosts.setdefault(_key(name), host)
 
     def _primaries(self) -> Iterator[tuple[str, str]]:
@@ -170,11 +170,16 @@ class Peers:
         for event in events:
             if event.line.event in ("+switch-master", "primary-elected"):
                 candidates = {
-                    new.host for new in promotions if abs(new.at_s - event.at_s) < _PUBLISHED_S
+                    promotion.host
+                    for promotion in promotions
+                    if abs(promotion.at_s - event.at_s) < _PUBLISHED_S
                 }
                 if len(candidates) == 1:
                     yield event.fields.get("leader") or event.fields["member"], min(candidates)
-        first_s = next((new.at_s - _BRIEF_S for new in promotions if new.program == "redis"), inf)
+        first_s = next(
+            (promotion.at_s - _BRIEF_S for promotion in promotions if promotion.program == "redis"),
+            inf,
+        )
         early = [event for event in events if event.at_s < first_s]
         leaders = {event.host for event in early if event.line.means == "leads"}
         named = (event for event in events if (event.program, event.line.event) in _NAMES_PRIMARY)
@@ -190,11 +195,15 @@ class Peers:
         pending: dict[tuple[str, str], list[int]] = defaultdict(list)
         for event in self._events:
             key, subject = (event.program, event.line.event), self.subject_of(event)
-            if key in _MISSES and _is_failure(event) and not self._is_noise(event, subject):
-                pending[event.host, _MISSES[key][1]].append(len(reports))
-                reports.append(Report(event, subject or PRIMARY, _MISSES[key][1]))
-            elif key in _FINDS:
-                indexes = pending[event.host, _FINDS[key][1]]
+            if (
+                key in _UNREACHABLE_EVENTS
+                and _is_failure(event)
+                and not self._is_noise(event, subject)
+            ):
+                pending[event.host, _UNREACHABLE_EVENTS[key][1]].append(len(reports))
+                reports.append(Report(event, subject or PRIMARY, _UNREACHABLE_EVENTS[key][1]))
+            elif key in _REACHABLE_EVENTS:
+                indexes = pending[event.host, _REACHABLE_EVENTS[key][1]]
                 for index in [
                     index for index in indexes if subject in ("", reports[index].subject)
                 ]:
@@ -202,9 +211,9 @@ class Peers:
                     indexes.remove(index)
         # Galera logs a timeout only after 3 s of silence, however soon the peer is back.
         return [
-            new
-            for new in reports
-            if new.until_s - new.at_s > _BRIEF_S or new.event.line.event == "silent"
+            report
+            for report in reports
+            if report.until_s - report.at_s > _BRIEF_S or report.event.line.event == "silent"
         ]
 
     def _is_noise(self, event: Event, subject: str) -> bool:
@@ -228,7 +237,7 @@ def _is_failure(event: Event) -> bool:
     """Return whether a line shows a failure, unlike a replica marked DOWN or a successful poll."""
     if event.program == "haproxy":
         return "layer" in event.fields
-    return event.program != "patroni" or event.line.says.startswith("Request failed")
+    return event.program != "patroni" or event.line.template.startswith("Request failed")
 
 
 def _key(name: str) -> str:

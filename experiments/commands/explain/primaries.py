@@ -44,7 +44,9 @@ class PrimaryTenure(NamedTuple):
 def find_tenures(logs: Logs, peers: Peers) -> list[PrimaryTenure]:
     """Return the tenures of all primaries, in order."""
     events = [*_role_events(logs, peers)]
-    current = {host: PrimaryTenure(host, -inf, inf) for host in _first(logs, peers, events)}
+    current = {
+        host: PrimaryTenure(host, -inf, inf) for host in _initial_primaries(logs, peers, events)
+    }
     tenures: list[PrimaryTenure] = []
     for event in events:
         host, means = event.host, event.line.means
@@ -110,7 +112,7 @@ def only_unlocks(logs: Logs, event: Event) -> bool:
     return is_unlock and all(abs(other.at_s - event.at_s) > _ELECTION_S for other in leads)
 
 
-def _first(logs: Logs, peers: Peers, events: Sequence[Event]) -> set[str]:
+def _initial_primaries(logs: Logs, peers: Peers, events: Sequence[Event]) -> set[str]:
     """Return the primaries from before the logs begin."""
     if nodes := logs.hosts_with("galera"):
         first = {event.host: event.line.means for event in reversed(events)}
@@ -122,7 +124,7 @@ def _first(logs: Logs, peers: Peers, events: Sequence[Event]) -> set[str]:
     for event in logs.events:
         is_earlier = event.at_s < promoted_s - _AT_ONCE_S
         if event.line.means == "leads" and is_earlier:
-            starts = (old.at_s for old in logs.by_host[event.host] if old.line.means == "starts")
+            starts = (line.at_s for line in logs.by_host[event.host] if line.line.means == "starts")
             is_first_start = any(abs(at_s - event.at_s) < _AT_ONCE_S for at_s in starts)
             return set() if is_first_start else {event.host}
         names_old = event.at_s <= promoted_s or event.line.event in _NAME_OLD_PRIMARY
@@ -132,9 +134,9 @@ def _first(logs: Logs, peers: Peers, events: Sequence[Event]) -> set[str]:
     # Only a primary recovers from a crash and then accepts writes without a promotion.
     host_events = logs.by_host.get(promoted, ()) if promoted is not None else ()
     before = {
-        old.line.event
-        for old in host_events
-        if old.program == "postgresql" and old.at_s < promoted_s
+        line.line.event
+        for line in host_events
+        if line.program == "postgresql" and line.at_s < promoted_s
     }
     return (
         {host_events[0].host}

@@ -61,7 +61,9 @@ class Fit(NamedTuple):
     def matched(self, case: Incident) -> Iterator[tuple[float, float]]:
         """Yield the simulated delay and the logged time of each step that both have."""
         for key, delay_s in sorted(self.expected.items(), key=lambda item: item[1]):
-            lines = (new for new in case.events if (new.program, new.line.event) == key[1:3])
+            lines = (
+                event for event in case.events if (event.program, event.line.event) == key[1:3]
+            )
             if line := next((event for event in lines if event.at_s >= self.began_s), None):
                 yield delay_s, line.at_s
 
@@ -82,9 +84,11 @@ class Fit(NamedTuple):
 
     def cause(self, stood: InferredDesign, sure: float) -> Cause:
         """Return the simulated cause, with hosts as the logs name them."""
-        suspect = self.played.suspect
-        hosts = tuple(sorted(map(stood.name, suspect.where)))
-        return Cause(suspect.kind, hosts, self.began_s, suspect.program, self.played.lasts_s, sure)
+        hypothesis = self.played.suspect
+        hosts = tuple(sorted(map(stood.name, hypothesis.where)))
+        return Cause(
+            hypothesis.kind, hosts, self.began_s, hypothesis.program, self.played.lasts_s, sure
+        )
 
 
 def check_by_simulation(incident: Incident, design: InferredDesign, seed: int) -> Incident:
@@ -160,13 +164,15 @@ def _simulate(incident: Incident, runner: HypothesisRunner, script: FaultHypothe
         if line.means == "promoted" and key.program != "galera"
     }
     fails_over = bool(promoted - {runner.design.leader})
-    can_tell = any(event.program in STORES for event in incident.events) and runner.design.leader
+    is_observable = (
+        any(event.program in STORES for event in incident.events) and runner.design.leader
+    )
     agrees = {
         "begin": incident.down_s < _SLACK_S or played.down_s > 0,
         "end": played.down_s >= incident.down_s / 2 - _SLACK_S,
-        "failover": not can_tell or fails_over == ("promoted" in incident.moments),
+        "failover": not is_observable or fails_over == ("promoted" in incident.moments),
     }
-    points = {name: 1.0 if holds else -1.0 for name, holds in agrees.items()}
+    points = {name: 1.0 if is_consistent else -1.0 for name, is_consistent in agrees.items()}
     return Fit(played, incident.main.at_s, points, steps, bool(script.program))
 
 

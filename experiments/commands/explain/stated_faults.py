@@ -95,5 +95,7 @@ def _stated_kind(event: Event, host_events: Sequence[Event]) -> Kind | None:
         return "planned work" if with_host or not is_managed else None
     if event.line.event == "no-server":
         reloads = (other for other in host_events if other.line.means == "reloads")
-        return next(("bad change" for new in reloads if 0 <= event.at_s - new.at_s < LAG_S), None)
+        return next(
+            ("bad change" for reload in reloads if 0 <= event.at_s - reload.at_s < LAG_S), None
+        )
     return _STATED.get(event.line.means) if program_of(event) else None

@@ -9,7 +9,7 @@ from sengu.experiments.commands.explain.log_events import merge_spans
 from sengu.experiments.commands.explain.log_scanner import ScanResult
 
 _STEP_S: Final = 1800.0
-_FURTHEST_S: Final = 14 * 3600.0
+_MAX_OFFSET_S: Final = 14 * 3600.0
 """Time zones are multiples of half an hour, and at most 14 hours from UTC."""
 
 _SAME_INCIDENT_S: Final = 600.0
@@ -24,12 +24,12 @@ def infer_zones(files: Sequence[ScanResult]) -> dict[ScanResult, float]:
     The evidence, best first: the host's syslog; other lines of the file; trouble in the same minute
     of another hour as in files with a zone; the other files of the host, or of all hosts.
     """
-    of_host = {host: zone_s for file in files for host, zone_s in file.syslog_zones.items()}
+    zone_by_host = {host: zone_s for file in files for host, zone_s in file.syslog_zones.items()}
     anchors = [file for file in files if file.known_zone and file.troubles]
     anchors = anchors or [file for file in files if file.errors]
     troubles = _starts([at_s for file in anchors for at_s in file.troubles], _SAME_MINUTE_S)
     offsets = {
-        file: of_host.get(file.host) or file.zone_s or _by_trouble(file, troubles)
+        file: zone_by_host.get(file.host) or file.zone_s or _by_trouble(file, troubles)
         for file in files
         if not file.known_zone
     }
@@ -51,11 +51,11 @@ def _starts(times: Sequence[float], gap_s: float) -> list[float]:
 
 def _by_trouble(file: ScanResult, troubles: Sequence[float]) -> float | None:
     starts = _starts(file.troubles, _SAME_INCIDENT_S)
-    offsets = sorted((here_s - there_s for here_s in starts for there_s in troubles), key=abs)
+    offsets = sorted((start_s - anchor_s for start_s in starts for anchor_s in troubles), key=abs)
     for offset_s in offsets if len(starts) <= _MAX_INCIDENTS else ():
         zone_s = round(offset_s / _STEP_S) * _STEP_S
         allowed_s = _SAME_MINUTE_S if zone_s else _SAME_INCIDENT_S
-        if abs(offset_s - zone_s) < allowed_s and abs(zone_s) <= _FURTHEST_S:
+        if abs(offset_s - zone_s) < allowed_s and abs(zone_s) <= _MAX_OFFSET_S:
             return zone_s
     return None
 

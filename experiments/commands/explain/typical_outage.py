@@ -13,7 +13,7 @@ from sengu.experiments.commands.explain.hypothesis_runner import HypothesisRunne
 from sengu.experiments.commands.explain.inferred_design import InferredDesign
 from sengu.models.base.stores.stages import Stage, StageSeconds
 
-USUAL: Final = (0.1, 0.9)
+_TYPICAL_QUANTILES: Final = (0.1, 0.9)
 """The quantiles that bound a typical duration."""
 
 TOLERANCE: Final = 0.15
@@ -53,18 +53,18 @@ def simulate_typical_outage(
     design: InferredDesign, fitted: SimulatedOutcome, trials: int, seed: int
 ) -> TypicalOutage:
     """Repeat a simulated fault at ``trials`` phases of every timer."""
-    suspect, lasts_s = fitted.suspect, fitted.lasts_s
+    hypothesis, lasts_s = fitted.suspect, fitted.lasts_s
     runners = (HypothesisRunner(design, seed + trial) for trial in range(trials))
-    played = [runner.run(suspect, lasts_s) for runner in runners]
+    outcomes = [runner.run(hypothesis, lasts_s) for runner in runners]
     return TypicalOutage(
-        suspect.kind,
-        "; ".join(suspect.script(f"{lasts_s:.0f}s")),
-        tuple(outcome.down_s for outcome in played),
-        tuple(StageSeconds(outcome.stages) for outcome in played),
-        sum(outcome.is_endless for outcome in played) > trials / 2,
+        hypothesis.kind,
+        "; ".join(hypothesis.script(f"{lasts_s:.0f}s")),
+        tuple(outcome.down_s for outcome in outcomes),
+        tuple(StageSeconds(outcome.stages) for outcome in outcomes),
+        sum(outcome.is_endless for outcome in outcomes) > trials / 2,
     )
 
 
 def _range(seconds: Sequence[float]) -> tuple[float, float]:
-    low_s, high_s = np.quantile(seconds, USUAL)
+    low_s, high_s = np.quantile(seconds, _TYPICAL_QUANTILES)
     return float(low_s), float(high_s)

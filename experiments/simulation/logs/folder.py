@@ -157,7 +157,7 @@ class _LogGenerator:
         for process, entries in by_process.items():
             downtimes = [*self._downtimes[process], *self._downtimes[process.rpartition("@")[2]]]
             for current, following in zip(entries, [*entries[1:], None], strict=True):
-                if current.line.again:
+                if current.line.repeats:
                     start_s = current.at_s if current is not entries[0] else -self._layout.before_s
                     until_s = following.at_s if following else self._end_s
                     # A restart ends the repetition; a hang only pauses it.

@@ -225,7 +225,7 @@ def _notices(trial: Trial, listener: Listener) -> Iterator[Record]:
     lasted: dict[tuple[str, str], list[tuple[Notice, int, int]]] = defaultdict(list)
     for process, notices, start_ns, end_ns in listener.aware:
         for notice in notices:
-            spans = lasted[process, notice.told]
+            spans = lasted[process, notice.record]
             # A peer that first refused and is now silent has not recovered in between.
             is_continued = spans and spans[-1][2] == start_ns
             spans.append((*spans.pop()[:2], end_ns) if is_continued else (notice, start_ns, end_ns))
@@ -233,7 +233,7 @@ def _notices(trial: Trial, listener: Listener) -> Iterator[Record]:
         for notice, start_ns, end_ns in spans:
             at_ns = start_ns + from_seconds(notice.after_s)
             if trial.start_ns < at_ns < end_ns:
-                yield _parse_record(at_ns - trial.start_ns, process, notice.told)
+                yield _parse_record(at_ns - trial.start_ns, process, notice.record)
                 if notice.ends and end_ns < trial.end_ns:
                     yield _parse_record(end_ns - trial.start_ns, process, notice.ends)
 

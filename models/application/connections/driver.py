@@ -16,12 +16,12 @@ class Option:
     Attributes:
         unit: the unit of a bare number, ``s`` or ``ms``; empty if it is not a duration.
         key: the corresponding key of a store in a design, if any.
-        least_ms: the shortest value that is accepted and useful.
+        min_ms: the shortest value that is accepted and useful.
     """
 
     unit: str = ""
     key: str = ""
-    least_ms: int = 100
+    min_ms: int = 100
 
 
 CONNECT_S: Final = Option("s", "connect-timeout")
@@ -51,10 +51,10 @@ class Driver:
         where: the place for ``code``, and the versions that support it.
         times: its default timeouts, where they differ from those of ``like``.
         role: the option and value that select the primary among several hosts.
-        whose: the clients that understand ``write``, if the URL does not identify one.
-        passes_silent: the first version that skips a silent host; empty for all versions, and
+        clients: the clients that understand ``write``, if the URL does not identify one.
+        skips_silent_since: the first version that skips a silent host; empty for all, and
             ``never`` if one timeout covers all hosts.
-        writes_at_first: whether it allows writes only on the first host.
+        writes_to_first_host: whether it allows writes only on the first host.
     """
 
     store: Store
@@ -66,9 +66,9 @@ class Driver:
     where: str = ""
     times: Mapping[str, str] = field(default_factory=dict)
     role: tuple[str, str] | None = None
-    whose: str = ""
-    passes_silent: str = ""
-    writes_at_first: bool = False
+    clients: str = ""
+    skips_silent_since: str = ""
+    writes_to_first_host: bool = False
 
 
 KERNEL: Final = "net.ipv4.tcp_retries2 = 8"

@@ -51,7 +51,7 @@ _LIBPQ_DRIVER: Final = Driver(
 DRIVERS: Final[Mapping[str, Driver]] = {
     "libpq": _LIBPQ_DRIVER,
     # CHANGELOG.md of ruby-pg, 1.6.0
-    "libpq for Ruby": replace(_LIBPQ_DRIVER, passes_silent="pg 1.6 for Ruby"),
+    "libpq for Ruby": replace(_LIBPQ_DRIVER, skips_silent_since="pg 1.6 for Ruby"),
     # asyncpg/connection.py, connect: both are arguments, which SQLAlchemy also reads from a URL. It
     # then passes timeout as a string, which makes every connection attempt fail.
     "asyncpg": Driver(
@@ -66,7 +66,7 @@ DRIVERS: Final[Mapping[str, Driver]] = {
         {"command_timeout": "30"},
         times={"connect-timeout": "60s"},
         role=_READ_WRITE,
-        passes_silent="never",
+        skips_silent_since="never",
     ),
     # PGProperty.java
     "pgjdbc": Driver(
@@ -89,7 +89,7 @@ DRIVERS: Final[Mapping[str, Driver]] = {
         "https://dev.mysql.com/doc/connector-j/en/connector-j-connp-props-networking.html",
         {**_CONNECTOR_J, **dict.fromkeys(FALL_BACK, Option())},
         _SOCKET_MS,
-        writes_at_first=True,
+        writes_to_first_host=True,
     ),
     # Configuration.java: connectTimeout
     "MariaDB Connector/J": Driver(
@@ -168,7 +168,7 @@ DRIVERS: Final[Mapping[str, Driver]] = {
         {**_LIBPQ, "command_timeout": READ_S, "query_timeout": READ_MS},
         {"connect_timeout": "5", "tcp_user_timeout": "30000"},
         role=_READ_WRITE,
-        whose="psycopg, Django and SQLAlchemy",
+        clients="psycopg, Django and SQLAlchemy",
     ),
     "mysql://": Driver(
         "mysql",
@@ -176,7 +176,7 @@ DRIVERS: Final[Mapping[str, Driver]] = {
         "https://pymysql.readthedocs.io/en/latest/modules/connections.html",
         {"read_timeout": READ_S, "readTimeout": Option("", "read-timeout"), **_JAVA_MS},
         {"read_timeout": "30"},
-        whose="PyMySQL",
+        clients="PyMySQL",
     ),
     "redis://": Driver(
         "redis",
@@ -184,7 +184,7 @@ DRIVERS: Final[Mapping[str, Driver]] = {
         "https://redis.readthedocs.io/en/stable/connections.html",
         {**_SOCKET, "timeout": Option("", "read-timeout")},
         {"socket_timeout": "5", "socket_connect_timeout": "5"},
-        whose="redis-py below 8",
+        clients="redis-py below 8",
     ),
     # Clients that a URL does not identify. Each lists only its own options, because many pass
     # unknown ones to the server, which may refuse the connection. asyncpg/connect_utils.py,
@@ -198,7 +198,7 @@ DRIVERS: Final[Mapping[str, Driver]] = {
         code="command_timeout=30",
         where="among the arguments of create_pool",
         role=_READ_WRITE,
-        passes_silent="never",
+        skips_silent_since="never",
     ),
     # pg 8, lib/connection-parameters.js
     "node-postgres": Driver(
@@ -269,14 +269,14 @@ DRIVERS: Final[Mapping[str, Driver]] = {
         code="context.WithTimeout(ctx, 30*time.Second)",
         where="for each query",
         role=_READ_WRITE,
-        passes_silent="pgx 5",
+        skips_silent_since="pgx 5",
     ),
     # conn.go, watchCancel: a deadline sends a cancel request and keeps waiting. CHANGELOG.md:
     # several hosts and their roles are supported since 1.11.
     "lib-pq": replace(
         without_option("postgresql", "lib-pq", {"connect_timeout": CONNECT_S, **_ROLE}),
         role=_READ_WRITE,
-        passes_silent="lib/pq 1.11",
+        skips_silent_since="lib/pq 1.11",
     ),
     # README.md, "Parameters"
     "go-sql-driver": Driver(

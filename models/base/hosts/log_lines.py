@@ -38,33 +38,33 @@ HOST_LOG: Final = ProgramLog(
         LogLine("exits", "{unit}: Main process exited, code=exited, status={status}"),
         LogLine(
             "restarts", "{unit}: Scheduled restart job, restart counter is at {count}", "restarts",
-            at="unit started-again", more=".",
+            at="unit started-again", suffix=".",
         ),
         # StartLimitBurst was reached, whatever the reason.
         LogLine(
             "gives-up", "{unit}: Start request repeated too quickly", at="unit start-limit-hit",
-            more=".",
+            suffix=".",
         ),
         LogLine("does-not-start", "Failed to start {unit...}", at="unit refused"),
         LogLine("stops", "Stopping {unit...}...", "ordered", at="unit stopped"),
-        LogLine("started", "Started {unit...}", "starts", at="unit started", more="."),
+        LogLine("started", "Started {unit...}", "starts", at="unit started", suffix="."),
         LogLine(
             "reboots", "Reached target reboot.target", "shuts down", at="host reboots",
-            more=" - System Reboot.",
+            suffix=" - System Reboot.",
         ),
         LogLine("reboots", "Reached target Reboot", "shuts down"),
         LogLine("reboots", "Reached target System Reboot", "shuts down"),
         LogLine("reboots", "Reached target System Power Off", "shuts down"),
         LogLine(
             "reboots", "Reached target poweroff.target", "shuts down", at="host powers-off",
-            more=" - System Power Off.",
+            suffix=" - System Power Off.",
         ),
         LogLine("reboots", "The system will reboot now!", "shuts down"),
         LogLine("reboots", "System is rebooting", "shuts down"),
         LogLine("reboots", "System is powering down", "shuts down"),
         LogLine(
             "boots", "Linux version ", "boots", at="host boots", level=KERNEL,
-            more="6.1.0-28-amd64 (debian-kernel@lists.debian.org) #1 SMP PREEMPT_DYNAMIC",
+            suffix="6.1.0-28-amd64 (debian-kernel@lists.debian.org) #1 SMP PREEMPT_DYNAMIC",
         ),
         # Each user's manager says that it has started, at a login, but only that of the host knows
         # how long the kernel took.
@@ -75,7 +75,7 @@ HOST_LOG: Final = ProgramLog(
         ),
         LogLine(
             "slow-disk", "INFO: task {task} blocked for more than {seconds} seconds", "slow disk",
-            at="host blocks", level=KERNEL, more=".",
+            at="host blocks", level=KERNEL, suffix=".",
         ),
         LogLine("disk-fails", "I/O error, dev {device}", "slow disk"),
         LogLine("disk-full", "{what...}: No space left on device", "full disk"),

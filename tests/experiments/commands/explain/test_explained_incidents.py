@@ -12,23 +12,23 @@ from tests.support.parameters import one_in
 INCIDENTS = Path(__file__).parent / "incidents"
 
 
-def apart_s(ours: str, truth: str) -> float:
+def difference_s(reported: str, truth: str) -> float:
     """Return the difference between two times, in seconds."""
-    return abs((datetime.fromisoformat(ours) - datetime.fromisoformat(truth)).total_seconds())
+    return abs((datetime.fromisoformat(reported) - datetime.fromisoformat(truth)).total_seconds())
 
 
 @pytest.mark.parametrize("name", one_in(3, ["killed-agent", "power-lost", "no-failover"]))
 def test_a_real_outage_is_reported_correctly(name: str) -> None:
     """Users would look for the cause of their outage at the wrong time or on the wrong host."""
     truth = json.loads((INCIDENTS / name / "truth.json").read_text())
-    explained = sengu.explain(INCIDENTS / name / "logs", INCIDENTS / name / "config", trials=2)
-    (incident,) = explained.incidents
+    explanation = sengu.explain(INCIDENTS / name / "logs", INCIDENTS / name / "config", trials=2)
+    (incident,) = explanation.incidents
     row = incident.row()
-    assert apart_s(row["from"], truth["users"]["from"]) < 1
+    assert difference_s(row["from"], truth["users"]["from"]) < 1
     assert -1 < row["down_s"] - truth["users"]["seconds_without_writes"] <= 0
     for stage, moment in truth["stages"].items():
         if moment and stage in ("elected", "promoted", "published") and "promoted" in row["stages"]:
-            assert apart_s(row["stages"][stage], moment) < 0.5, stage
+            assert difference_s(row["stages"][stage], moment) < 0.5, stage
     assert (row["kind"], row["where"]) == (truth["kind"], truth["where"])
     assert row["setting"] == truth["setting"]["name"]
 

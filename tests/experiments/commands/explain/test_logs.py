@@ -23,9 +23,9 @@ def at(seconds: float, form: str = "%Y-%m-%d %H:%M:%S") -> str:
     return (BEGAN + timedelta(seconds=seconds)).strftime(form)
 
 
-def failing(start: int, end: int, text: str = "could not save: Connection refused") -> str:
+def error_log(start: int, end: int, text: str = "could not save: Connection refused") -> str:
     """Return the log of an application that fails once a second during a period."""
-    return "".join(f"{at(item)} ERROR [main] shop: {text}\n" for item in range(start, end + 1))
+    return "".join(f"{at(second)} ERROR [main] shop: {text}\n" for second in range(start, end + 1))
 
 
 def spans(*files: Path) -> list[tuple[float, float]]:
@@ -33,9 +33,9 @@ def spans(*files: Path) -> list[tuple[float, float]]:
     result = sengu.explain(*files).incidents
     began_s = BEGAN.timestamp()
     return [
-        (round(a - began_s), round(b - began_s))
-        for item in result
-        for a, b in item.incident.interruptions
+        (round(start_s - began_s), round(end_s - began_s))
+        for report in result
+        for start_s, end_s in report.incident.interruptions
     ]
 
 
@@ -66,7 +66,7 @@ def test_every_line_of_the_tables_can_be_found() -> None:
     for program in PROGRAMS:
         for line, literal, pattern in program.patterns:
             assert len(literal) > 3
-            assert pattern.groups == line.says.count("{")
+            assert pattern.groups == line.template.count("{")
 
 
 @pytest.mark.parametrize(
@@ -78,17 +78,17 @@ def test_every_line_of_the_tables_can_be_found() -> None:
         ("shop.log.bz2", bz2.compress),
     ],
 )
-def test_compressed_logs_are_read(tmp_path: Path, name: str, packed: object) -> None:
+def test_compressed_logs_are_read(tmp_path: Path, name: str, compress: object) -> None:
     """Last night's outage is in rotated, compressed logs, and would be missed."""
     file = tmp_path / name
-    file.write_bytes(packed(failing(60, 100).encode()))
+    file.write_bytes(compress(error_log(60, 100).encode()))
     ((start, end),) = spans(file)
     assert (start, end) == (60, 100)
 
 
 def test_a_truncated_log_is_read_to_its_end(tmp_path: Path) -> None:
     """The lines before a truncation, as after a full disk or a crash, would be lost."""
-    archive = gzip.compress(failing(60, 100).encode())
+    archive = gzip.compress(error_log(60, 100).encode())
     file = tmp_path / "shop.log.gz"
     file.write_bytes(archive[:-9])
     assert spans(file)[0][0] == 60
@@ -98,7 +98,10 @@ def test_routine_errors_are_not_an_outage(tmp_path: Path) -> None:
     """An occasional refused mail would be reported as a day-long outage."""
     file = tmp_path / "shop.log"
     file.write_text(
-        "".join(failing(item, item, "no mail: Connection refused") for item in range(0, 3600, 90))
+        "".join(
+            error_log(second, second, "no mail: Connection refused")
+            for second in range(0, 3600, 90)
+        )
     )
     assert spans(file) == []
 
@@ -106,9 +109,9 @@ def test_routine_errors_are_not_an_outage(tmp_path: Path) -> None:
 def test_separate_incidents_stay_separate(tmp_path: Path) -> None:
     """Two outages in one night would be reported as one of three hours."""
     file = tmp_path / "shop.log"
-    file.write_text(failing(60, 100) + failing(9000, 9030))
+    file.write_text(error_log(60, 100) + error_log(9000, 9030))
     explained = sengu.explain(file)
-    assert [round(item.incident.down_s) for item in explained.incidents] == [40, 30]
+    assert [round(report.incident.down_s) for report in explained.incidents] == [40, 30]
     assert str(explained).startswith("Some or all writes failed for at least 40 s")
 
 
@@ -280,7 +283,7 @@ def test_the_logs_of_patroni_are_enough(tmp_path: Path) -> None:
     for file in (old, new):
         file.parent.mkdir()
     leads = "INFO: no action. I am ({}), the leader with the lock\n"
-    old.write_text("".join(f"{at(item)},000 {leads.format('db1')}" for item in (0, 10, 20)))
+    old.write_text("".join(f"{at(second)},000 {leads.format('db1')}" for second in (0, 10, 20)))
     new.write_text(
         f"{at(21)},000 INFO: no action. I am (db2), a secondary, and following a leader (db1)\n"
         f"{at(48)},000 WARNING: Request failed to db1: GET http://db1:8008/patroni (timed out)\n"
@@ -310,7 +313,7 @@ def test_the_log_of_a_sentinel_is_enough(tmp_path: Path) -> None:
 
 def test_a_cluster_without_a_master_uses_its_design_as_is(tmp_path: Path) -> None:
     """Adding Galera's configuration to the logs would make the command fail."""
-    (tmp_path / "shop.log").write_text(failing(5, 9))
+    (tmp_path / "shop.log").write_text(error_log(5, 9))
     use = {"instances": ["x"], "stores": {"db": {"resolver": "hosts"}}}
     members = {"galera": {"db": ["a", "b", "c"]}, "applications": {"app": use}}
     design = sengu.design({"hosts": dict.fromkeys("abcx", "lan"), **members})
@@ -357,7 +360,9 @@ def test_an_ongoing_outage_is_reported(tmp_path: Path) -> None:
 def test_an_application_may_write_as_patroni_does(tmp_path: Path) -> None:
     """A Python application with the default log format would be taken for Patroni."""
     file = tmp_path / "shop.log"
-    lines = [f"{at(item)},123 ERROR: could not save: Connection refused" for item in range(10, 41)]
+    lines = [
+        f"{at(second)},123 ERROR: could not save: Connection refused" for second in range(10, 41)
+    ]
     file.write_text("\n".join([f"{at(1)},123 INFO: started", *lines]) + "\n")
     assert spans(file) == [(10, 40)]
 
@@ -401,7 +406,7 @@ def test_requests_that_time_out_in_a_row_are_an_outage(tmp_path: Path) -> None:
 
 def test_service_between_evenly_spaced_outages_is_not_counted(tmp_path: Path) -> None:
     """The pauses of a rolling restart would be taken for those of a retry loop."""
-    (tmp_path / "shop.log").write_text(failing(0, 9) + failing(16, 25) + failing(32, 41))
+    (tmp_path / "shop.log").write_text(error_log(0, 9) + error_log(16, 25) + error_log(32, 41))
     assert spans(tmp_path / "shop.log") == [(0, 9), (16, 25), (32, 41)]
 
 
@@ -414,5 +419,5 @@ def test_etcd_does_not_reveal_the_zone_of_its_host(tmp_path: Path) -> None:
     )
     message = "INFO: demoted self because DCS is not accessible and I was a leader"
     patroni.write_text(f"{at(9 * 3600 + 20)},000 {message}\n")
-    times = [item.at_s - BEGAN.timestamp() for item in read_logs([etcd, patroni], print).events]
+    times = [event.at_s - BEGAN.timestamp() for event in read_logs([etcd, patroni], print).events]
     assert times == [0, 20]

@@ -46,7 +46,7 @@ def sentinel(seconds: float, text: str) -> str:
 def leader_lines(times: Iterable[int], host: str = "db1") -> list[str]:
     """Return the routine status lines of a primary's Patroni."""
     message = f"INFO: no action. I am ({host}), the leader with the lock"
-    return [f"{at(item)},000 {message}" for item in times]
+    return [f"{at(second)},000 {message}" for second in times]
 
 
 def write_logs(directory: Path, files: Files) -> list[Path]:
@@ -63,7 +63,7 @@ def explain_logs(directory: Path, files: Files) -> Explanation:
     return sengu.explain(*write_logs(directory, files), trials=1)
 
 
-NOW, KEPT = at(7), at(7, "%Y-%m-%dT%H:%M:%S.000000000Z")
+NOW, COLLECTED_AT = at(7), at(7, "%Y-%m-%dT%H:%M:%S.000000000Z")
 PROMOTED = "INFO: promoted self to leader by acquiring session lock"
 REDIS = "7:M 01 Mar 2026 12:00:07.000 *"
 UID = "0f6b1c2d-3e4f-4a5b-8c7d-9e0f1a2b3c4d"
@@ -71,7 +71,9 @@ UID = "0f6b1c2d-3e4f-4a5b-8c7d-9e0f1a2b3c4d"
 
 def zap(caller: str, text: str, **fields: str) -> str:
     """Return a line in the zap format of etcd and many other Go programs."""
-    return json.dumps({"level": "warn", "ts": KEPT, "caller": caller, "msg": text, **fields})
+    return json.dumps(
+        {"level": "warn", "ts": COLLECTED_AT, "caller": caller, "msg": text, **fields}
+    )
 
 
 MISSED = zap(
@@ -88,13 +90,13 @@ FULL = zap(
 LINES: Mapping[str, tuple[str, str, str]] = {
     "a start limit": ("syslog", syslog(7, "db1 systemd[1]: patroni.service: Start request repeated too quickly."), "db1 patroni "),
     "etcd misses a peer": ("db1.log", MISSED, "db1 etcd cut off"),
-    "etcd has no room": ("db1.log", FULL, "db1 etcd full disk"),
-    "etcd in Docker's file": ("db1.log", json.dumps({"log": MISSED + "\n", "time": KEPT}), "db1 etcd cut off"),
-    "compose": ("all.log", f"db1-1  | {KEPT} {NOW},000 {PROMOTED}", "db1 patroni elected"),
-    "kubectl": ("all.log", f"[pod/pg-1/postgres] {KEPT} {NOW},000 {PROMOTED}", "pg-1 patroni elected"),
-    "CRI": (f"pods/shop_pg-1_{UID}/postgres/0.log", f"{KEPT} stdout F {NOW},000 {PROMOTED}", "pg-1 patroni elected"),
-    "CRI's link": (f"containers/lb-0_shop_haproxy-{'a' * 64}.log", f"{KEPT} stdout F Server pg/db1 is DOWN, reason: x", "lb-0 haproxy withdrawn"),
-    "Loki": ("db1.log", f'{KEPT} {{job="pg"}} {NOW},000 {PROMOTED}', "db1 patroni elected"),
+    "etcd has a full disk": ("db1.log", FULL, "db1 etcd full disk"),
+    "etcd in Docker's file": ("db1.log", json.dumps({"log": MISSED + "\n", "time": COLLECTED_AT}), "db1 etcd cut off"),
+    "compose": ("all.log", f"db1-1  | {COLLECTED_AT} {NOW},000 {PROMOTED}", "db1 patroni elected"),
+    "kubectl": ("all.log", f"[pod/pg-1/postgres] {COLLECTED_AT} {NOW},000 {PROMOTED}", "pg-1 patroni elected"),
+    "CRI": (f"pods/shop_pg-1_{UID}/postgres/0.log", f"{COLLECTED_AT} stdout F {NOW},000 {PROMOTED}", "pg-1 patroni elected"),
+    "CRI's link": (f"containers/lb-0_shop_haproxy-{'a' * 64}.log", f"{COLLECTED_AT} stdout F Server pg/db1 is DOWN, reason: x", "lb-0 haproxy withdrawn"),
+    "Loki": ("db1.log", f'{COLLECTED_AT} {{job="pg"}} {NOW},000 {PROMOTED}', "db1 patroni elected"),
     "Valkey": ("db1.log", f"{REDIS} PRIMARY MODE enabled (user request)", "db1 redis promoted"),
     "Redis 4": ("db1.log", f"{REDIS} SLAVE OF 10.0.0.1:6379 enabled (user request)", "db1 redis follows"),
     "Redis 2.8": ("db1.log", "[7] 01 Mar 12:00:07.000 * MASTER MODE enabled", "db1 redis promoted"),
@@ -107,7 +109,7 @@ LINES: Mapping[str, tuple[str, str, str]] = {
     "São Paulo": ("db1.log", f"{at(7 - 3 * 3600)}.000 -03 [7] LOG:  received fast shutdown request", "db1 postgresql steps down"),
     "RFC 5424": ("syslog", f"<134>1 {at(7, '%Y-%m-%dT%H:%M:%SZ')} lb1 haproxy 7 - - Server pg/db1 is UP", "lb1 haproxy published"),
     "a German month": ("syslog", f"Mär 01 12:00:07 db1 patroni[7]: {PROMOTED}", "db1 patroni elected"),
-    "MySQL is no vip-manager": ("db1.log", f"{KEPT[:26]}Z 0 [Warning] [MY-010055] [Server] IP address '10.0.0.9' could not be resolved\n{KEPT[:26]}Z 0 [System] [MY-010229] [Server] Starting XA crash recovery...", "db1 mysql crashed"),
+    "MySQL is no vip-manager": ("db1.log", f"{COLLECTED_AT[:26]}Z 0 [Warning] [MY-010055] [Server] IP address '10.0.0.9' could not be resolved\n{COLLECTED_AT[:26]}Z 0 [System] [MY-010229] [Server] Starting XA crash recovery...", "db1 mysql crashed"),
     "mysqlfailover": ("db1.log", f"{NOW} PM INFO Failover complete.", "db1 mysqlfailover promoted"),
     "vip-manager": ("syslog", syslog(7, "db1 vip-manager[7]: Configuring address 10.0.0.5/24 on eth0"), "db1 vip_manager published"),
     "a server that was not stopped": ("syslog", syslog(7, "db1 patroni[7]:   Database cluster state: in production"), "db1 patroni crashed"),
@@ -131,8 +133,8 @@ def test_each_log_format_is_parsed(tmp_path: Path, name: str) -> None:
 def test_containers_of_one_service_are_several_hosts(tmp_path: Path) -> None:
     """Three servers would be one that is master and replica at once."""
     names = ("db-1", "db-2", "redis-a-1", "sentinel-a-1", "redis-master-1")
-    lines = [f"{item} | {postgres(7, 'received promote request')}" for item in names]
-    hosts = [item.host for item in read_logs(write_logs(tmp_path, {"all.log": lines})).events]
+    lines = [f"{name} | {postgres(7, 'received promote request')}" for name in names]
+    hosts = [event.host for event in read_logs(write_logs(tmp_path, {"all.log": lines})).events]
     assert hosts == ["db-1", "db-2", "a", "a", "redis-master"]
 
 
@@ -142,13 +144,13 @@ STANDBY = "database system is ready to accept read-only connections"
 
 QUIET: Mapping[str, Files] = {
     "a reload": {"db1.log": [postgres(5, 'configuration file "a.conf" contains errors; unaffected changes were applied')]},
-    "a check that always fails": {"syslog": [syslog(item, "db2 consul[7]: Check is now critical: check=primary") for item in ALL_DAY]},
+    "a check that always fails": {"syslog": [syslog(second, "db2 consul[7]: Check is now critical: check=primary") for second in ALL_DAY]},
     "a login": {"syslog": [syslog(0, "db1 CRON[7]: x"), syslog(900, "db1 systemd[4711]: Startup finished in 62ms.")], "db1.log": leader_lines(ALL_DAY)},
-    "failsafe mode": {"db1.log": sorted([*leader_lines(ALL_DAY), *(f"{at(item)},500 {FAILSAFE}" for item in range(100, 160, 10))])},
+    "failsafe mode": {"db1.log": sorted([*leader_lines(ALL_DAY), *(f"{at(second)},500 {FAILSAFE}" for second in range(100, 160, 10))])},
     "a standby that is stopped": {"db2.log": [postgres(0, STANDBY), postgres(900, "received fast shutdown request"), postgres(960, STANDBY)]},
-    "a port scan": {"syslog": [syslog(item / 4, "db1 sshd[7]: error: read: Connection reset by peer") for item in range(40)]},
-    "another service that is away": {
-        "web1/shop.log": [f"{at(item)} ERROR no mail sent: Connection refused" for item in range(100, 200)],
+    "a port scan": {"syslog": [syslog(second / 4, "db1 sshd[7]: error: read: Connection reset by peer") for second in range(40)]},
+    "another service that is unavailable": {
+        "web1/shop.log": [f"{at(second)} ERROR no mail sent: Connection refused" for second in range(100, 200)],
         "db1/patroni.log": leader_lines(ALL_DAY),
     },
 }  # fmt: skip
@@ -172,7 +174,7 @@ def test_harmless_lines_are_not_an_outage(tmp_path: Path, name: str) -> None:
 )  # fmt: skip
 def test_the_errors_of_a_driver_are_found(tmp_path: Path, message: str) -> None:
     """The outage would be missed, or backdated by an announced retry delay."""
-    lines = [f"{at(item)},000 ERROR {message}" for item in range(60, 101, 2)]
+    lines = [f"{at(second)},000 ERROR {message}" for second in range(60, 101, 2)]
     (result,) = explain_logs(tmp_path, {"shop.log": lines}).incidents
     assert result.incident.start_s - BEGAN.timestamp() == pytest.approx(60, abs=1)
     assert result.incident.down_s == pytest.approx(40, abs=2)
@@ -181,15 +183,16 @@ def test_the_errors_of_a_driver_are_found(tmp_path: Path, message: str) -> None:
 def test_requests_with_a_thread_each_fail_together(tmp_path: Path) -> None:
     """The outage would be missed, because no thread of a large pool fails twice."""
     lines = [
-        f"{at(item)} ERROR [exec-{item}] Communications link failure" for item in range(60, 81, 2)
+        f"{at(second)} ERROR [exec-{second}] Communications link failure"
+        for second in range(60, 81, 2)
     ]
     assert explain_logs(tmp_path, {"shop.log": lines}).rows[0]["down_s"] == pytest.approx(20, abs=2)
 
 
-def test_an_application_in_go_is_no_etcd(tmp_path: Path) -> None:
+def test_a_go_application_is_not_taken_for_etcd(tmp_path: Path) -> None:
     """Both write the same fields, and its errors would be lost."""
     line = zap("orders/save.go:12", "not saved", error="driver: bad connection")
-    lines = [line.replace(":07.", f":{item}.") for item in range(10, 40)]
+    lines = [line.replace(":07.", f":{second}.") for second in range(10, 40)]
     assert len(explain_logs(tmp_path, {"shop.log": lines}).incidents) == 1
 
 
@@ -204,9 +207,9 @@ FAILOVER = [
 ]
 
 
-def test_words_that_no_table_has_count_while_servers_are_in_trouble(tmp_path: Path) -> None:
+def test_unknown_errors_count_during_a_server_fault(tmp_path: Path) -> None:
     """The errors of an unknown driver would be ignored during a failover."""
-    failed = [f"{at(item)} ERROR cart: RedisTimeout: no answer" for item in range(60, 68)]
+    failed = [f"{at(second)} ERROR cart: RedisTimeout: no answer" for second in range(60, 68)]
     (result,) = explain_logs(
         tmp_path, {"web1/shop.log": failed, "b/sentinel.log": FAILOVER}
     ).incidents
@@ -253,7 +256,8 @@ def test_errors_of_the_first_start_are_no_part_of_an_outage(tmp_path: Path) -> N
 def test_no_cause_is_named_without_server_evidence(tmp_path: Path) -> None:
     """Any fault of the right duration would be accepted, since it fits the client errors."""
     failed = [
-        f"{at(item)} ERROR FATAL: the database system is starting up" for item in range(100, 160)
+        f"{at(second)} ERROR FATAL: the database system is starting up"
+        for second in range(100, 160)
     ]
     result = explain_logs(
         tmp_path, {"web1/shop.log": failed, "db1/patroni.log": leader_lines(ALL_DAY)}
@@ -267,9 +271,9 @@ def test_a_server_without_a_connection_left_is_the_cause(tmp_path: Path) -> None
     message = "FATAL:  sorry, too many clients already"
     files = {
         "web1/shop.log": [
-            f"{at(item)} ERROR {message.replace('  ', ' ')}" for item in range(100, 160)
+            f"{at(second)} ERROR {message.replace('  ', ' ')}" for second in range(100, 160)
         ],
-        "db1/postgresql.log": [postgres(item, message) for item in range(100, 160)],
+        "db1/postgresql.log": [postgres(second, message) for second in range(100, 160)],
     }
     (row,) = explain_logs(tmp_path, files).rows
     assert (row["kind"], row["setting"]) == ("no connections", "max_connections")
@@ -278,7 +282,7 @@ def test_a_server_without_a_connection_left_is_the_cause(tmp_path: Path) -> None
 def test_files_of_var_log_do_not_spoil_the_configuration(tmp_path: Path) -> None:
     """A log without timestamps would be taken for invalid configuration."""
     files = {"b/sentinel.log": FAILOVER, "b/apt/term.log": ["Log started: x: [", "a: b: c"]}
-    assert not any("not used" in item for item in explain_logs(tmp_path, files).notes)
+    assert not any("not used" in note for note in explain_logs(tmp_path, files).notes)
 
 
 def test_local_time_without_a_zone_is_that_of_postgresql(tmp_path: Path) -> None:
@@ -293,17 +297,17 @@ def test_local_time_without_a_zone_is_that_of_postgresql(tmp_path: Path) -> None
 def test_one_sentinel_that_refuses_a_client_is_no_outage(tmp_path: Path) -> None:
     """An outage would be reported, although the client simply asks the next Sentinel."""
     message = "WARN Cannot reconnect to [10.0.5.33:26379]: Connection refused"
-    files = {"web1/shop.log": [f"{at(item)} {message}" for item in range(0, 12, 2)]}
+    files = {"web1/shop.log": [f"{at(second)} {message}" for second in range(0, 12, 2)]}
     assert not explain_logs(tmp_path, files).incidents
 
 
-def test_what_server_and_clients_both_name_is_the_cause(tmp_path: Path) -> None:
+def test_a_cause_named_by_server_and_clients_is_accepted(tmp_path: Path) -> None:
     """A stated cause would be rejected because simulated pools keep their connections."""
     message = "remaining connection slots are reserved for non-replication superuser connections"
     files = {
-        "db1/postgresql.log": [postgres(item, f"FATAL:  {message}") for item in range(45)],
+        "db1/postgresql.log": [postgres(second, f"FATAL:  {message}") for second in range(45)],
         "web1/shop.log": [
-            f"{at(item)} ERROR not saved: FATAL: {message}" for item in range(12, 45)
+            f"{at(second)} ERROR not saved: FATAL: {message}" for second in range(12, 45)
         ],
     }
     (result,) = explain_logs(tmp_path, files).incidents
@@ -331,7 +335,7 @@ def test_clients_alone_may_name_the_cause(tmp_path: Path) -> None:
     """Redis logs nothing when it refuses writes for its ``maxmemory``."""
     message = "ERROR not saved: OOM command not allowed when used memory > 'maxmemory'."
     result = explain_logs(
-        tmp_path, {"web1/shop.log": [f"{at(item)} {message}" for item in range(30)]}
+        tmp_path, {"web1/shop.log": [f"{at(second)} {message}" for second in range(30)]}
     )
     assert result.rows[0]["kind"] == "memory full"
     assert "reached its maxmemory" in str(result)
@@ -351,9 +355,9 @@ def test_a_reload_after_which_no_server_is_left_is_the_cause(tmp_path: Path) -> 
     files = {
         "db1/patroni.log": leader_lines(range(-100, 100, 10)),
         "lb1/haproxy.log": [
-            syslog(item, f"lb1 haproxy[56]: {text}") for item, text in proxy.items()
+            syslog(second, f"lb1 haproxy[56]: {text}") for second, text in proxy.items()
         ],
-        "web1/shop.log": [f"{at(item)} {message}" for item in range(3, 42)],
+        "web1/shop.log": [f"{at(second)} {message}" for second in range(3, 42)],
     }
     (result,) = explain_logs(tmp_path, files).incidents
     assert result.incident.cause[:2] == ("bad change", ("lb1",))
