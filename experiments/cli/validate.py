@@ -114,11 +114,11 @@ def validate(
         ) from None
     validation = VALIDATIONS[model]
     settings = Settings(read_workers(workers), trials, seed, data)
-    for name in validation.unread(settings):
+    for name in validation.ignored_settings(settings):
         raise UsageError(f"validate {model}: --{name} has no effect; leave it out")
     try:
         with report_early_end():
-            reports = validation.carry_out(settings)
+            reports = validation.execute(settings)
     except MeasurementsMissing as error:
         raise UsageError(str(error)) from None
     terminal = Console()

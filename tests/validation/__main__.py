@@ -1,6 +1,6 @@
-"""``make validate``: every validation of the models, with its report.
+"""``make validate``: run every validation and print its report.
 
-Exit code 1 if a simulated milestone is off by more than the measurements' own sampling error.
+Exits with 1 if a simulated milestone deviates by more than the sampling error of the measurements.
 """
 
 from __future__ import annotations
@@ -16,7 +16,7 @@ from tests.validation.report import WIDTH, print_reports
 
 
 def main() -> int:
-    """Run all validations; returns the exit code."""
+    """Run all validations and return the exit code."""
     console = Console()
     if not console.is_terminal:
         console = Console(width=WIDTH)

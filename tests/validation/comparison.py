@@ -1,4 +1,4 @@
-"""Holds what was simulated against what is known: a measured sample, or a published figure."""
+"""Compare simulated values with a measured sample or a published figure."""
 
 from __future__ import annotations
 
@@ -11,8 +11,8 @@ from rich.table import Table
 
 from sengu.experiments.results.statistics.quantiles import quantile
 
-FEWEST: Final = 40
-"""Milestones with fewer measured values are shown and not judged."""
+MIN_SAMPLES: Final = 40
+"""The minimum number of measured values for a verdict; smaller samples are only shown."""
 
 MEDIAN_WITHIN_S: Final = 0.060
 P90_WITHIN_S: Final = 0.120
@@ -20,7 +20,7 @@ LOST_WITHIN_SHARE: Final = 0.03
 
 
 class Quantiles(NamedTuple):
-    """p10, median and p90 of a sample."""
+    """The 10th percentile, median and 90th percentile of a sample."""
 
     p10: float
     median: float
@@ -28,12 +28,12 @@ class Quantiles(NamedTuple):
 
 
 def quantiles(values: Sequence[float]) -> Quantiles:
-    """Return the three quantiles of a sample, interpolated as in the tables of the data."""
+    """Return the three quantiles of a sample, interpolated as in the data sets' tables."""
     return Quantiles(*(float(q) for q in np.quantile(values, (0.1, 0.5, 0.9))))
 
 
 class Tolerance(NamedTuple):
-    """How far a median and a p90 may be off: a share of the measured one, or so much, s."""
+    """The allowed error of a median and a p90: the larger of a relative and an absolute limit."""
 
     median_share: float
     median_s: float
@@ -41,7 +41,7 @@ class Tolerance(NamedTuple):
     p90_s: float
 
     def allow(self, real: Quantiles, median_off: float, p90_off: float) -> tuple[bool, bool]:
-        """Whether the difference of the medians is small enough, and that of the p90."""
+        """Return whether the median and the p90 are each within tolerance."""
         return (
             abs(median_off) <= max(self.median_s, self.median_share * abs(real.median)),
             abs(p90_off) <= max(self.p90_s, self.p90_share * abs(real.p90)),
@@ -49,10 +49,10 @@ class Tolerance(NamedTuple):
 
 
 class Comparison(NamedTuple):
-    """One milestone: both samples (unit: s, or writes).
+    """The measured and simulated samples of one milestone, in seconds or writes.
 
-    ``tolerance`` replaces the usual rule, and judges median and p90 each by itself. With fewer than
-    ``fewest`` measured values it is not judged.
+    ``tolerance`` replaces the default rule and applies to the median and the p90 separately. With
+    fewer than ``min_samples`` measured values there is no verdict.
     """
 
     column: str
@@ -60,32 +60,32 @@ class Comparison(NamedTuple):
     simulated: Sequence[float]
     counts_writes: bool = False
     tolerance: Tolerance | None = None
-    fewest: int = FEWEST
+    min_samples: int = MIN_SAMPLES
 
     @property
     def judged(self) -> bool:
-        """Whether there are enough measured values to hold the simulation to them."""
-        return len(self.real) >= self.fewest
+        """Whether there are enough measured values for a verdict."""
+        return len(self.real) >= self.min_samples
 
     @property
     def median_off(self) -> float:
-        """Simulated median less the measured one."""
+        """The simulated median minus the measured median."""
         return quantiles(self.simulated).median - quantiles(self.real).median
 
     @property
     def p90_off(self) -> float:
-        """Simulated p90 less the measured one."""
+        """The simulated p90 minus the measured p90."""
         return quantiles(self.simulated).p90 - quantiles(self.real).p90
 
     @property
     def passes(self) -> bool:
-        """Whether the rule holds: writes within 3 % (median), times within 60 and 120 ms."""
+        """Whether it is within tolerance; by default 3 % for writes, 60 and 120 ms for times."""
         if not self.simulated:
             return False
         if self.tolerance is not None:
             return all(self._allowed)
         if self.counts_writes:
-            # Half a write is nothing: the measured counts are whole numbers.
+            # Measured counts are integers, so allow half a write.
             allowed = max(0.5, LOST_WITHIN_SHARE * quantiles(self.real).median)
             return abs(self.median_off) <= allowed
         return abs(self.median_off) <= MEDIAN_WITHIN_S and abs(self.p90_off) <= P90_WITHIN_S
@@ -101,25 +101,28 @@ class Comparison(NamedTuple):
         """Whether the simulated median and p90 lie in the 99 % intervals of the measured ones."""
         if not self.simulated:
             return False
-        own = quantiles(self.simulated)
+        predicted = quantiles(self.simulated)
         return all(
             allowed or low <= value <= high
             for allowed, value, (low, high) in zip(
-                self._allowed, own[1:], (self.known(0.5), self.known(0.9)), strict=True
+                self._allowed,
+                predicted[1:],
+                (self.measured_interval(0.5), self.measured_interval(0.9)),
+                strict=True,
             )
         )
 
     @property
     def verdict(self) -> str:
-        """``ok``; ``sample``, a miss inside the sampling error; ``MISS``; ``-`` for not judged."""
+        """``ok``, ``sample`` (a miss within sampling error), ``MISS``, or ``-`` (no verdict)."""
         if not self.judged:
             return "-"
         if self.passes:
             return "ok"
         return "sample" if self.within_sampling_error else "MISS"
 
-    def known(self, p: float) -> tuple[float, float]:
-        """Return the 99 % interval (order statistics) of the p-quantile that was measured."""
+    def measured_interval(self, p: float) -> tuple[float, float]:
+        """Return the 99 % confidence interval of the measured p-quantile, by order statistics."""
         interval = quantile(self.real, p, confidence=0.99, period="trial")
         low = -math.inf if interval.low is None else interval.low
         high = math.inf if interval.high is None else interval.high
@@ -131,28 +134,28 @@ class Comparison(NamedTuple):
         if not (self.real and self.simulated):
             return 1.0
         real, simulated = np.sort(self.real), np.sort(self.simulated)
-        at = np.concatenate([real, simulated])
-        below_real = np.searchsorted(real, at, side="right") / len(real)
-        below_simulated = np.searchsorted(simulated, at, side="right") / len(simulated)
+        points = np.concatenate([real, simulated])
+        below_real = np.searchsorted(real, points, side="right") / len(real)
+        below_simulated = np.searchsorted(simulated, points, side="right") / len(simulated)
         return float(np.max(np.abs(below_real - below_simulated)))
 
     def sampling_error(self) -> str:
-        """Say, in one line, how well the measured trials know their own median and p90."""
+        """Describe in one line how the simulated quantiles relate to the measured intervals."""
         if not self.simulated:
-            return f"{self.column}: {len(self.real)} times in reality, never in the simulation"
-        own, texts = quantiles(self.simulated), []
-        for name, p, value in (("median", 0.5, own.median), ("p90", 0.9, own.p90)):
-            low, high = self.known(p)
-            where = "inside" if low <= value <= high else "outside"
-            texts.append(f"{name} {value:.3f} {where} {low:.3f}..{high:.3f}")
+            return f"{self.column}: {len(self.real)} times in measurements, never in the simulation"
+        predicted, texts = quantiles(self.simulated), []
+        for name, p, value in (("median", 0.5, predicted.median), ("p90", 0.9, predicted.p90)):
+            low, high = self.measured_interval(p)
+            position = "inside" if low <= value <= high else "outside"
+            texts.append(f"{name} {value:.3f} {position} {low:.3f}..{high:.3f}")
         return f"{self.column}: " + ", ".join(texts)
 
 
 class Figure(NamedTuple):
-    """One figure: as published and as simulated, and how far apart they may be, in ``unit``.
+    """A published figure, its simulated value, and the allowed difference, in ``unit``.
 
-    ``sampling``: between which values the published figure may lie if it is itself a sample's
-    (99 %); None if that is not known. ``judged``: False for what is shown only, with its ``note``.
+    ``sampling`` is the 99 % interval of a published figure that comes from a sample, if known. If
+    ``judged`` is false, the figure is only shown, with its ``note``.
     """
 
     name: str
@@ -166,12 +169,12 @@ class Figure(NamedTuple):
 
     @property
     def off(self) -> float:
-        """Simulated less published."""
+        """The simulated value minus the published value."""
         return self.simulated - self.real
 
     @property
     def verdict(self) -> str:
-        """``ok``; ``sample``, a miss inside the sampling error; ``MISS``; ``-`` for not judged."""
+        """``ok``, ``sample`` (a miss within sampling error), ``MISS``, or ``-`` (no verdict)."""
         if not self.judged:
             return "-"
         if abs(self.off) <= self.allowed:
@@ -181,7 +184,7 @@ class Figure(NamedTuple):
         return "MISS"
 
     def sentence(self) -> str:
-        """Say in one line how far it is off."""
+        """Describe the deviation in one line."""
         return (
             f"{self.name}: published {self.real:g} {self.unit}, simulated {self.simulated:.2f}, "
             f"allowed +- {self.allowed:.2f}"
@@ -195,14 +198,14 @@ def figure_table(figures: Sequence[Figure]) -> Table:
     for name in ("published", "simulated", "difference", "allowed", ""):
         table.add_column(name, justify="right", no_wrap=True)
     table.add_column("", no_wrap=True)
-    for one in figures:
+    for figure in figures:
         table.add_row(
-            one.name,
-            f"{one.real:g} {one.unit}",
-            f"{one.simulated:.2f}",
-            f"{one.off:+.2f}",
-            f"{one.allowed:.2f}" if one.judged else "-",
-            one.verdict,
-            one.note,
+            figure.name,
+            f"{figure.real:g} {figure.unit}",
+            f"{figure.simulated:.2f}",
+            f"{figure.off:+.2f}",
+            f"{figure.allowed:.2f}" if figure.judged else "-",
+            figure.verdict,
+            figure.note,
         )
     return table

@@ -1,4 +1,4 @@
-"""All validations: what ``make validate`` runs, and ``sengu validate`` offers by name."""
+"""The validations that ``make validate`` runs and ``sengu validate`` offers by name."""
 
 from __future__ import annotations
 
@@ -35,7 +35,7 @@ from tests.validation.report import Report
 
 
 class Settings(NamedTuple):
-    """What a validation may be told; None: its own choice."""
+    """The options of a validation; None selects its default."""
 
     workers: int = 1
     trials: int | None = None
@@ -44,44 +44,46 @@ class Settings(NamedTuple):
 
 
 class Validation(NamedTuple):
-    """A validation: its title, how it is carried out, and which settings it reads."""
+    """A validation: its title, its entry point, and the settings that it reads."""
 
     title: str
-    carry_out: Callable[[Settings], list[Report]]
+    execute: Callable[[Settings], list[Report]]
     reads: tuple[str, ...] = ()
 
     def run(self, workers: int) -> list[Report]:
-        """Carry it out as it is meant to be, with so many processes."""
-        return self.carry_out(Settings(workers=workers))
+        """Run the validation with its default settings."""
+        return self.execute(Settings(workers=workers))
 
-    def unread(self, settings: Settings) -> tuple[str, ...]:
-        """Return the names of the settings that were given and would change nothing."""
-        given = (name for name in ("trials", "seed", "data") if getattr(settings, name) is not None)
-        return tuple(name for name in given if name not in self.reads)
+    def ignored_settings(self, settings: Settings) -> tuple[str, ...]:
+        """Return the names of the settings that were passed but have no effect."""
+        passed = (
+            name for name in ("trials", "seed", "data") if getattr(settings, name) is not None
+        )
+        return tuple(name for name in passed if name not in self.reads)
 
 
 VALIDATIONS: Final[dict[str, Validation]] = {
     "redis-sentinel": Validation(
         "Redis 7.0 and Sentinel against measured failovers",
-        lambda given: validate_redis_sentinel(
-            given.trials or REDIS_TRIALS,
-            given.data or DATA,
-            seed=given.seed or 0,
-            workers=given.workers,
+        lambda settings: validate_redis_sentinel(
+            settings.trials or REDIS_TRIALS,
+            settings.data or DATA,
+            seed=settings.seed or 0,
+            workers=settings.workers,
         ),
         reads=("trials", "seed", "data"),
     ),
     "mysqlfailover": Validation(
         "mysqlfailover 1.5 and 1.6 against its executed loop",
-        lambda given: validate_mysqlfailover(
-            given.trials or MYSQLFAILOVER_TRIALS, workers=given.workers
+        lambda settings: validate_mysqlfailover(
+            settings.trials or MYSQLFAILOVER_TRIALS, workers=settings.workers
         ),
         reads=("trials",),
     ),
     "patroni": Validation(
         "Patroni 3.0 and 4.1 against measured failures",
-        lambda given: validate_patroni(
-            given.trials or PATRONI_TRIALS, seed=given.seed or 0, workers=given.workers
+        lambda settings: validate_patroni(
+            settings.trials or PATRONI_TRIALS, seed=settings.seed or 0, workers=settings.workers
         ),
         reads=("trials", "seed"),
     ),
@@ -92,71 +94,71 @@ VALIDATIONS: Final[dict[str, Validation]] = {
     ),
     "clients": Validation(
         "Database clients against measured failovers",
-        lambda given: validate_clients(),
+        lambda settings: validate_clients(),
     ),
     "client-advice": Validation(
-        "Clients that take the advice of sengu check",
-        lambda given: validate_client_advice(),
+        "Clients that follow the advice of sengu check",
+        lambda settings: validate_client_advice(),
     ),
     "source-rules": Validation(
-        "What the real programs decide, function by function",
-        lambda given: validate_source_rules(),
+        "Decision rules against the programs' source, function by function",
+        lambda settings: validate_source_rules(),
     ),
     "run-sheets": Validation(
-        "Run-sheets of sengu plan, typed on real servers",
-        lambda given: validate_run_sheets(),
+        "Runbooks of sengu plan, executed on real servers",
+        lambda settings: validate_run_sheets(),
     ),
     "advice": Validation(
-        "What sengu check and tune tell people to write, taken by the real programs",
-        lambda given: validate_advice(),
+        "Settings advised by sengu check and tune, loaded by the real programs",
+        lambda settings: validate_advice(),
     ),
     "exact": Validation(
-        "Reliability models against their exact answers",
-        lambda given: validate_exact(seed=given.seed or 0, workers=given.workers),
+        "Reliability models against their exact solutions",
+        lambda settings: validate_exact(seed=settings.seed or 0, workers=settings.workers),
         reads=("seed",),
     ),
     "engines": Validation(
         "The fast engine against the naive one",
-        lambda given: validate_engines(workers=given.workers),
+        lambda settings: validate_engines(workers=settings.workers),
     ),
     "random-designs": Validation(
-        "Random designs in bad weather",
-        lambda given: validate_random_designs(
-            given.trials or DESIGNS, seed=given.seed or 0, workers=given.workers
+        "Random designs under frequent faults",
+        lambda settings: validate_random_designs(
+            settings.trials or DESIGNS, seed=settings.seed or 0, workers=settings.workers
         ),
         reads=("trials", "seed"),
     ),
     "longest-years": Validation(
-        "The longest year of each design beside the median one",
-        lambda given: validate_longest_years(
-            given.trials or YEARS, seed=given.seed or 0, workers=given.workers
+        "The most expensive year of each design against the median year",
+        lambda settings: validate_longest_years(
+            settings.trials or YEARS, seed=settings.seed or 0, workers=settings.workers
         ),
         reads=("trials", "seed"),
     ),
     "stages": Validation(
-        "Stages of outages against the time down",
-        lambda given: validate_stages(workers=given.workers),
+        "Outage stages against total downtime",
+        lambda settings: validate_stages(workers=settings.workers),
     ),
     "adjusted": Validation(
-        "Adjusted means against the means of other years",
-        lambda given: validate_adjusted(workers=given.workers),
+        "Adjusted means against an independent sample",
+        lambda settings: validate_adjusted(workers=settings.workers),
     ),
     "incident-mode": Validation(
         "Incident mode against whole years",
-        lambda given: validate_incident_mode(workers=given.workers),
+        lambda settings: validate_incident_mode(workers=settings.workers),
     ),
     "splitting": Validation(
         "Splitting against plain runs",
-        lambda given: validate_splitting(workers=given.workers),
+        lambda settings: validate_splitting(workers=settings.workers),
     ),
     "improvements": Validation(
-        "What sengu improve tells first against all changes that there are",
-        lambda given: validate_improvements(workers=given.workers),
+        "The top proposals of sengu improve against an exhaustive search",
+        lambda settings: validate_improvements(workers=settings.workers),
     ),
     "interruptions": Validation(
-        "Studies that are killed and gone on with",
-        lambda given: validate_interruptions(given.trials or INTERRUPTIONS),
+        "Studies that are killed and resumed",
+        lambda settings: validate_interruptions(settings.trials or INTERRUPTIONS),
         reads=("trials",),
     ),
 }
-"""A new validation is added here."""
+"""All validations, by their names on the command line."""

@@ -1,4 +1,4 @@
-"""What a validation says: facts that hold or not, and tables, printed for a reader."""
+"""Validation reports: pass/fail checks and comparison tables."""
 
 from __future__ import annotations
 
@@ -20,11 +20,11 @@ from tests.validation.comparison import (
 )
 
 WIDTH = 140
-"""Columns of the report where the terminal does not say."""
+"""The report width, in columns, when the output is not a terminal."""
 
 
 class Fact(NamedTuple):
-    """Something that was measured as yes or no, or as a share, and whether it is so here."""
+    """A pass/fail check and its description."""
 
     text: str
     holds: bool
@@ -32,7 +32,7 @@ class Fact(NamedTuple):
 
 @dataclass(frozen=True)
 class Report:
-    """One configuration against its measurements."""
+    """The result of validating one configuration."""
 
     title: str
     comparisons: list[Comparison] = field(default_factory=list)
@@ -41,9 +41,13 @@ class Report:
 
     @property
     def missed(self) -> list[str]:
-        """What is off, in words; misses inside the sampling error are left out."""
-        rows = [one.sampling_error() for one in self.comparisons if one.verdict == "MISS"]
-        rows += [one.sentence() for one in self.figures if one.verdict == "MISS"]
+        """Descriptions of the failures, excluding misses within sampling error."""
+        rows = [
+            comparison.sampling_error()
+            for comparison in self.comparisons
+            if comparison.verdict == "MISS"
+        ]
+        rows += [figure.sentence() for figure in self.figures if figure.verdict == "MISS"]
         return rows + [fact.text for fact in self.facts if not fact.holds]
 
     def render(self) -> RenderableType:
@@ -56,10 +60,17 @@ class Report:
         parts += [
             f"  {'ok  ' if fact.holds else 'MISS'}  {escape(fact.text)}" for fact in self.facts
         ]
-        unsure = [one for one in self.comparisons if one.verdict in ("sample", "MISS")]
-        if unsure:
-            parts.append("  The measured quantiles are known to these 99 % intervals:")
-            parts += [f"    {one.verdict:6}  {one.sampling_error()}" for one in unsure]
+        deviating = [
+            comparison
+            for comparison in self.comparisons
+            if comparison.verdict in ("sample", "MISS")
+        ]
+        if deviating:
+            parts.append("  99 % confidence intervals of the measured quantiles:")
+            parts += [
+                f"    {comparison.verdict:6}  {comparison.sampling_error()}"
+                for comparison in deviating
+            ]
         return Group(*parts, "")
 
 
@@ -69,38 +80,40 @@ def _table(comparisons: Sequence[Comparison]) -> Table:
         table.add_column(name, justify="left" if name == "milestone" else "right", no_wrap=True)
     for name in ("d median", "d p90", "KS", ""):
         table.add_column(name, justify="right", no_wrap=True)
-    for one in comparisons:
-        table.add_row(*_cells(one))
+    for comparison in comparisons:
+        table.add_row(*_cells(comparison))
     return table
 
 
-def _cells(one: Comparison) -> list[str]:
-    def shown(values: Sequence[float]) -> list[str]:
+def _cells(comparison: Comparison) -> list[str]:
+    def format_quantiles(values: Sequence[float]) -> list[str]:
         if not values:
             return ["-"] * 3
-        digits = 0 if one.counts_writes else 3
+        digits = 0 if comparison.counts_writes else 3
         return [f"{value:.{digits}f}" for value in quantiles(values)]
 
-    offs = ["-", "-"]
-    if one.real and one.simulated:
-        scale, unit = (1.0, "") if one.counts_writes else (1000.0, " ms")
-        offs = [f"{scale * off:+.0f}{unit}" for off in (one.median_off, one.p90_off)]
-    real, simulated = shown(one.real), shown(one.simulated)
-    counts = [str(len(one.real)), str(len(one.simulated))]
+    differences = ["-", "-"]
+    if comparison.real and comparison.simulated:
+        scale, unit = (1.0, "") if comparison.counts_writes else (1000.0, " ms")
+        differences = [
+            f"{scale * off:+.0f}{unit}" for off in (comparison.median_off, comparison.p90_off)
+        ]
+    real, simulated = format_quantiles(comparison.real), format_quantiles(comparison.simulated)
+    counts = [str(len(comparison.real)), str(len(comparison.simulated))]
     return [
-        one.column,
+        comparison.column,
         counts[0],
         *real,
         counts[1],
         *simulated,
-        *offs,
-        f"{one.distance:.2f}",
-        one.verdict,
+        *differences,
+        f"{comparison.distance:.2f}",
+        comparison.verdict,
     ]
 
 
 def print_reports(reports: Sequence[Report], console: Console) -> None:
-    """Print all reports, then what is off."""
+    """Print all reports, a summary, and the failures."""
     for report in reports:
         console.print(report.render(), soft_wrap=True, highlight=False)
     console.print(_summary(reports), soft_wrap=True, highlight=False)
@@ -112,23 +125,36 @@ def print_reports(reports: Sequence[Report], console: Console) -> None:
 
 
 def _summary(reports: Sequence[Report]) -> str:
-    """Return what was judged, by which rule, and how it came out."""
+    """Return the number of verdicts of each kind, and the tolerance applied."""
     parts = []
-    rows = [one.verdict for report in reports for one in report.comparisons if one.judged]
+    rows = [
+        comparison.verdict
+        for report in reports
+        for comparison in report.comparisons
+        if comparison.judged
+    ]
     if rows:
-        parts.append(f"{len(rows)} milestones judged ({_rule(reports)}): {_counted(rows)}")
-    figures = [one.verdict for report in reports for one in report.figures if one.judged]
+        parts.append(
+            f"{len(rows)} milestones judged ({_describe_tolerance(reports)}): "
+            f"{_count_verdicts(rows)}"
+        )
+    figures = [figure.verdict for report in reports for figure in report.figures if figure.judged]
     if figures:
-        parts.append(f"{len(figures)} figures judged: {_counted(figures)}")
+        parts.append(f"{len(figures)} figures judged: {_count_verdicts(figures)}")
     facts = [fact for report in reports for fact in report.facts]
     if facts:
-        parts.append(f"{sum(fact.holds for fact in facts)} of {len(facts)} facts hold")
+        parts.append(f"{sum(fact.holds for fact in facts)} of {len(facts)} checks pass")
     return "; ".join(parts) + "."
 
 
-def _rule(reports: Sequence[Report]) -> str:
-    """Return how far medians and 90th percentiles may be off."""
-    rules = {one.tolerance for report in reports for one in report.comparisons if one.judged}
+def _describe_tolerance(reports: Sequence[Report]) -> str:
+    """Describe the tolerance for medians and 90th percentiles."""
+    rules = {
+        comparison.tolerance
+        for report in reports
+        for comparison in report.comparisons
+        if comparison.judged
+    }
     times = next((rule for rule in rules if rule is not None and rule.median_s < 1.0), None)
     if times is None:
         return (
@@ -141,7 +167,7 @@ def _rule(reports: Sequence[Report]) -> str:
     )
 
 
-def _counted(verdicts: Sequence[str]) -> str:
+def _count_verdicts(verdicts: Sequence[str]) -> str:
     return (
         f"{verdicts.count('ok')} ok, {verdicts.count('sample')} off by no more than the sampling "
         f"error of the measured trials, {verdicts.count('MISS')} missed"

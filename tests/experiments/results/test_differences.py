@@ -11,8 +11,8 @@ from hypothesis import strategies as st
 
 from sengu.experiments.results.statistics.differences import difference
 from tests.support.parameters import one_in
-from tests.validation.coverage.differences import Asked, measure
-from tests.validation.coverage.downtime import CONFIDENCE, LEAST
+from tests.validation.coverage.differences import Scenario, measure
+from tests.validation.coverage.downtime import CONFIDENCE, MIN_COVERAGE
 
 SAMPLES = 400
 # A smaller one that is not 0 may be 0 in another unit: floating point ends at 5e-324.
@@ -27,11 +27,11 @@ def test_the_interval_holds_the_difference(
     first: float, second: float, law: str, years: int
 ) -> None:
     """A comparison would call the wrong design better more often than it says."""
-    found = measure(Asked(first, second, law, years), SAMPLES)
+    found = measure(Scenario(first, second, law, years), SAMPLES)
     error = math.sqrt(CONFIDENCE * (1 - CONFIDENCE) / SAMPLES)
-    assert found.holds >= LEAST - 2 * error
+    assert found.coverage >= MIN_COVERAGE - 2 * error
     if law != "exponential" and first != second:
-        assert found.hall < LEAST - 2 * error
+        assert found.hall < MIN_COVERAGE - 2 * error
 
 
 def test_a_design_that_has_not_met_its_rare_outage_is_not_surely_better() -> None:

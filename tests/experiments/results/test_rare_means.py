@@ -17,8 +17,8 @@ from sengu.experiments.results.statistics.rates import poisson_rate
 from tests.support.parameters import one_in
 from tests.validation.coverage.downtime import (
     CONFIDENCE,
-    LEAST,
     LOG_SDS,
+    MIN_COVERAGE,
     Cell,
     bounds,
     draw,
@@ -56,7 +56,7 @@ def test_downtime_interval_holds_the_truth(
 ) -> None:
     """Reviews would rest on intervals that miss more often than they say, on the bad side."""
     found = measure(Cell(unavailability, outage, years, law), samples=1000)
-    assert found.holds >= LEAST - 2 * found.error
+    assert found.coverage >= MIN_COVERAGE - 2 * found.error
     # Whatever is too short lies below the truth: the lower bound alone keeps half the promise.
     assert found.above <= (1 - CONFIDENCE) / 2 + 2 * found.error
 
@@ -65,7 +65,7 @@ def test_downtime_interval_holds_the_truth(
 def test_hall_is_not_enough_for_rare_outages(log_sd: str) -> None:
     """The more complicated interval would have no reason to be."""
     found = measure(Cell(1e-6, "10 min", 100, log_sd), samples=1000)
-    assert found.hall < 0.9 < LEAST <= found.holds
+    assert found.hall < 0.9 < MIN_COVERAGE <= found.coverage
 
 
 def test_the_grid_reaches_from_many_outages_to_none() -> None:

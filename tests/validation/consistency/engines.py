@@ -1,9 +1,9 @@
-"""Does the fast engine tell the same story as the naive one? Runs worlds under both and compares.
+"""Differential test of the fast and audit engines against the naive engine.
 
-The naive engine comes by at every tick, so a guard that reads what is not observable shows as a
-line that differs; of a Sentinel's timer also one that forgets a case. The audit engine looks for
-the same mistakes from inside. Faults are made far more frequent than any real profile has them,
-because what breaks an engine is faults that overlap.
+The naive engine visits every tick, so a guard that reads unobservable state, or a Sentinel timer
+that misses a case, produces a different trace. The audit engine detects the same mistakes
+internally. Fault rates are far above those of any real profile, because engine bugs show when
+faults overlap.
 """
 
 from __future__ import annotations
@@ -29,52 +29,52 @@ from tests.validation.report import Fact, Report
 
 LINES_OF_CONTEXT: Final = 6
 COST_COLUMN: Final = "kernel_events"
-"""The one result in which engines are meant to differ."""
+"""The only result column in which engines may differ."""
 
 
 @dataclass(frozen=True, slots=True)
 class Hastened(SamplingMixin):
-    """A law whose every draw is that of another law divided by ``factor``."""
+    """A distribution whose samples are those of another, divided by ``factor``."""
 
-    law: Distribution
+    distribution: Distribution
     factor: float
 
     @property
     def mean_s(self) -> float:
         """The mean in seconds."""
-        return self.law.mean_s / self.factor
+        return self.distribution.mean_s / self.factor
 
     @property
     def median_s(self) -> float:
         """The median in seconds."""
-        return self.law.median_s / self.factor
+        return self.distribution.median_s / self.factor
 
     def cdf(self, x_s: float) -> float:
-        return self.law.cdf(x_s * self.factor)
+        return self.distribution.cdf(x_s * self.factor)
 
     def quantile(self, u: float) -> float:
-        return self.law.quantile(u) / self.factor
+        return self.distribution.quantile(u) / self.factor
 
     def mean_residual_s(self, age_s: float) -> float:
-        return self.law.mean_residual_s(age_s * self.factor) / self.factor
+        return self.distribution.mean_residual_s(age_s * self.factor) / self.factor
 
     def residual_at(self, u: float, v: float) -> float:
-        return self.law.residual_at(u, v) / self.factor
+        return self.distribution.residual_at(u, v) / self.factor
 
     def sample_ns(self, stream: Stream) -> int:
-        # Of the law itself, not of its quantile: a replayed trace draws in its own order.
-        return round(self.law.sample_ns(stream) / self.factor)
+        # Sample the wrapped distribution, not its quantile: a replayed trace has its own order.
+        return round(self.distribution.sample_ns(stream) / self.factor)
 
     def first_residual_ns(self, stream: Stream) -> int:
-        return round(self.law.first_residual_ns(stream) / self.factor)
+        return round(self.distribution.first_residual_ns(stream) / self.factor)
 
 
 def stress(profile: ProfileSpec, factor: float) -> ProfileSpec:
-    """Return the profile with every fault's rate multiplied by ``factor``; durations stay."""
+    """Return the profile with all fault rates multiplied by ``factor``; durations are unchanged."""
     if factor <= 0:
-        raise ValueError(f"a rate is multiplied by a positive factor, not by {factor}")
+        raise ValueError(f"factor must be positive, not {factor}")
     faults = {
-        # What comes with a boot comes as much more often as boots do.
+        # Faults that are triggered by a boot scale with the boot rate.
         cause: fault
         if fault.every is None
         else fault.model_copy(update={"every": Hastened(fault.every, factor)})
@@ -86,7 +86,7 @@ def stress(profile: ProfileSpec, factor: float) -> ProfileSpec:
 def stressed_order(
     design: str, profile: str, replication: int, *, factor: float, horizon_s: float, seed: int = 0
 ) -> RunOrder:
-    """Return the order to run a design of the program under one of its profiles, under stress."""
+    """Return a run of a built-in design under a built-in profile with multiplied fault rates."""
     return RunOrder(
         design,
         design_of(design),
@@ -100,7 +100,7 @@ def stressed_order(
 
 @dataclass(frozen=True)
 class Comparison:
-    """What came of one order under several engines; ``difference`` is None if they agree."""
+    """The result of one run under several engines; ``difference`` is None if they agree."""
 
     order: RunOrder
     lines: int
@@ -111,9 +111,8 @@ class Comparison:
 def compare_engines(order: RunOrder, engines: Sequence[Engine] = ("fast", "audit")) -> Comparison:
     """Run ``order`` under the naive engine and under ``engines``; stop at the first difference.
 
-    Traces are compared line for line and, if they are equal, the rows of results. Raises what the
-    model raises; :class:`~sengu.sim.engine.AuditError` means that the audit engine has found a
-    sleeper which should have woken.
+    Compares the traces line by line and then the result rows. Model exceptions propagate;
+    :class:`~sengu.sim.engine.AuditError` means that the audit engine found a missed wake-up.
     """
     oracle = simulate(replace(order, engine="naive"), traced=True)
     expected = [str(record) for record in oracle.trace]
@@ -128,18 +127,18 @@ def compare_engines(order: RunOrder, engines: Sequence[Engine] = ("fast", "audit
     return Comparison(order, len(expected), faults, difference)
 
 
-def first_difference(expected: Sequence[str], found: Sequence[str], engine: str) -> str | None:
+def first_difference(expected: Sequence[str], actual: Sequence[str], engine: str) -> str | None:
     """Return the first line that differs from the naive trace, with context; None if none does."""
-    for number, (line, other) in enumerate(zip_longest(expected, found), start=1):
+    for number, (line, other) in enumerate(zip_longest(expected, actual), start=1):
         if line != other:
             first = max(0, number - 1 - LINES_OF_CONTEXT)
             last = number + LINES_OF_CONTEXT
             return "\n".join(
                 (
-                    f"line {number} differs ({len(expected)} naive, {len(found)} {engine})",
-                    *(f"  both    {same}" for same in expected[first : number - 1]),
-                    *(f"  naive   {own}" for own in expected[number - 1 : last]),
-                    *(f"  {engine:<7} {own}" for own in found[number - 1 : last]),
+                    f"line {number} differs ({len(expected)} naive, {len(actual)} {engine})",
+                    *(f"  both    {text}" for text in expected[first : number - 1]),
+                    *(f"  naive   {text}" for text in expected[number - 1 : last]),
+                    *(f"  {engine:<7} {text}" for text in actual[number - 1 : last]),
                 )
             )
     return None
@@ -150,12 +149,12 @@ def _first_differing_row(oracle: RunRecord, other: RunRecord, engine: str) -> st
     rows, others = _result_rows(oracle), _result_rows(other)
     if len(rows) != len(others):
         return f"the traces agree, but naive has {len(rows)} rows, {engine} {len(others)}"
-    for number, (row, found) in enumerate(zip(rows, others, strict=True)):
-        for column in sorted({*row, *found} - {COST_COLUMN}):
-            if row.get(column) != found.get(column):
+    for number, (row, actual) in enumerate(zip(rows, others, strict=True)):
+        for column in sorted({*row, *actual} - {COST_COLUMN}):
+            if row.get(column) != actual.get(column):
                 return (
                     f"the traces agree, but row {number} of the results has {column} = "
-                    f"{row.get(column)!r} naive, {found.get(column)!r} {engine}"
+                    f"{row.get(column)!r} naive, {actual.get(column)!r} {engine}"
                 )
     return None
 
@@ -164,8 +163,8 @@ def _result_rows(record: RunRecord) -> list[Row]:
     return [row for rows in record.rows.values() for row in rows]
 
 
-def command_of(order: RunOrder) -> str:
-    """Return what an order was, in one line, so that it can be run again."""
+def describe_run(order: RunOrder) -> str:
+    """Describe a run in one line, with all that is needed to repeat it."""
     return (
         f"{order.design_name} under {order.profile_name}, seed {order.seed}, "
         f"replication {order.replication}, {order.horizon_ns / 1e9:g} s"
@@ -175,25 +174,25 @@ def command_of(order: RunOrder) -> str:
 RUNS_PER_DESIGN: Final = 25
 PROFILE: Final = "cloud-2015"
 
-# Rates raised 500-fold for half an hour: faults one by one. 8,000-fold for a quarter: faults that
-# overlap, some thirty at a time in the talk's design.
+# Rate factor and horizon. At 500 times the rates, faults occur one at a time. At 8,000 times they
+# overlap, about thirty at once in the talk's design.
 _STORMS: Final = ((8000.0, 900.0), (8000.0, 900.0), (2000.0, 1500.0), (500.0, 1800.0))
 
 
 def validate_engines(*, workers: int) -> list[Report]:
-    """Compare naive, fast and audit on 25 runs of each design; one report."""
+    """Compare the naive, fast and audit engines on 25 runs of each design."""
     orders = list(_orders())
     with process_pool(workers) as pool:
         comparisons = list(map_in_order(pool, compare_engines, orders))
-    differing = [one for one in comparisons if one.difference is not None]
-    lines = sum(one.lines for one in comparisons)
-    faults = sum(one.faults for one in comparisons)
-    designs = len({one.order.design_name for one in comparisons})
+    differing = [comparison for comparison in comparisons if comparison.difference is not None]
+    lines = sum(comparison.lines for comparison in comparisons)
+    faults = sum(comparison.faults for comparison in comparisons)
+    designs = len({comparison.order.design_name for comparison in comparisons})
     text = (
         f"{len(differing)} of {len(comparisons)} runs of {designs} designs differ "
         f"({faults} faults, {lines} lines of trace each under naive, fast and audit)"
     )
-    facts = [Fact(text, not differing), *(_shown(one) for one in differing)]
+    facts = [Fact(text, not differing), *(_difference_fact(comparison) for comparison in differing)]
     return [Report("Naive, fast and audit engine, line for line", facts=facts)]
 
 
@@ -203,5 +202,5 @@ def _orders() -> Iterator[RunOrder]:
         yield stressed_order(design, PROFILE, replication, factor=factor, horizon_s=horizon_s)
 
 
-def _shown(comparison: Comparison) -> Fact:
-    return Fact(f"{command_of(comparison.order)}\n{comparison.difference}", holds=False)
+def _difference_fact(comparison: Comparison) -> Fact:
+    return Fact(f"{describe_run(comparison.order)}\n{comparison.difference}", holds=False)

@@ -1,16 +1,16 @@
-"""Incident mode against whole years: their means must agree, and what it gains is measured.
+"""Validate incident mode against whole simulated years, and measure its efficiency gain.
 
-Gain: how many times smaller the variance is for the same CPU time. A study can be lucky: it tells a
-small error where it has not met an incident that weighs much. So several are made of each metric,
-and the gain is told from the mean of their variances, beside the smallest and the largest error.
+The gain is the variance reduction at equal CPU time. A study that misses a heavily weighted
+incident underestimates its error, so each metric gets several studies. The gain uses the mean of
+their variances, and the report shows the smallest and largest error.
 
-Whole years can be lucky, too: how much they vary may be decided by an outage of days that one in
-ten thousand has. Incidents, which are forced, know of it. So there are two gains: against how much
-years vary as incidents tell, and against how much those vary that were simulated. Beside them
-stands what could be gained at best (``Estimate.best_factor``).
+Whole years can underestimate their variance too, since an outage of days in one year of ten
+thousand may dominate it. Forced incidents do include such outages. The report therefore has two
+gains: relative to the annual variance that incidents estimate, and relative to that of the
+simulated years. It also shows the best possible gain (``Estimate.best_factor``).
 
-For the same reason incidents are judged in two halves. The large ones, of which incident mode lets
-expect a handful in the years, by how many there were; all others by what they have brought.
+For the same reason, incidents are compared in two groups. Large ones, of which only a handful are
+expected in the simulated years, are compared by count, and the rest by their total.
 """
 
 from __future__ import annotations
@@ -43,13 +43,13 @@ from tests.support.shipped_specs import design_of, profile_of
 from tests.validation.report import Fact, Report
 
 _LARGE: Final = 5.0
-"""Chosen: so many large incidents are to be expected in the years."""
+"""Chosen: the number of large incidents expected in the simulated years."""
 
 
 class Years(NamedTuple):
-    """What each year has brought of a metric, in the unit of its column, and each of its incidents.
+    """A metric's value in each year and in each incident, in the unit of its column.
 
-    ``year``: the number of each incident's year. Of some metrics incidents are not told apart.
+    ``year`` is the index of each incident's year. Some metrics have no per-incident values.
     """
 
     values: NDArray[np.float64]
@@ -58,17 +58,18 @@ class Years(NamedTuple):
 
     @property
     def variance(self) -> float:
-        """The variance of their mean, as far as they have seen it."""
+        """The sample variance of the mean over years."""
         return float(self.values.var(ddof=1)) / self.values.size
 
 
 class Agreement(NamedTuple):
-    """How incident mode and whole years agree.
+    """The agreement between incident mode and whole years.
 
-    ``limit``: a large incident brings more, in the unit of the metric's column. ``expected`` and
-    ``seen``: so many of them in the years, and ``chance`` of a number that is as far off.
-    ``errors``: by how many standard errors the mean of incident mode is above that of the years,
-    both without them.
+    Attributes:
+        limit: the threshold for a large incident, in the unit of the metric's column.
+        expected, seen: the expected and observed number of large incidents in the years.
+        chance: the two-sided p-value of that count.
+        errors: the z-score of incident mode's mean against the years', without large incidents.
     """
 
     limit: float
@@ -79,54 +80,58 @@ class Agreement(NamedTuple):
 
 
 def read_years(study: Path, metric: Metric) -> Years:
-    """The years of a study of one design under one profile."""
+    """Read the years of a study of one design under one profile."""
     runs = read_columns(study, "runs", [metric.column])
     values = runs[metric.column].to_numpy(dtype=np.float64)
     if metric.column not in {column.name for column in TABLES["incidents"]}:
         return Years(values, np.zeros(0), np.zeros(0, dtype=np.int64))
     incidents = read_columns(study, "incidents", ["replication", metric.column])
-    rank_by_harm = incidents[metric.column].to_numpy(dtype=np.float64)
-    return Years(values, rank_by_harm, incidents["replication"].to_numpy(dtype=np.int64))
+    per_incident = incidents[metric.column].to_numpy(dtype=np.float64)
+    return Years(values, per_incident, incidents["replication"].to_numpy(dtype=np.int64))
 
 
 def agreement(studies: Sequence[IncidentStudy], years: Years) -> Agreement:
-    """Hold studies of the same order, but for their seeds, against whole years."""
+    """Compare studies that differ only in their seeds with whole years."""
     size = years.values.size
     values = np.concatenate([study.values for study in studies])
-    a_year = np.concatenate([study.a_year for study in studies]) / len(studies)
-    limit = _limit(values, a_year * size) if years.incidents.size else math.inf
+    per_year = np.concatenate([study.a_year for study in studies]) / len(studies)
+    limit = _large_threshold(values, per_year * size) if years.incidents.size else math.inf
     large = values > limit
-    seen, expected = int((years.incidents > limit).sum()), float(a_year[large].sum()) * size
-    by_chance = stats.poisson(expected)
-    chance = min(1.0, 2 * min(float(by_chance.cdf(seen)), float(by_chance.sf(seen - 1))))
-
-    rank_by_harm = (a_year * values)[large]
-    mean = (
-        float(np.mean([study.estimate.interval.estimate for study in studies])) - rank_by_harm.sum()
+    seen, expected = int((years.incidents > limit).sum()), float(per_year[large].sum()) * size
+    count_distribution = stats.poisson(expected)
+    chance = min(
+        1.0, 2 * min(float(count_distribution.cdf(seen)), float(count_distribution.sf(seen - 1)))
     )
-    square = float(np.mean([study.estimate.standard_error**2 for study in studies])) / len(studies)
-    others = _without(years, limit)
-    error = math.sqrt(square + float((rank_by_harm**2).sum()) + others.variance)
-    off = mean - float(others.values.mean())
-    return Agreement(limit, expected, seen, chance, off / error if error else 0.0)
+
+    large_terms = (per_year * values)[large]
+    mean = (
+        float(np.mean([study.estimate.interval.estimate for study in studies])) - large_terms.sum()
+    )
+    mean_variance = float(np.mean([study.estimate.standard_error**2 for study in studies])) / len(
+        studies
+    )
+    others = _without_large(years, limit)
+    error = math.sqrt(mean_variance + float((large_terms**2).sum()) + others.variance)
+    difference = mean - float(others.values.mean())
+    return Agreement(limit, expected, seen, chance, difference / error if error else 0.0)
 
 
-def _limit(values: NDArray[np.float64], expected: NDArray[np.float64]) -> float:
-    """What the large incidents bring more than; ``expected``: how many like each in the years."""
-    falling = np.argsort(-values, kind="stable")
-    place = int(np.searchsorted(np.cumsum(expected[falling]), _LARGE))
-    return float(values[falling[min(place, values.size - 1)]])
+def _large_threshold(values: NDArray[np.float64], expected: NDArray[np.float64]) -> float:
+    """Return the threshold for large incidents, given each incident's expected count."""
+    descending = np.argsort(-values, kind="stable")
+    index = int(np.searchsorted(np.cumsum(expected[descending]), _LARGE))
+    return float(values[descending[min(index, values.size - 1)]])
 
 
-def _without(years: Years, limit: float) -> Years:
-    """The same years, less their incidents that brought more than the limit."""
+def _without_large(years: Years, limit: float) -> Years:
+    """Return the years without their incidents above the limit."""
     large = years.incidents > limit
-    taken = np.bincount(years.year[large], years.incidents[large], minlength=years.values.size)
-    return Years(years.values - taken, years.incidents[~large], years.year[~large])
+    removed = np.bincount(years.year[large], years.incidents[large], minlength=years.values.size)
+    return Years(years.values - removed, years.incidents[~large], years.year[~large])
 
 
 class Case(NamedTuple):
-    """A design under a profile: years as simulated, incidents of a study, the metrics' words."""
+    """A design and profile, the years to simulate, the incidents per study, and the metrics."""
 
     design: str
     profile: str
@@ -146,17 +151,17 @@ CASES: Final = (
 )
 
 STUDIES: Final = 4
-"""Of each metric."""
+"""The number of studies per metric."""
 
-MOST_ERRORS: Final = 3.0
-"""Twelve differences are judged: by chance one in thirty reports has one beyond 3 errors."""
+MAX_Z: Final = 3.0
+"""The limit on z. With twelve differences, one report in thirty exceeds it by chance."""
 
-LEAST_CHANCE: Final = 0.0027
-"""Of the number of large incidents in the years: as of a difference of 3 errors."""
+MIN_P_VALUE: Final = 0.0027
+"""The minimum p-value of the count of large incidents; equivalent to z = 3."""
 
 
 def validate_incident_mode(*, share: float = 1.0, workers: int = 1) -> list[Report]:
-    """Simulate all cases, each for a ``share`` of its years and incidents; a report for each."""
+    """Simulate a ``share`` of each case's years and incidents; return one report per case."""
     return [_report(case, share, workers) for case in CASES]
 
 
@@ -165,22 +170,22 @@ def _report(case: Case, share: float, workers: int) -> Report:
     years = max(30, round(share * case.years))
     point = StudyPoint(case.design, design, case.profile, profile)
     metrics = [metric for metric in ESTIMATED if metric.word in case.words]
-    begun_s = _cpu_s()
-    with TemporaryDirectory(prefix="sengu-incident-mode-") as place:
-        run_study(Study((point,), years, seed=1), Execution(workers), directory=Path(place))
-        spent_s = _cpu_s() - begun_s
-        found = [read_years(Path(place), metric) for metric in metrics]
+    started_s = _cpu_s()
+    with TemporaryDirectory(prefix="sengu-incident-mode-") as temporary:
+        run_study(Study((point,), years, seed=1), Execution(workers), directory=Path(temporary))
+        spent_s = _cpu_s() - started_s
+        years_by_metric = [read_years(Path(temporary), metric) for metric in metrics]
     facts = []
     incidents = round(share * case.incidents)
-    for metric, years_of_it in zip(metrics, found, strict=True):
+    for metric, metric_years in zip(metrics, years_by_metric, strict=True):
         order = IncidentOrder(case.design, design, case.profile, profile, incidents, metric)
-        begun_s = _cpu_s()
+        started_s = _cpu_s()
         with worker_map(workers) as map_over:
             studies = [
                 run_incident_study(replace(order, seed=2 + number), map_over)
                 for number in range(STUDIES)
             ]
-        facts.append(_judged(studies, years_of_it, spent_s * STUDIES / (_cpu_s() - begun_s)))
+        facts.append(_compare(studies, metric_years, spent_s * STUDIES / (_cpu_s() - started_s)))
     title = (
         f"{case.design} under {case.profile}: {years:,} years, "
         f"{STUDIES} studies of {incidents:,} incidents a metric"
@@ -189,38 +194,40 @@ def _report(case: Case, share: float, workers: int) -> Report:
 
 
 def _cpu_s() -> float:
-    """CPU time of this process and of its finished children, s."""
+    """Return the CPU seconds of this process and its finished children."""
     return sum(os.times()[:4])
 
 
-def _judged(studies: Sequence[IncidentStudy], years: Years, cpu_ratio: float) -> Fact:
-    """The two means, how they agree, and the gain; ``cpu_ratio``: of the years to one study."""
-    metric, found = studies[0].order.metric, agreement(studies, years)
+def _compare(studies: Sequence[IncidentStudy], years: Years, cpu_ratio: float) -> Fact:
+    """Compare the two means and report the gain; ``cpu_ratio`` is the years' CPU over a study's."""
+    metric, result = studies[0].order.metric, agreement(studies, years)
     errors = [study.estimate.standard_error for study in studies]
     estimate = float(np.mean([study.estimate.interval.estimate for study in studies]))
-    square = float(np.mean(np.square(errors)))
-    # A study that has met an outage of weeks tells many times as much as the others.
-    varies = float(np.median([study.estimate.year_variance for study in studies]))
+    mean_variance = float(np.mean(np.mean_variance(errors)))
+    # Use the median: a study that includes an outage of weeks estimates a far larger variance.
+    year_variance = float(np.median([study.estimate.year_variance for study in studies]))
     gain, seen = (
-        short_number(variance / square * cpu_ratio) if square else "-"
-        for variance in (varies / years.values.size, years.variance)
+        short_number(variance / mean_variance * cpu_ratio) if mean_variance else "-"
+        for variance in (year_variance / years.values.size, years.variance)
     )
     at_best = float(np.median([study.estimate.best_factor for study in studies]))
-    least, most, limit = (
-        short_number(each / metric.scale) for each in (min(errors), max(errors), found.limit)
+    min_error, max_error, limit = (
+        short_number(value / metric.scale) for value in (min(errors), max(errors), result.limit)
     )
     large = (
-        f" without incidents of over {limit}, {found.seen} in these years where "
-        f"{found.expected:.1f} were to be expected"
+        f" without incidents of over {limit}, {result.seen} in these years where "
+        f"{result.expected:.1f} were expected"
     )
     return Fact(
         f"{metric.label}: {_scaled(float(years.values.mean()), years.variance**0.5, metric)} by "
-        f"years, {_scaled(estimate, math.sqrt(square / len(studies)), metric)} by incidents (a "
-        f"study: +- {least} to {most}), z {found.errors:+.1f}{large if found.expected else ''}; "
-        f"variance {gain} x smaller for the same CPU time ({seen} x, did all years vary as "
-        f"these; {short_number(at_best)} x for as many events if faults were chosen best, "
-        "alike in all states)",
-        abs(found.errors) < MOST_ERRORS and found.chance > LEAST_CHANCE,
+        f"years, {_scaled(estimate, math.sqrt(mean_variance / len(studies)), metric)} by "
+        f"incidents (a "
+        f"study: +- {min_error} to {max_error}), z {result.errors:+.1f}"
+        f"{large if result.expected else ''}; "
+        f"variance {gain} x smaller for the same CPU time ({seen} x by the variance of these "
+        f"years; {short_number(at_best)} x for as many events with the best state-independent "
+        "choice of faults)",
+        abs(result.errors) < MAX_Z and result.chance > MIN_P_VALUE,
     )
 
 

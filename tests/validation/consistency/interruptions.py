@@ -1,9 +1,8 @@
-"""Studies that are killed at random moments, or whose chunk files are damaged, and gone on with.
+"""Kill studies at random moments, damage some chunk files, and resume them.
 
-Each trial begins a study as a user does, kills the command (SIGKILL, as a power cut or the kernel
-out of memory) at a moment drawn uniformly over the time that the whole study takes, and goes on
-with what it left, with other workers and other chunks. The tables must be those of the study that
-nobody disturbed, byte for byte.
+Each trial starts a study from the command line and sends it SIGKILL, as the OOM killer or a power
+failure would, at a time drawn uniformly over the study's duration. It then resumes with other
+workers and another chunk size. The tables must match those of an uninterrupted study byte for byte.
 """
 
 from __future__ import annotations
@@ -36,125 +35,131 @@ WORKERS: Final[tuple[tuple[str, ...], ...]] = (
     ("--workers", "2"),
     ("--dask", "local", "--workers", "2"),
 )
-"""How studies are begun and gone on with, in turn."""
+"""The worker options with which studies are started and resumed, in rotation."""
 
 
 class Outcome(NamedTuple):
-    """What became of a trial.
+    """The outcome of one trial.
 
-    ``kept``: the runs that were there after it was killed; None: it had finished, or it was killed
-    before it had begun to write. ``damaged``: the chunk file that was cut afterwards, if one was.
+    ``saved_runs``: the runs on disk after the kill; None if the study had finished or had not begun
+    to write. ``damaged``: whether a chunk file was then truncated.
     """
 
-    begun: str
+    started: str
     resumed: str
     killed_after_s: float
-    kept: int | None
+    saved_runs: int | None
     damaged: bool
-    same: bool
-    told: str
+    identical: bool
+    error_output: str
 
     @property
     def sentence(self) -> str:
-        """The trial in words."""
-        what = "nothing to go on with" if self.kept is None else f"{self.kept} runs kept"
-        cut = ", one file of them cut" if self.damaged else ""
-        end = "the same bytes" if self.same else f"OTHER BYTES: {self.told}"
+        """A one-line description of the trial."""
+        progress = (
+            "nothing to resume" if self.saved_runs is None else f"{self.saved_runs} runs kept"
+        )
+        damage = ", one chunk file truncated" if self.damaged else ""
+        end = "identical tables" if self.identical else f"DIFFERENT TABLES: {self.error_output}"
         return (
-            f"{self.begun}: killed after {self.killed_after_s:.2f} s, {what}{cut}; "
+            f"{self.started}: killed after {self.killed_after_s:.2f} s, {progress}{damage}; "
             f"{self.resumed}: {end}"
         )
 
 
 @dataclass(frozen=True)
-class _Whole:
-    """The study that nobody disturbed: the bytes of its tables and the time that it took, s."""
+class _Reference:
+    """The tables and the duration of an uninterrupted study."""
 
     tables: tuple[bytes, ...]
     took_s: float
 
 
 def validate_interruptions(trials: int = TRIALS) -> list[Report]:
-    """Kill that many studies at random moments and go on with them; one report."""
-    with TemporaryDirectory(prefix="sengu-interruptions-") as place:
-        whole = {words: _undisturbed(Path(place), words) for words in WORKERS}
-        tables = {one.tables for one in whole.values()}
+    """Kill and resume ``trials`` studies, and return one report."""
+    with TemporaryDirectory(prefix="sengu-interruptions-") as directory:
+        references = {
+            arguments: _run_reference(Path(directory), arguments) for arguments in WORKERS
+        }
+        tables = {reference.tables for reference in references.values()}
         if len(tables) != 1:
-            fact = Fact("1 worker, 2 workers and Dask make the same bytes", holds=False)
+            fact = Fact("1 worker, 2 workers and Dask write identical tables", holds=False)
             return [Report(_TITLE, facts=[fact])]
-        outcomes = list(_outcomes(Path(place), whole, trials))
+        outcomes = list(_outcomes(Path(directory), references, trials))
     return [Report(_TITLE, facts=_facts(outcomes))]
 
 
-_TITLE: Final = "Studies killed at random moments and gone on with"
+_TITLE: Final = "Studies killed at random moments and resumed"
 
 
 def _facts(outcomes: Sequence[Outcome]) -> list[Fact]:
-    went_on = [one for one in outcomes if one.kept is not None]
-    damaged = [one for one in outcomes if one.damaged]
-    same = sum(one.same for one in outcomes)
-    begun = ", ".join(" ".join(words) for words in WORKERS)
+    in_progress = [outcome for outcome in outcomes if outcome.saved_runs is not None]
+    damaged = [outcome for outcome in outcomes if outcome.damaged]
+    identical = sum(outcome.identical for outcome in outcomes)
+    started = ", ".join(" ".join(arguments) for arguments in WORKERS)
     return [
-        Fact(f"undisturbed, each of ({begun}) makes the same bytes", holds=True),
+        Fact(f"without interruption, each of ({started}) writes identical tables", holds=True),
         Fact(
-            f"{same} of {len(outcomes)} studies that were killed end with the same bytes "
-            f"({len(went_on)} had begun and not finished; with {len(damaged)} of them a chunk file "
-            "was cut too)",
-            same == len(outcomes),
+            f"{identical} of {len(outcomes)} killed studies end with identical tables "
+            f"({len(in_progress)} were in progress; {len(damaged)} of these also had a truncated "
+            "chunk file)",
+            identical == len(outcomes),
         ),
-        Fact("some of them had begun, and some of these were damaged", bool(went_on and damaged)),
-        *(Fact(one.sentence, one.same) for one in outcomes),
+        Fact("some studies were in progress, and some were damaged", bool(in_progress and damaged)),
+        *(Fact(outcome.sentence, outcome.identical) for outcome in outcomes),
     ]
 
 
-def _outcomes(place: Path, whole: dict[tuple[str, ...], _Whole], trials: int) -> Iterator[Outcome]:
-    moments = Streams(seed=0, replication=0).stream("validation", "interruptions")
+def _outcomes(
+    directory: Path, references: dict[tuple[str, ...], _Reference], trials: int
+) -> Iterator[Outcome]:
+    kill_times = Streams(seed=0, replication=0).stream("validation", "interruptions")
     for number in range(trials):
-        begun = WORKERS[number % len(WORKERS)]
+        started = WORKERS[number % len(WORKERS)]
         resumed = WORKERS[(number + number % 2) % len(WORKERS)]
-        after_s = moments.uniform() * whole[begun].took_s
-        out = place / f"trial-{number}"
-        told = _killed(out, begun, after_s)
-        kept = runs_in(out) if is_unfinished(out) else None
-        damaged = bool(kept) and number % 5 == 0 and _cut_a_file(out / CHUNKS)
-        if kept is not None:
-            told = _run("resume", str(out), *resumed, "--chunk-runs", str(1 + number % 4))
+        after_s = kill_times.uniform() * references[started].took_s
+        out = directory / f"trial-{number}"
+        error_output = _run_and_kill(out, started, after_s)
+        saved_runs = runs_in(out) if is_unfinished(out) else None
+        damaged = bool(saved_runs) and number % 5 == 0 and _truncate_chunk(out / CHUNKS)
+        if saved_runs is not None:
+            error_output = _run("resume", str(out), *resumed, "--chunk-runs", str(1 + number % 4))
         elif not (out / COMPLETE).exists():
-            told = _run("run", *_words(out), *resumed, "--force")
-        same = _tables(out) == whole[begun].tables
-        names = " ".join(begun), " ".join(resumed)
-        yield Outcome(*names, after_s, kept, damaged, same, told)
+            error_output = _run("run", *_study_arguments(out), *resumed, "--force")
+        identical = _tables(out) == references[started].tables
+        names = " ".join(started), " ".join(resumed)
+        yield Outcome(*names, after_s, saved_runs, damaged, identical, error_output)
 
 
-def _undisturbed(place: Path, words: tuple[str, ...]) -> _Whole:
-    out = place / "-".join(["whole", *words])
+def _run_reference(directory: Path, arguments: tuple[str, ...]) -> _Reference:
+    out = directory / "-".join(["whole", *arguments])
     started_s = time.monotonic()
-    told = _run("run", *_words(out), *words, "--chunk-runs", "1")
+    error_output = _run("run", *_study_arguments(out), *arguments, "--chunk-runs", "1")
     took_s = time.monotonic() - started_s
     tables = _tables(out)
     if tables is None:
-        raise RuntimeError(f"the undisturbed study did not finish: {told}")
-    return _Whole(tables, took_s)
+        raise RuntimeError(f"the uninterrupted study did not finish: {error_output}")
+    return _Reference(tables, took_s)
 
 
-def _words(out: Path) -> tuple[str, ...]:
+def _study_arguments(out: Path) -> tuple[str, ...]:
     return (*STUDY, "--years", str(YEARS), "--horizon", HORIZON, "--out", str(out))
 
 
-def _command(words: Sequence[str]) -> list[str]:
-    return [sys.executable, "-m", "sengu", *words]
+def _command(arguments: Sequence[str]) -> list[str]:
+    return [sys.executable, "-m", "sengu", *arguments]
 
 
-def _run(*words: str) -> str:
-    """Run a command to its end and return what it said on stderr."""
-    done = subprocess.run(_command(words), capture_output=True, text=True, check=False)
-    return done.stderr.strip()
+def _run(*arguments: str) -> str:
+    """Run a command to completion and return its stderr."""
+    process = subprocess.run(_command(arguments), capture_output=True, text=True, check=False)
+    return process.stderr.strip()
 
 
-def _killed(out: Path, words: tuple[str, ...], after_s: float) -> str:
-    """Begin the study, kill it after so long, wait until its workers have gone; its stderr."""
+def _run_and_kill(out: Path, arguments: tuple[str, ...], after_s: float) -> str:
+    """Start a study, kill it after ``after_s``, wait for its workers, and return its stderr."""
     process = subprocess.Popen(
-        _command(["run", *_words(out), *words, "--chunk-runs", "1"]),
+        _command(["run", *_study_arguments(out), *arguments, "--chunk-runs", "1"]),
         stdout=subprocess.DEVNULL,
         stderr=subprocess.PIPE,
         text=True,
@@ -164,12 +169,12 @@ def _killed(out: Path, words: tuple[str, ...], after_s: float) -> str:
         process.wait(after_s)
     except subprocess.TimeoutExpired:
         os.kill(process.pid, signal.SIGKILL)
-    # The pipe closes only when the workers have ended too.
+    # The pipe closes only after the workers have exited too.
     return process.communicate()[1].strip()
 
 
-def _cut_a_file(chunks: Path) -> bool:
-    """Cut the first chunk file in half, as a full disk or a bad one does."""
+def _truncate_chunk(chunks: Path) -> bool:
+    """Truncate the first chunk file to half its size, as a full or faulty disk might."""
     files = sorted(chunks.glob("*.zip"))
     if not files:
         return False
@@ -178,7 +183,7 @@ def _cut_a_file(chunks: Path) -> bool:
 
 
 def _tables(out: Path) -> tuple[bytes, ...] | None:
-    """The bytes of all tables; None if the study has not finished."""
+    """Return the bytes of all tables, or None if the study has not finished."""
     if not (out / COMPLETE).exists():
         return None
     return tuple((out / f"{name}.parquet").read_bytes() for name in TABLES)

@@ -1,8 +1,8 @@
-"""No year costs a thousand others: the longest of many years of each design beside the median one.
+"""Check that no simulated year costs a thousand times as much as the median year.
 
-A program that can never succeed would try again for months, event by event, and the one study in a
-hundred that has such a year would take an hour instead of a minute. Events are counted, as they do
-not depend on the machine.
+A program that can never succeed could retry for months, event by event, and the one study in a
+hundred with such a year would take an hour instead of a minute. Cost is measured in events, which
+do not depend on the machine.
 """
 
 from __future__ import annotations
@@ -22,14 +22,14 @@ from tests.support.shipped_specs import design_of, profile_of
 from tests.validation.report import Fact, Report
 
 YEARS: Final = 100
-MOST_TIMES: Final = 1000
+MAX_RATIO: Final = 1000
 
-_AT_ONCE: Final = 10
-"""Years that a process simulates before the next ones are given out."""
+_BATCH_YEARS: Final = 10
+"""The number of years in one worker task."""
 
 
 class Years(NamedTuple):
-    """Years of a design under a profile."""
+    """A range of years of a design under a profile."""
 
     design: str
     profile: str
@@ -37,7 +37,7 @@ class Years(NamedTuple):
 
 
 def events_of(years: Years, seed: int) -> list[int]:
-    """Return how many events each year has."""
+    """Return the number of events in each year."""
     design, profile = design_of(years.design), profile_of(years.profile)
     events = []
     for number in years.replications:
@@ -48,29 +48,29 @@ def events_of(years: Years, seed: int) -> list[int]:
 
 
 def fact_of(design: str, profile: str, events: list[int]) -> Fact:
-    """Return what the years of a design under a profile come to."""
-    usual, most = median(events), max(events)
+    """Compare the most expensive year with the median year."""
+    typical, largest = median(events), max(events)
     return Fact(
-        f"{design}, {profile}: the median year has {usual:,.0f} events, the longest (number "
-        f"{events.index(most)}) {most:,}: {most / usual:.1f} times as many",
-        most <= MOST_TIMES * usual,
+        f"{design}, {profile}: the median year has {typical:,.0f} events, the longest (number "
+        f"{events.index(largest)}) {largest:,}: {largest / typical:.1f} times as many",
+        largest <= MAX_RATIO * typical,
     )
 
 
 def validate_longest_years(years: int, *, seed: int, workers: int) -> list[Report]:
-    """Simulate so many years of each shipped design under each profile; one report."""
+    """Simulate ``years`` years of each built-in design under each profile."""
     profiles = [name for name in shipped("profile") if profile_of(name).faults]
     pairs = list(product(shipped("design"), profiles))
-    works = [Years(*pair, some) for pair in pairs for some in _parts(range(years))]
+    tasks = [Years(*pair, batch) for pair in pairs for batch in _batches(range(years))]
     with process_pool(workers) as pool:
-        found = map_in_order(pool, partial(events_of, seed=seed), works)
+        results = map_in_order(pool, partial(events_of, seed=seed), tasks)
         events: dict[tuple[str, str], list[int]] = {pair: [] for pair in pairs}
-        for work, some in zip(works, found, strict=True):
-            events[work.design, work.profile] += some
-    facts = [fact_of(*pair, of_years) for pair, of_years in events.items()]
+        for task, counts in zip(tasks, results, strict=True):
+            events[task.design, task.profile] += counts
+    facts = [fact_of(*pair, yearly_events) for pair, yearly_events in events.items()]
     return [Report(f"The longest of {years:,} years", facts=facts)]
 
 
-def _parts(years: range) -> Iterator[range]:
-    for first in range(0, len(years), _AT_ONCE):
-        yield years[first : first + _AT_ONCE]
+def _batches(years: range) -> Iterator[range]:
+    for first in range(0, len(years), _BATCH_YEARS):
+        yield years[first : first + _BATCH_YEARS]

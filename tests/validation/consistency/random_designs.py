@@ -1,8 +1,8 @@
-"""Random designs in bad weather: what must hold for whatever somebody writes.
+"""Fuzz test: invariants that every design must satisfy under frequent faults.
 
-A design may be refused, with a reason. If it is not, then there is no traceback and no outage
-without a fault, none outlives the people on call, and the cost is bounded; tables add up, and they
-are the same for every order of the keys, for what `sengu show` prints, and under all engines.
+A design may be rejected with a reason. Otherwise it must not raise, have an outage without a fault,
+have one that operators never end, or exceed a CPU limit. Its tables must be consistent, and
+identical for any key order, for the output of `sengu show`, and under all engines.
 """
 
 from __future__ import annotations
@@ -36,22 +36,22 @@ from tests.validation.report import Fact, Report
 
 DESIGNS: Final = 1000
 DAYS: Final = 10.0
-MOST_S: Final = 30.0
-"""CPU time after which a design is taken for endless."""
+MAX_CPU_S: Final = 30.0
+"""The CPU time after which a run is considered not to terminate."""
 
-LONGEST_S: Final = 3 * 86_400.0
-"""Chosen: few of the faults last a day, and people end within hours what is left of them."""
+MAX_OUTAGE_S: Final = 3 * 86_400.0
+"""Chosen: few faults last a day, and operators clear their after-effects within hours."""
 
 _DAY_NS: Final = 86_400 * NS_PER_S
 _STORM_NS: Final = 300 * NS_PER_S
 _STORM: Final = 4000.0
-"""How many times more faults strike while the engines are compared: the slow one takes long."""
+"""The fault rate factor for the engine comparison, which is short as the naive engine is slow."""
 
 _SHRINKING_S: Final = 120.0
 
 
 class Outcome(NamedTuple):
-    """What came of one design: a ``fault`` of sengu's and its details, or none."""
+    """The outcome of one design; ``fault`` names the violated invariant, and is empty if none."""
 
     fault: str = ""
     details: str = ""
@@ -60,42 +60,42 @@ class Outcome(NamedTuple):
 
 
 class Refused(Exception):
-    """The design was refused with a reason, as it may be."""
+    """Raised when a design is rejected with a reason, which is allowed."""
 
 
 def trial(seed: int, days: float = DAYS) -> Outcome:
-    """Hold sengu to its promises with one design; if it breaks one, the design is made small."""
-    design, weather = drawn(seed)
-    outcome = judge(design, weather, days)
+    """Check the invariants on one random design, and shrink it if one is violated."""
+    design, profile_block = drawn(seed)
+    outcome = judge(design, profile_block, days)
     if outcome.fault:
-        design = _smaller(design, weather, days, outcome.fault)
-        small = judge(design, weather, days)
-        shown = f"{small.details}\n{json.dumps(design)}\n{json.dumps(weather)}"
-        return outcome._replace(details=f"seed {seed}: {small.fault}\n{shown}")
+        design = _shrink(design, profile_block, days, outcome.fault)
+        shrunk = judge(design, profile_block, days)
+        reproduction = f"{shrunk.details}\n{json.dumps(design)}\n{json.dumps(profile_block)}"
+        return outcome._replace(details=f"seed {seed}: {shrunk.fault}\n{reproduction}")
     return outcome
 
 
-def judge(design: Block, weather: Block, days: float) -> Outcome:
-    """What comes of a design under a profile."""
+def judge(design: Block, profile_block: Block, days: float) -> Outcome:
+    """Check the invariants on a design under a profile."""
     began_s = process_time()
     try:
-        with _at_most(MOST_S), warnings.catch_warnings():
+        with _cpu_limit(MAX_CPU_S), warnings.catch_warnings():
             warnings.simplefilter("ignore")
-            fault = _broken_promise(design, weather, round(days * _DAY_NS))
+            fault = _find_violation(design, profile_block, round(days * _DAY_NS))
     except Refused:
         return Outcome(refused=True)
     except Exception as error:
         last = traceback.extract_tb(error.__traceback__)[-1]
-        where = "" if isinstance(error, TimeoutError) else f" in {last.name}"
-        fault = f"{type(error).__name__}{where}", traceback.format_exc()
+        location = "" if isinstance(error, TimeoutError) else f" in {last.name}"
+        fault = f"{type(error).__name__}{location}", traceback.format_exc()
     return Outcome(*fault, cpu_s=process_time() - began_s)
 
 
-def _broken_promise(design: Block, weather: Block, horizon_ns: int) -> tuple[str, str]:
+def _find_violation(design: Block, profile_block: Block, horizon_ns: int) -> tuple[str, str]:
     text = json.dumps(design)
     try:
         loaded = parse_design(text).require_service()
-        storms = parse_profile(json.dumps(weather)).spec
+        storms = parse_profile(json.dumps(profile_block)).spec
     except SpecError as error:
         raise Refused(str(error)) from None
     check_design(loaded)
@@ -112,80 +112,80 @@ def _broken_promise(design: Block, weather: Block, horizon_ns: int) -> tuple[str
     for name, rows in record.rows.items():
         table_from_rows(name, rows)
     for incident in record.rows["incidents"]:
-        if incident["downtime_s"] > LONGEST_S:
-            return "an outage that nobody ends", str(incident)
-    others = {"another order of the keys": _turned(design), "show": resolved_yaml(loaded.spec)}
-    for what, other in others.items():
-        again = simulate(replace(order, design=parse_design(other).spec))
-        if difference := _difference(record, again):
-            return f"another result by {what}", difference
+        if incident["downtime_s"] > MAX_OUTAGE_S:
+            return "an outage that operators never end", str(incident)
+    others = {"reversed key order": _reverse_keys(design), "show": resolved_yaml(loaded.spec)}
+    for variant, other in others.items():
+        rerun = simulate(replace(order, design=parse_design(other).spec))
+        if difference := _difference(record, rerun):
+            return f"a different result with {variant}", difference
 
     storm = replace(order, profile=stress(storms, _STORM), horizon_ns=_STORM_NS)
     disagreement = compare_engines(storm).difference
     return ("engines that disagree", disagreement) if disagreement else ("", "")
 
 
-def _turned(design: Block) -> str:
-    """The same design, the keys of each block in reverse."""
+def _reverse_keys(design: Block) -> str:
+    """Return the design as JSON with the keys of each block reversed."""
 
-    def turned(node: Any) -> Any:
+    def reverse(node: Any) -> Any:
         if isinstance(node, dict):
-            return {key: turned(node[key]) for key in reversed(node)}
+            return {key: reverse(node[key]) for key in reversed(node)}
         return node
 
-    return json.dumps(turned(design))
+    return json.dumps(reverse(design))
 
 
-def _difference(one: RunRecord, other: RunRecord) -> str:
-    """The first value that differs; empty if none does."""
-    for name, rows in one.rows.items():
+def _difference(record: RunRecord, other: RunRecord) -> str:
+    """Describe the first differing value; return an empty string if there is none."""
+    for name, rows in record.rows.items():
         others = other.rows[name]
         if len(rows) != len(others):
             return f"{name}: {len(rows)} and {len(others)} rows"
-        for row, found in zip(rows, others, strict=True):
+        for row, other_row in zip(rows, others, strict=True):
             for key in row.keys() - {COST_COLUMN}:
-                if row[key] != found[key]:
-                    return f"{name}.{key}: {row[key]!r} and {found[key]!r}"
+                if row[key] != other_row[key]:
+                    return f"{name}.{key}: {row[key]!r} and {other_row[key]!r}"
     return ""
 
 
-def _smaller(design: Block, weather: Block, days: float, fault: str) -> Block:
-    """The design without all that the fault does not need."""
+def _shrink(design: Block, profile_block: Block, days: float, fault: str) -> Block:
+    """Remove every part of the design that is not needed to reproduce the violation."""
     until_s = process_time() + _SHRINKING_S
     paths = list(_paths(design))
     while paths and process_time() < until_s:
         path = paths.pop(0)
-        less = deepcopy(design)
-        *above, last = path
-        block: Any = less
+        candidate = deepcopy(design)
+        *parents, last = path
+        block: Any = candidate
         try:
-            for key in above:
+            for key in parents:
                 block = block[key]
             del block[last]
         except (KeyError, IndexError):
             continue
-        if judge(less, weather, days).fault == fault:
-            design = less
+        if judge(candidate, profile_block, days).fault == fault:
+            design = candidate
     return design
 
 
 def _paths(node: Any) -> Iterator[tuple[Any, ...]]:
-    """The place of each value, the great blocks first."""
+    """Yield the path of each value, breadth first."""
     level: list[tuple[tuple[Any, ...], Any]] = [((), node)]
     while level:
         deeper = []
-        for path, one in level:
-            inside = one.items() if isinstance(one, dict) else ()
-            if isinstance(one, list):
-                inside = reversed(list(enumerate(one)))
-            deeper += [((*path, key), value) for key, value in inside]
+        for path, child in level:
+            children = child.items() if isinstance(child, dict) else ()
+            if isinstance(child, list):
+                children = reversed(list(enumerate(child)))
+            deeper += [((*path, key), value) for key, value in children]
         yield from (path for path, _ in deeper)
         level = deeper
 
 
 @contextmanager
-def _at_most(cpu_s: float) -> Iterator[None]:
-    """Raise TimeoutError in the block once it took so long, where the system can tell."""
+def _cpu_limit(cpu_s: float) -> Iterator[None]:
+    """Raise TimeoutError in the block after ``cpu_s`` of CPU time, if the platform supports it."""
 
     def stop(number: int, frame: FrameType | None) -> None:
         raise TimeoutError(f"more than {cpu_s:g} s")
@@ -203,23 +203,23 @@ def _at_most(cpu_s: float) -> Iterator[None]:
 
 
 def validate_random_designs(trials: int, *, seed: int, workers: int) -> list[Report]:
-    """Try so many designs; one report, with the smallest design for each kind of fault."""
+    """Test ``trials`` designs, and report the smallest design for each kind of violation."""
     with process_pool(workers) as pool:
         outcomes = list(map_in_order(pool, partial(trial, days=DAYS), range(seed, seed + trials)))
-    tried = [one for one in outcomes if not one.refused]
+    accepted = [outcome for outcome in outcomes if not outcome.refused]
     kinds: dict[str, list[str]] = {}
-    for one in tried:
-        if one.fault:
-            kinds.setdefault(one.fault, []).append(one.details)
-    times_s = [one.cpu_s for one in tried] or [0.0]
+    for outcome in accepted:
+        if outcome.fault:
+            kinds.setdefault(outcome.fault, []).append(outcome.details)
+    times_s = [outcome.cpu_s for outcome in accepted] or [0.0]
     text = (
-        f"{sum(map(len, kinds.values()))} of {len(tried)} designs break a promise "
-        f"({trials - len(tried)} others are refused with a reason); "
+        f"{sum(map(len, kinds.values()))} of {len(accepted)} designs violate an invariant "
+        f"({trials - len(accepted)} others are rejected with a reason); "
         f"median {median(times_s):.1f} s, longest {max(times_s):.1f} s"
     )
     facts = [Fact(text, not kinds)]
     facts += [
-        Fact(f"{kind}, {len(found)} times\n{min(found, key=len)}", holds=False)
-        for kind, found in kinds.items()
+        Fact(f"{kind}, {len(examples)} times\n{min(examples, key=len)}", holds=False)
+        for kind, examples in kinds.items()
     ]
-    return [Report(f"{trials} random designs, {DAYS:g} days in bad weather", facts=facts)]
+    return [Report(f"{trials} random designs, {DAYS:g} days under frequent faults", facts=facts)]

@@ -1,7 +1,7 @@
-"""Splitting against plain runs where these can still see what is sought: the means must agree.
+"""Validate splitting against plain runs, in cases where plain runs still observe the event.
 
-The plain runs have other random numbers than the trees. Gain: how many times smaller the variance
-is for the same CPU time; below 1 where plain runs are the better choice.
+The two use independent random numbers, and their means must agree. The gain is the variance
+reduction at equal CPU time; it is below 1 where plain runs are better.
 """
 
 from __future__ import annotations
@@ -25,7 +25,7 @@ from tests.validation.report import Fact, Report
 
 
 class UnitsCase(NamedTuple):
-    """Units of which all must be down; how many plain runs, and how many trees."""
+    """A system of independent units, with the numbers of plain runs and of splitting trees."""
 
     units: Units
     runs: int
@@ -33,7 +33,7 @@ class UnitsCase(NamedTuple):
 
 
 class DesignCase(NamedTuple):
-    """A design and what it is split for; how many plain months, and how many trees of a month."""
+    """A design and its target metric, with the numbers of plain months and of one-month trees."""
 
     design: str
     profile: str
@@ -52,15 +52,15 @@ DESIGNS: Final = (
     DesignCase("deck-full", "cloud-2015", "split-brain", (1, 4), 2_000, 300),
 )
 MONTH_NS: Final = YEAR_NS // 12
-"""A branch lives its past again: under a busy profile a short one."""
+"""The horizon; short, because each branch replays its history under a busy profile."""
 
 T = TypeVar("T")
 
-MOST_ERRORS: Final = 3.0
+MAX_Z: Final = 3.0
 
 
 class _Mean(NamedTuple):
-    """A mean, its standard error, and the CPU time that it took, s."""
+    """A mean, its standard error, and its CPU time."""
 
     mean: float
     error: float
@@ -68,16 +68,16 @@ class _Mean(NamedTuple):
 
 
 def validate_splitting(*, share: float = 1.0, workers: int = 1) -> list[Report]:
-    """Simulate all cases, each for a ``share`` of its runs and trees."""
-    units = [_units_agree(case, share, workers) for case in UNITS]
-    designs = [_designs_agree(case, share, workers) for case in DESIGNS]
+    """Simulate a ``share`` of each case's runs and trees."""
+    units = [_compare_units(case, share, workers) for case in UNITS]
+    designs = [_compare_design(case, share, workers) for case in DESIGNS]
     return [
         Report(f"All units down, hours in {MEASURED_H:g} h", facts=units),
         Report("Designs, a month", facts=designs),
     ]
 
 
-def _units_agree(case: UnitsCase, share: float, workers: int) -> Fact:
+def _compare_units(case: UnitsCase, share: float, workers: int) -> Fact:
     def sample(units: Units, runs: int, seed: int) -> Samples:
         with process_pool(workers) as pool:
             return model_of(units).sample(round(share * runs), seed=seed, pool=pool)
@@ -87,10 +87,12 @@ def _units_agree(case: UnitsCase, share: float, workers: int) -> Fact:
         return _Mean(*mean_of(samples[:, 0]), cpu_s)
 
     plain = mean(case.units._replace(splits=(1,)), case.runs, 1)
-    return _agree(case.units.name, plain, mean(case.units, case.roots, 0), case.units.splits)
+    return _compare_means(
+        case.units.name, plain, mean(case.units, case.roots, 0), case.units.splits
+    )
 
 
-def _designs_agree(case: DesignCase, share: float, workers: int) -> Fact:
+def _compare_design(case: DesignCase, share: float, workers: int) -> Fact:
     design, profile = design_of(case.design), profile_of(case.profile)
     metric = metric_of(case.word)
 
@@ -113,23 +115,23 @@ def _designs_agree(case: DesignCase, share: float, workers: int) -> Fact:
 
     plain, trees = mean((1,), case.months, 1), mean(case.splits, case.roots, 0)
     label = metric.label.replace("/year", "/month")
-    return _agree(f"{case.design} under {case.profile}, {label}", plain, trees, case.splits)
+    return _compare_means(f"{case.design} under {case.profile}, {label}", plain, trees, case.splits)
 
 
 def _timed(work: Callable[[], T]) -> tuple[T, float]:
-    """What it returns, and the CPU time of this process and its finished children, s."""
-    begun_s = sum(os.times()[:4])
-    found = work()
-    return found, sum(os.times()[:4]) - begun_s
+    """Return the result of ``work``, and the CPU seconds of this process and its children."""
+    started_s = sum(os.times()[:4])
+    result = work()
+    return result, sum(os.times()[:4]) - started_s
 
 
-def _agree(name: str, plain: _Mean, trees: _Mean, splits: tuple[int, ...]) -> Fact:
-    off = (trees.mean - plain.mean) / math.hypot(plain.error, trees.error)
+def _compare_means(name: str, plain: _Mean, trees: _Mean, splits: tuple[int, ...]) -> Fact:
+    z = (trees.mean - plain.mean) / math.hypot(plain.error, trees.error)
     gain = plain.error**2 * plain.cpu_s / (trees.error**2 * trees.cpu_s)
     return Fact(
         f"{name}: {short_number(plain.mean)} +- {short_number(plain.error)} by plain runs, "
         f"{short_number(trees.mean)} +- {short_number(trees.error)} split "
-        f"{' x '.join(map(str, splits))}, z {off:+.1f}, variance {short_number(gain)} x smaller "
+        f"{' x '.join(map(str, splits))}, z {z:+.1f}, variance {short_number(gain)} x smaller "
         "for the same CPU time",
-        abs(off) < MOST_ERRORS,
+        abs(z) < MAX_Z,
     )

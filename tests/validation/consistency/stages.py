@@ -1,8 +1,8 @@
-"""The stages of outages add up to the time down, to the nanosecond, over ten thousand years.
+"""Check over ten thousand years that outage stages add up to the downtime, to the nanosecond.
 
-A run whose stages do not add up fails
-(:func:`sengu.experiments.simulation.recording.rows.stage_rows`). Here the sums are taken once more,
-from the tables on disk: of each incident and of each run.
+A run fails if its stages do not add up
+(:func:`sengu.experiments.simulation.recording.rows.stage_rows`). This check recomputes the sums
+from the stored tables, per incident and per run.
 """
 
 from __future__ import annotations
@@ -32,9 +32,9 @@ YEARS: Final = {
     "deck-full-quiet-admin": 150,
     "deck-full-manual": 150,
 }
-"""Simulated years by design: ten thousand, most of them of designs whose years are cheap.
+"""The simulated years per design: ten thousand in all, mostly of cheap designs.
 
-The layouts of the measurements have no supervisors: what is killed stays dead, and Sentinels try
+The designs of the measurements have no supervisor: a killed process stays dead, and Sentinels retry
 all year, at fifty times the cost.
 """
 
@@ -43,34 +43,35 @@ _INCIDENT: Final = ["replication", "incident"]
 
 
 def validate_stages(*, share: float = 1.0, workers: int = 1) -> list[Report]:
-    """Simulate all designs, each for a ``share`` of its `YEARS`; one report."""
+    """Simulate each design for a ``share`` of its `YEARS`, and return one report."""
     facts = [
-        _fact(design, max(1, round(share * years)), workers) for design, years in YEARS.items()
+        _check_design(design, max(1, round(share * years)), workers)
+        for design, years in YEARS.items()
     ]
     total = sum(max(1, round(share * years)) for years in YEARS.values())
-    return [Report(f"Stages against time down, {total:,} years under {PROFILE}", facts=facts)]
+    return [Report(f"Stages against downtime, {total:,} years under {PROFILE}", facts=facts)]
 
 
-def _fact(design: str, years: int, workers: int) -> Fact:
+def _check_design(design: str, years: int, workers: int) -> Fact:
     point = StudyPoint(design, design_of(design), PROFILE, profile_of(PROFILE))
-    with TemporaryDirectory(prefix="sengu-stages-") as place:
-        result = run_study(Study((point,), years), Execution(workers), directory=Path(place))
-        runs = read_columns(Path(place), "runs", ["replication", "downtime_s"])
-        incidents = read_columns(Path(place), "incidents", [*_INCIDENT, "downtime_s"])
-        stages = read_columns(Path(place), "stages", [*_INCIDENT, "downtime_ns"])
-    of_incident = stages.groupby(_INCIDENT)["downtime_ns"].sum()
-    of_run = stages.groupby("replication")["downtime_ns"].sum()
-    off = _off(incidents.set_index(_INCIDENT), of_incident)
-    off += _off(runs.set_index("replication"), of_run)
+    with TemporaryDirectory(prefix="sengu-stages-") as directory:
+        result = run_study(Study((point,), years), Execution(workers), directory=Path(directory))
+        runs = read_columns(Path(directory), "runs", ["replication", "downtime_s"])
+        incidents = read_columns(Path(directory), "incidents", [*_INCIDENT, "downtime_s"])
+        stages = read_columns(Path(directory), "stages", [*_INCIDENT, "downtime_ns"])
+    by_incident = stages.groupby(_INCIDENT)["downtime_ns"].sum()
+    by_run = stages.groupby("replication")["downtime_ns"].sum()
+    mismatches = _count_mismatches(incidents.set_index(_INCIDENT), by_incident)
+    mismatches += _count_mismatches(runs.set_index("replication"), by_run)
     down = int((incidents["downtime_s"] > 0).sum())
     return Fact(
-        f"{design}: {years:,} years, {down:,} incidents with time down, {len(stages):,} stages: "
-        f"{off:,} incidents or years off, {result.failed} runs failed",
-        off == 0 and result.failed == 0,
+        f"{design}: {years:,} years, {down:,} incidents with downtime, {len(stages):,} stages: "
+        f"{mismatches:,} incidents or years inconsistent, {result.failed} runs failed",
+        mismatches == 0 and result.failed == 0,
     )
 
 
-def _off(rows: pd.DataFrame, sums_ns: pd.Series[int]) -> int:
-    """How many rows have another time down than the sum of their stages."""
+def _count_mismatches(rows: pd.DataFrame, sums_ns: pd.Series[int]) -> int:
+    """Count the rows whose downtime differs from the sum of their stages."""
     summed_s = sums_ns.reindex(rows.index, fill_value=0).map(to_seconds)
     return int((rows["downtime_s"].astype(float) != summed_s).sum())

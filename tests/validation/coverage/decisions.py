@@ -1,9 +1,9 @@
-"""How often it is right what a comparison decides that goes on until it is decided.
+"""Measure the error rate of sequential comparisons between two designs.
 
-A row is how often each of two designs is down, how many of these outages they share, and the law of
-an outage's length. Studies are drawn from their definition and
-looked at as `experiments/study` looks. A decision is wrong if it calls the worse design better, or
-equal ones different, or different ones equal. Exit code 1 if more are wrong in a row than promised.
+A row sets the outage rate of each design, the rate of shared outages, and the distribution of
+outage lengths. Studies are sampled from that definition, with the interim analyses of
+`experiments/study`. A decision is wrong if it prefers the worse design, calls equal designs
+different, or calls different designs equal. Exits with 1 if a row exceeds the nominal error rate.
 """
 
 from __future__ import annotations
@@ -20,73 +20,79 @@ from sengu.experiments.results.statistics.decision import CONFIDENCE, RISK, dist
 from sengu.experiments.results.statistics.differences import difference_of_designs
 from sengu.experiments.study.decision import Decision
 from sengu.experiments.study.workers import map_in_order, process_pool, processors
-from tests.validation.coverage.differences import Asked, Pair
+from tests.validation.coverage.differences import Pair, Scenario
 
 PAIRS: Final = (
     *((1.0, 1.0, 0.0), (5.0, 5.0, 0.0), (5.0, 5.0, 4.0)),
     *((1.0, 0.5, 0.0), (5.0, 4.0, 0.0), (0.2, 0.02, 0.0), (5.0, 4.0, 4.0)),
 )
-"""Outages a year of either design, and of both; with as many of either, the best is chance."""
-LAWS: Final = ("exponential", "s = 0.9", "s = 1.4", "s = 1.94")
+"""Outages per year of each design, and shared ones. Equal rates test for false positives."""
+DISTRIBUTIONS: Final = ("exponential", "s = 0.9", "s = 1.4", "s = 1.94")
 GOAL: Final = Decision("downtime", worth_share=0.2)
-MOST_YEARS: Final = 3_200
+MAX_YEARS: Final = 3_200
 STUDIES: Final = 500
 
 
-class Decided(NamedTuple):
-    """What was measured of a pair: shares of the studies, and the median years at the end."""
+class DecisionRates(NamedTuple):
+    """The fractions of right and wrong decisions for a pair, and the median years to decide."""
 
     pair: tuple[float, float, float]
-    law: str
+    distribution: str
     right: float
     wrong: float
     years: float
 
 
-def measure(row: tuple[tuple[float, float, float], str], studies: int = STUDIES) -> Decided:
-    """Run studies of a pair to their end."""
-    (more, less, shared), law = row
-    pair = Pair(Asked(more, less, law, MOST_YEARS, shared), studies)
-    right, wrong, ends = 0, 0, []
+def measure(row: tuple[tuple[float, float, float], str], studies: int = STUDIES) -> DecisionRates:
+    """Run sequential studies of a pair until they stop."""
+    (high_rate, low_rate, shared), distribution = row
+    pair = Pair(Scenario(high_rate, low_rate, distribution, MAX_YEARS, shared), studies)
+    right, wrong, final_years = 0, 0, []
     for study in range(studies):
-        for years in GOAL.looks(MOST_YEARS):
+        for years in GOAL.looks(MAX_YEARS):
             both = [*zip(pair.years(study, years), pair.means(study, years), strict=True)]
-            has_more, has_less = reversed(sorted(both, key=lambda one: float(one[0].sum())))
-            means, least = (has_more[1], has_less[1]), float(has_less[0].mean())
-            if distance(has_more[0], has_less[0], GOAL.worth_share, means) <= GOAL.bound:
-                found = difference_of_designs(has_more[0], has_less[0], means, CONFIDENCE)
-                equal = found.high is not None and found.high <= GOAL.worth_share * least
-                is_right = equal if more == less else has_more is both[0] and not equal
+            worse, better = reversed(sorted(both, key=lambda design: float(design[0].sum())))
+            means, better_mean = (worse[1], better[1]), float(better[0].mean())
+            if distance(worse[0], better[0], GOAL.worth_share, means) <= GOAL.bound:
+                interval = difference_of_designs(worse[0], better[0], means, CONFIDENCE)
+                equal = (
+                    interval.high is not None and interval.high <= GOAL.worth_share * better_mean
+                )
+                is_right = equal if high_rate == low_rate else worse is both[0] and not equal
                 right, wrong = right + is_right, wrong + (not is_right)
                 break
-        ends.append(years)
-    return Decided(row[0], law, right / studies, wrong / studies, float(np.median(ends)))
+        final_years.append(years)
+    return DecisionRates(
+        row[0], distribution, right / studies, wrong / studies, float(np.median(final_years))
+    )
 
 
 def grid() -> Iterator[tuple[tuple[float, float, float], str]]:
-    """All rows of the table."""
-    yield from product(PAIRS, LAWS)
+    """Yield all rows of the table."""
+    yield from product(PAIRS, DISTRIBUTIONS)
 
 
 def main() -> int:
-    """Measure all rows on all processors; returns the exit code."""
+    """Measure all rows in parallel and return the exit code."""
     with process_pool(processors()) as pool:
-        found = list(map_in_order(pool, measure, grid()))
+        results = list(map_in_order(pool, measure, grid()))
     print(
-        f"What is decided of two designs, within {MOST_YEARS:,} years; a difference below "
+        f"Decisions between two designs, within {MAX_YEARS:,} years; a difference below "
         f"{100 * GOAL.worth_share:g} % does not matter.\n{STUDIES:,} studies a row; years: the "
         "median at the end.\n"
     )
     print(
-        f"{'first':>6}{'second':>7}{'shared':>7}  {'law':<12}{'right':>7}{'wrong':>7}{'years':>8}"
+        f"{'first':>6}{'second':>7}{'shared':>7}  {'lengths':<12}{'right':>7}{'wrong':>7}"
+        f"{'years':>8}"
     )
-    for one in found:
+    for result in results:
         print(
-            f"{one.pair[0]:>6g}{one.pair[1]:>7g}{one.pair[2]:>7g}  {one.law:<12}{one.right:>7.3f}"
-            f"{one.wrong:>7.3f}{one.years:>8,.0f}"
+            f"{result.pair[0]:>6g}{result.pair[1]:>7g}{result.pair[2]:>7g}  "
+            f"{result.distribution:<12}{result.right:>7.3f}"
+            f"{result.wrong:>7.3f}{result.years:>8,.0f}"
         )
     error = math.sqrt(RISK * (1 - RISK) / STUDIES)
-    failed = [one for one in found if one.wrong > RISK + 2 * error]
+    failed = [result for result in results if result.wrong > RISK + 2 * error]
     print(f"\n{len(failed)} rows with more wrong decisions than {100 * RISK:g} %")
     return int(bool(failed))
 

@@ -1,10 +1,10 @@
-"""How often intervals of the difference between two designs hold the truth.
+"""Measure the coverage of confidence intervals for the difference between two designs.
 
-A row is how often each of two designs is down, how many of these outages they share, the law of an
-outage's length, and a number of years. Samples are drawn from their definition. The interval is the
-one that a comparison prints, which knows the single outages; beside it stand that of the years
-alone, and Hall's (`means.py`) on the same samples. Exit code 1 if a row covers less than `LEAST` by
-more than its Monte Carlo error.
+A row sets the outage rate of each design, the rate of shared outages, the distribution of outage
+lengths, and the number of years. The interval under test is the one that comparisons print, which
+uses individual outages. The interval from annual totals alone and Hall's (`means.py`) are computed
+on the same samples. Exits with 1 if a row's coverage is below `MIN_COVERAGE` by more than its Monte
+Carlo error.
 """
 
 from __future__ import annotations
@@ -26,7 +26,14 @@ from sengu.experiments.results.statistics.interval import Interval
 from sengu.experiments.results.statistics.means import mean
 from sengu.experiments.study.workers import map_in_order, process_pool, processors
 from sengu.sim.streams import Streams
-from tests.validation.coverage.downtime import CONFIDENCE, LEAST, LOG_SDS, SEED, lengths, uniforms
+from tests.validation.coverage.downtime import (
+    CONFIDENCE,
+    LOG_SDS,
+    MIN_COVERAGE,
+    SEED,
+    lengths,
+    uniforms,
+)
 
 Floats = NDArray[np.float64]
 
@@ -34,33 +41,33 @@ PAIRS: Final = (
     *((5.0, 5.0, 0.0), (1.0, 1.0, 0.0), (0.2, 0.2, 0.0), (1.0, 0.05, 0.0), (5.0, 0.02, 0.0)),
     *((5.0, 5.0, 4.0), (5.0, 4.0, 4.0)),
 )
-"""Outages a year of either design, and of both at the same time."""
+"""Outages per year of each design, and those that both share."""
 YEARS: Final = (10, 30, 100, 1_000)
 SAMPLES: Final = 2_000
 
 
-class Asked(NamedTuple):
-    """One question: outages a year of either design, the law of their length, the years.
+class Scenario(NamedTuple):
+    """The outage rates of two designs, the distribution of lengths, and the number of years.
 
-    ``shared``: how many of either's outages are the same.
+    ``shared`` is the rate of outages that both designs have.
     """
 
     first: float
     second: float
-    law: str
+    distribution: str
     years: int
     shared: float = 0.0
 
 
-class Covered(NamedTuple):
-    """What was measured of a question, as shares of the samples.
+class Coverage(NamedTuple):
+    """The coverage in one scenario, as fractions of the samples.
 
-    ``above``, ``below``: whose interval lies above, below the truth; ``by_years``, ``hall``: whose
-    interval by the years alone, by Hall's method holds it. The widths are medians, over the
-    standard deviation of the mean difference.
+    ``above``, ``below``: the interval lies above or below the true value. ``by_years``, ``hall``:
+    the coverage of the interval from annual totals and of Hall's. Widths are medians, in standard
+    deviations of the mean difference.
     """
 
-    asked: Asked
+    scenario: Scenario
     above: float
     below: float
     by_years: float
@@ -70,136 +77,155 @@ class Covered(NamedTuple):
     hall_width: float
 
     @property
-    def holds(self) -> float:
-        """The share of intervals that hold the truth."""
+    def coverage(self) -> float:
+        """The fraction of intervals that contain the true value."""
         return 1 - self.above - self.below
 
 
-class Drawn:
-    """The outages of a design in the years of some samples; one lasts 1 on average."""
+class OutageSample:
+    """Sampled outages of one design, with a mean length of 1."""
 
-    def __init__(self, asked: Asked, per_year: float, samples: int, which: str) -> None:
-        name = (f"{asked.first:g}", f"{asked.second:g}", asked.law, str(asked.years), which)
-        streams, years = Streams(SEED, 0), samples * asked.years
-        chances = uniforms(streams.stream(*name, "outages"), years)
-        counts = poisson.ppf(chances, per_year).astype(np.int64)
-        self.lengths = lengths(asked.law, uniforms(streams.stream(*name, "length"), counts.sum()))
+    def __init__(self, scenario: Scenario, per_year: float, samples: int, label: str) -> None:
+        name = (
+            f"{scenario.first:g}",
+            f"{scenario.second:g}",
+            scenario.distribution,
+            str(scenario.years),
+            label,
+        )
+        streams, years = Streams(SEED, 0), samples * scenario.years
+        quantiles = uniforms(streams.stream(*name, "outages"), years)
+        counts = poisson.ppf(quantiles, per_year).astype(np.int64)
+        self.lengths = lengths(
+            scenario.distribution, uniforms(streams.stream(*name, "length"), counts.sum())
+        )
         self.ends = np.concatenate([[0], np.cumsum(counts)])
-        found = np.bincount(np.repeat(np.arange(years), counts), self.lengths, years)
-        self.years = found.astype(np.float64).reshape(samples, asked.years)
+        totals = np.bincount(np.repeat(np.arange(years), counts), self.lengths, years)
+        self.years = totals.astype(np.float64).reshape(samples, scenario.years)
 
-    def of(self, sample: int, years: int) -> Floats:
-        """The outages in the first ``years`` of a sample."""
+    def outages_of(self, sample: int, years: int) -> Floats:
+        """Return the outages in the first ``years`` of a sample."""
         begin = sample * self.years.shape[1]
         return self.lengths[self.ends[begin] : self.ends[begin + years]]
 
 
 class Pair:
-    """Two designs that have some of their outages at the same time."""
+    """Two designs that share some of their outages."""
 
-    def __init__(self, asked: Asked, samples: int) -> None:
-        rates = asked.first - asked.shared, asked.second - asked.shared
-        self.shared = Drawn(asked, asked.shared, samples, "shared")
+    def __init__(self, scenario: Scenario, samples: int) -> None:
+        rates = scenario.first - scenario.shared, scenario.second - scenario.shared
+        self.shared = OutageSample(scenario, scenario.shared, samples, "shared")
         self.own = [
-            Drawn(asked, rate, samples, which)
-            for rate, which in zip(rates, ("first", "second"), strict=True)
+            OutageSample(scenario, rate, samples, label)
+            for rate, label in zip(rates, ("first", "second"), strict=True)
         ]
 
     def years(self, sample: int, years: int) -> list[Floats]:
-        """What either has had in the first ``years`` of a sample, a value a year."""
+        """Return each design's annual downtime in the first ``years`` of a sample."""
         shared = self.shared.years[sample, :years]
         return [own.years[sample, :years] + shared for own in self.own]
 
     def means(self, sample: int, years: int) -> tuple[Interval, Interval]:
-        """The means of either, from their outages."""
-        shared = self.shared.of(sample, years)
+        """Return each design's mean downtime, estimated from its outages."""
+        shared = self.shared.outages_of(sample, years)
         first, second = (
-            rare_mean(values, np.concatenate([own.of(sample, years), shared]))
+            rare_mean(values, np.concatenate([own.outages_of(sample, years), shared]))
             for values, own in zip(self.years(sample, years), self.own, strict=True)
         )
         return first, second
 
 
-def measure(asked: Asked, samples: int = SAMPLES) -> Covered:
-    """Draw samples and put each through the intervals."""
-    truth, pair, found = asked.first - asked.second, Pair(asked, samples), []
+def measure(scenario: Scenario, samples: int = SAMPLES) -> Coverage:
+    """Draw samples and measure the coverage of each interval."""
+    truth, pair, bounds = scenario.first - scenario.second, Pair(scenario, samples), []
     for sample in range(samples):
-        first, second = pair.years(sample, asked.years)
+        first, second = pair.years(sample, scenario.years)
         if (first != second).any():
-            means = pair.means(sample, asked.years)
-            told = difference_of_designs(first, second, means)
-            found.append([*map(_bounds, (told, difference(first - second), mean(first - second)))])
-    lows, highs = np.array(found).transpose(2, 1, 0)
+            means = pair.means(sample, scenario.years)
+            paired = difference_of_designs(first, second, means)
+            bounds.append(
+                [*map(_bounds, (paired, difference(first - second), mean(first - second)))]
+            )
+    lows, highs = np.array(bounds).transpose(2, 1, 0)
     above, below = (lows > truth).sum(axis=1) / samples, (highs < truth).sum(axis=1) / samples
-    s = LOG_SDS[asked.law]
+    s = LOG_SDS[scenario.distribution]
     second_moment = math.exp(s * s) if s else 2.0
-    differing = asked.first + asked.second - 2 * asked.shared
-    widths = np.median(highs - lows, axis=1) / math.sqrt(differing * second_moment / asked.years)
-    holds = 1 - above - below
-    return Covered(asked, above[0], below[0], holds[1], holds[2], *widths)
+    differing = scenario.first + scenario.second - 2 * scenario.shared
+    widths = np.median(highs - lows, axis=1) / math.sqrt(differing * second_moment / scenario.years)
+    coverage = 1 - above - below
+    return Coverage(scenario, above[0], below[0], coverage[1], coverage[2], *widths)
 
 
-def _bounds(found: Interval) -> tuple[float, float]:
-    low = -math.inf if found.low is None else found.low
-    return low, math.inf if found.high is None else found.high
+def _bounds(interval: Interval) -> tuple[float, float]:
+    low = -math.inf if interval.low is None else interval.low
+    return low, math.inf if interval.high is None else interval.high
 
 
-def grid() -> Iterator[Asked]:
-    """All rows of the table."""
-    for (first, second, shared), law, years in product(PAIRS, LOG_SDS, YEARS):
-        yield Asked(first, second, law, years, shared)
+def grid() -> Iterator[Scenario]:
+    """Yield all rows of the table."""
+    for (first, second, shared), distribution, years in product(PAIRS, LOG_SDS, YEARS):
+        yield Scenario(first, second, distribution, years, shared)
 
 
-def line(one: Covered) -> str:
-    """A row of the table."""
-    asked = one.asked
+def format_row(result: Coverage) -> str:
+    """Format a row of the table."""
+    scenario = result.scenario
     return (
-        f"{asked.first:>6g}{asked.second:>7g}{asked.shared:>7g}  {asked.law:<12}{asked.years:>6,}"
-        f"{one.holds:>8.3f}{one.above:>7.3f}{one.below:>7.3f}{one.width:>7.3g}"
-        f"{one.by_years:>9.3f}{one.width_by_years:>7.3g}{one.hall:>9.3f}{one.hall_width:>7.3g}"
+        f"{scenario.first:>6g}{scenario.second:>7g}{scenario.shared:>7g}  "
+        f"{scenario.distribution:<12}{scenario.years:>6,}"
+        f"{result.coverage:>8.3f}{result.above:>7.3f}{result.below:>7.3f}{result.width:>7.3g}"
+        f"{result.by_years:>9.3f}{result.width_by_years:>7.3g}{result.hall:>9.3f}"
+        f"{result.hall_width:>7.3g}"
     )
 
 
-def lowest(found: list[Covered]) -> Iterator[str]:
-    """The lines of the short table: the lowest coverage of each law and number of years."""
+def summary_lines(results: list[Coverage]) -> Iterator[str]:
+    """Yield the summary: the lowest coverage by distribution and number of years."""
     yield f"{'':<12}" + "".join(f"{f'n = {years:,}':^23}" for years in YEARS).rstrip()
     yield f"{'':<12}" + (f"{'this':>7}{'years':>7}{'Hall':>7}  " * len(YEARS)).rstrip()
-    for law in LOG_SDS:
-        text = f"{law:<12}"
+    for distribution in LOG_SDS:
+        text = f"{distribution:<12}"
         for years in YEARS:
-            rows = [one for one in found if (one.asked.law, one.asked.years) == (law, years)]
-            least = (min(map(of, rows)) for of in (_holds, _by_years, _hall))
-            text += "".join(f"{share:>7.3f}" for share in least) + "  "
+            rows = [
+                result
+                for result in results
+                if (result.scenario.distribution, result.scenario.years) == (distribution, years)
+            ]
+            minima = (min(map(getter, rows)) for getter in (_coverage, _by_years, _hall))
+            text += "".join(f"{share:>7.3f}" for share in minima) + "  "
         yield text.rstrip()
 
 
-_holds, _by_years, _hall = (attrgetter(name) for name in ("holds", "by_years", "hall"))
+_coverage, _by_years, _hall = (attrgetter(name) for name in ("coverage", "by_years", "hall"))
 
 
 def main() -> int:
-    """Measure all rows on all processors; returns the exit code."""
+    """Measure all rows in parallel and return the exit code."""
     with process_pool(processors()) as pool:
-        found = list(map_in_order(pool, measure, grid()))
+        results = list(map_in_order(pool, measure, grid()))
     error = math.sqrt(CONFIDENCE * (1 - CONFIDENCE) / SAMPLES)
     print(
         f"Nominal {100 * CONFIDENCE:g} % intervals of the difference in mean yearly downtime "
         f"between two designs.\nSeed {SEED}, {SAMPLES:,} samples a row, Monte Carlo error "
-        f"{error:.3f}. first, second, shared: outages a year. holds: share of\nintervals that hold "
-        "the truth; above, below: that lie above, below it; width: median, over the standard\n"
-        "deviation of the mean difference (3.92 if all is known but the mean); years: by the years "
+        f"{error:.3f}. first, second, shared: outages a year. covers: share of\nintervals with "
+        "the true value; above, below: that lie above or below it; width: median, in standard\n"
+        "deviations of the mean difference (3.92 if only the mean is unknown); years: from totals "
         "alone.\n"
     )
     print(
-        f"{'first':>6}{'second':>7}{'shared':>7}  {'law':<12}{'years':>6}{'holds':>8}{'above':>7}"
-        f"{'below':>7}{'width':>7}{'years':>9}{'width':>7}{'Hall':>9}{'width':>7}"
+        f"{'first':>6}{'second':>7}{'shared':>7}  {'lengths':<12}{'years':>6}{'covers':>8}"
+        f"{'above':>7}{'below':>7}{'width':>7}{'years':>9}{'width':>7}{'Hall':>9}{'width':>7}"
     )
-    print(*map(line, found), sep="\n")
-    print("\nThe lowest in each, and of the other intervals, on the same samples:\n")
-    print(*lowest(found), sep="\n")
-    failed = [one for one in found if one.holds < LEAST - 2 * error]
-    worst = min(found, key=lambda one: one.holds)
-    print(f"\n{len(found)} rows; the lowest holds {worst.holds:.3f}: {worst.asked}")
-    print(f"{len(failed)} below {LEAST}" + "".join(f"\n  {one.asked}" for one in failed))
+    print(*map(format_row, results), sep="\n")
+    print("\nLowest coverage of each interval, on the same samples:\n")
+    print(*summary_lines(results), sep="\n")
+    failed = [result for result in results if result.coverage < MIN_COVERAGE - 2 * error]
+    worst = min(results, key=lambda result: result.coverage)
+    print(f"\n{len(results)} rows; lowest coverage {worst.coverage:.3f}: {worst.scenario}")
+    print(
+        f"{len(failed)} below {MIN_COVERAGE}"
+        + "".join(f"\n  {result.scenario}" for result in failed)
+    )
     return int(bool(failed))
 
 

@@ -1,10 +1,11 @@
-"""How often it is right what a study says that chooses its own estimator.
+"""Measure the error rate of studies that choose their own estimator.
 
-The model is the toy of ``tests/support/incident_toy.py``, whose mean is known: rare incidents
-decide it. Its years are drawn from its definition, its incidents as a study draws them, and a study
-looks at both. A mean is right if its 95 % interval holds the truth. What is decided
-of two toys, one of which does ``times`` as much harm, is wrong if it calls the better one worse, or
-equal ones different, or different ones equal. Exit code 1 if fewer are right than promised.
+The model is the toy of ``tests/support/incident_toy.py``, whose known mean is dominated by rare
+incidents. Its years are sampled from its definition and its incidents as in a study, and the study
+examines both. A mean is right if its 95 % interval contains the true value. In a comparison, the
+second toy does ``times`` as much harm; the decision is wrong if it prefers the worse toy, calls
+equal toys different, or calls different toys equal. Exits with 1 if a row falls below the nominal
+level.
 """
 
 from __future__ import annotations
@@ -66,40 +67,40 @@ from tests.support.shipped_specs import design_of, profile_of
 Floats = NDArray[np.float64]
 
 SEED: Final = 20_261_221
-MOST_YEARS: Final = 6_400
+MAX_YEARS: Final = 6_400
 STUDIES: Final = 250
-LEAST: Final = 0.94
-"""Of the intervals, so many must hold the truth; nominal are 95 %."""
+MIN_COVERAGE: Final = 0.94
+"""The minimum acceptable coverage; the nominal level is 95 %."""
 
 POINT: Final = StudyPoint("toy", design_of("deck-redis"), "toy", profile_of("clean-lab"))
-"""Only its name counts: the toy takes the place of the world."""
+"""A placeholder: only its name is used, since the toy replaces the simulation."""
 
 EVENTS: Final = 20.0
-"""Of an incident, as `toy_stream` says."""
+"""The events per incident, as `toy_stream` reports them."""
 
 
-class Asked(NamedTuple):
-    """What a study is to know: a mean to ``share``, or of two toys which does less harm.
+class Scenario(NamedTuple):
+    """The goal of a study: a mean with relative precision ``share``, or the better of two toys.
 
-    ``times``: how many times as much the second one does; 0: there is none.
+    ``times`` is the second toy's harm relative to the first; 0 if there is only one.
     """
 
     share: float
     times: float = 0.0
 
 
-ROWS: Final = (Asked(0.3), Asked(0.3, 1.0), Asked(0.2, 1.5), Asked(0.2, 4.0))
+ROWS: Final = (Scenario(0.3), Scenario(0.3, 1.0), Scenario(0.2, 1.5), Scenario(0.2, 4.0))
 
 
 class ToyWork(IncidentWork):
-    """Incidents of the toy, which does ``times`` as much harm; ``number``: of its streams."""
+    """Incidents of the toy with its harm scaled by ``times``; ``number`` selects its streams."""
 
     def __init__(self, number: int, times: float, progress: Callable[[int], object]) -> None:
         self.number, self.times, self.progress = number, times, progress
         self.parts, self.events = Parts(TOY), 0
 
     def _streams(self, numbers: range, mixture: Mixture) -> Iterator[list[Cycle]]:
-        return (toy_stream(4096 * self.number + one, mixture) for one in numbers)
+        return (toy_stream(4096 * self.number + index, mixture) for index in numbers)
 
     def study(self) -> IncidentStudy:
         sample = self.parts.sample()
@@ -111,20 +112,20 @@ class ToyWork(IncidentWork):
 
 
 class ToyIncidents(IncidentLooks):
-    """Incidents of toys: ``times`` is how much harm each does, by its name."""
+    """Incidents of several toys; ``times`` maps each name to its factor on harm."""
 
     def __init__(self, study: Study, number: int, times: dict[str, float]) -> None:
         super().__init__(study, map, lambda incidents: None)
         self.number, self.times = number, times
 
     def _work(self, wanted: Wanted) -> IncidentWork:
-        place = 2 * self.number + [*self.times].index(wanted.design)
-        return ToyWork(place, self.times[wanted.design], self._finished)
+        index = 2 * self.number + [*self.times].index(wanted.design)
+        return ToyWork(index, self.times[wanted.design], self._finished)
 
 
 def toy_years(random: Stream, years: range) -> list[tuple[int, float]]:
-    """What incidents bring in whole years of the toy, each with its year."""
-    found, shares = list[tuple[int, float]](), RATES_PER_S / RATE_PER_S
+    """Sample whole years of the toy, and return the year and harm of each incident."""
+    incidents, shares = list[tuple[int, float]](), RATES_PER_S / RATE_PER_S
 
     def wait_s(mean_s: float) -> float:
         return -mean_s * math.log(random.uniform())
@@ -138,57 +139,57 @@ def toy_years(random: Stream, years: range) -> list[tuple[int, float]]:
             if after_s > lasted_s:
                 second, after_s = NO_FAULT, lasted_s
             start = Start(first, 1.0, lasted_s, second, after_s)
-            found.append((year, value_of(state, start, lasted_s - after_s)))
+            incidents.append((year, value_of(state, start, lasted_s - after_s)))
             state = state_after(state, first)
             now_s += lasted_s + wait_s(1 / RATE_PER_S)
-    return found
+    return incidents
 
 
-class Ended(NamedTuple):
-    """How a study ended: ``right`` is None if it did not know enough at its last look."""
+class StudyOutcome(NamedTuple):
+    """The end of a study; ``right`` is None if it was undecided at its last interim analysis."""
 
     right: bool | None
     by_incidents: bool
     years: int
 
 
-def ended(asked: Asked, number: int) -> Ended:
-    """Look at years and incidents as a study does, until one of them suffices."""
-    times = {"one": 1.0} if not asked.times else {"one": 1.0, "other": asked.times}
+def run_to_goal(scenario: Scenario, number: int) -> StudyOutcome:
+    """Run a study on years and incidents until either estimator meets the goal."""
+    times = {"one": 1.0} if not scenario.times else {"one": 1.0, "other": scenario.times}
     goal: Goal = (
-        Decision("downtime", asked.share, incidents=True)
-        if asked.times
-        else Precision(asked.share, ("downtime",), incidents=True)
+        Decision("downtime", scenario.share, incidents=True)
+        if scenario.times
+        else Precision(scenario.share, ("downtime",), incidents=True)
     )
     points = tuple(replace(POINT, design_name=name) for name in times)
-    incidents = ToyIncidents(Study(points, MOST_YEARS, precision=goal), number, times)
-    a_year = incidents_a_year() * EVENTS + STREAM_SIZE * FIXED_COST
-    costs = Costs(len(times) * a_year, EVENTS + FIXED_COST)
+    incidents = ToyIncidents(Study(points, MAX_YEARS, precision=goal), number, times)
+    events_per_year = incidents_a_year() * EVENTS + STREAM_SIZE * FIXED_COST
+    costs = Costs(len(times) * events_per_year, EVENTS + FIXED_COST)
     names = [(name, "toy") for name in times]
-    found: dict[str, list[tuple[int, float]]] = {name: [] for name in times}
+    history: dict[str, list[tuple[int, float]]] = {name: [] for name in times}
     streams, before = Streams(SEED, number), 0
-    for years in goal.looks(MOST_YEARS):
-        for name, so_far in found.items():
+    for years in goal.looks(MAX_YEARS):
+        for name, so_far in history.items():
             so_far.extend(toy_years(streams.stream("years", name), range(before, years)))
         before = years
-        samples = [_sample(years, found[name], much) for name, much in times.items()]
+        samples = [_sample(years, history[name], factor) for name, factor in times.items()]
         look = Look(years, tuple(goal.reaches(names, samples)))
         if look.is_enough(goal):
             means = [downtime_minutes(sample) for sample in samples]
             values = [sample.per_year("downtime_s") / 60 for sample in samples]
-            most, least = (one(values, key=np.sum) for one in (max, min))
-            return Ended(_is_right(asked, means, difference(most - least)), False, years)
+            most, least = (select(values, key=np.sum) for select in (max, min))
+            return StudyOutcome(_is_right(scenario, means, difference(most - least)), False, years)
         if incidents.take(look, costs, lambda times: True):
             means = [study.yearly() for study in incidents.found.values()]
-            less, *others = sorted(means, key=lambda one: one.estimate)
-            apart = difference_of_means(others[-1], less) if others else less
-            return Ended(_is_right(asked, means, apart), True, years)
-    return Ended(None, False, years)
+            less, *others = sorted(means, key=lambda mean: mean.estimate)
+            gap = difference_of_means(others[-1], less) if others else less
+            return StudyOutcome(_is_right(scenario, means, gap), True, years)
+    return StudyOutcome(None, False, years)
 
 
 def _sample(years: int, incidents: Sequence[tuple[int, float]], times: float) -> Sample:
-    """What the incidents bring, as if it were downtime."""
-    numbers, values = (np.array(one) for one in zip(*incidents, strict=True))
+    """Build a sample in which the incidents' harm counts as downtime."""
+    numbers, values = (np.array(column) for column in zip(*incidents, strict=True))
     down_s = times * values
     outages = Outages(np.arange(years))
     none_s = np.zeros(down_s.size)
@@ -198,38 +199,40 @@ def _sample(years: int, incidents: Sequence[tuple[int, float]], times: float) ->
     return Sample(0, columns, outages, {})
 
 
-def _is_right(asked: Asked, means: Sequence[Interval], more: Interval) -> bool:
-    """Whether the mean's interval holds the truth, or the right thing is said of two toys."""
-    if not asked.times:
+def _is_right(scenario: Scenario, means: Sequence[Interval], more: Interval) -> bool:
+    """Return whether the interval covers the true mean, or the comparison is decided correctly."""
+    if not scenario.times:
         low, high = means[0].low, means[0].high
         return low is not None and high is not None and bool(low <= toy_truth() / 60 <= high)
-    less = min(one.estimate for one in means)
-    if more.high is not None and more.high <= asked.share * less:
-        return asked.times == 1
-    return asked.times > 1 and means[0].estimate < means[1].estimate
+    less = min(mean.estimate for mean in means)
+    if more.high is not None and more.high <= scenario.share * less:
+        return scenario.times == 1
+    return scenario.times > 1 and means[0].estimate < means[1].estimate
 
 
-def measure(asked: Asked, studies: int = STUDIES) -> list[Ended]:
-    """How so many studies end."""
-    return [ended(asked, number) for number in range(studies)]
+def measure(scenario: Scenario, studies: int = STUDIES) -> list[StudyOutcome]:
+    """Run ``studies`` studies and return how each ended."""
+    return [run_to_goal(scenario, number) for number in range(studies)]
 
 
 def main() -> int:
-    """Measure all rows on all processors; returns the exit code."""
+    """Measure all rows in parallel and return the exit code."""
     failed = 0
     print(f"{'a mean, or two toys':<34}{'ended':>8}{'right':>8}{'by incidents':>14}{'years':>7}")
     with process_pool(processors()) as pool:
-        for asked, found in zip(ROWS, map_in_order(pool, measure, ROWS), strict=True):
-            known = [one for one in found if one.right is not None]
-            right = sum(one.right is True for one in known) / len(known)
-            told = sum(one.by_incidents for one in known) / len(known)
-            years = float(np.median([one.years for one in found]))
-            times = f", {asked.times:g} times as much" if asked.times else ""
-            row = f"to {100 * asked.share:g} %{times}"
-            print(f"{row:<34}{len(known):>8,}{right:>8.3f}{told:>14.2f}{years:>7,.0f}")
-            least = 1 - RISK if asked.times else LEAST
-            failed += right < least - 2 * math.sqrt(RISK * (1 - RISK) / len(known))
-    print(f"\n{failed} rows in which fewer are right than promised")
+        for scenario, outcomes in zip(ROWS, map_in_order(pool, measure, ROWS), strict=True):
+            decided = [outcome for outcome in outcomes if outcome.right is not None]
+            right = sum(outcome.right is True for outcome in decided) / len(decided)
+            share_by_incidents = sum(outcome.by_incidents for outcome in decided) / len(decided)
+            years = float(np.median([outcome.years for outcome in outcomes]))
+            times = f", {scenario.times:g} times as much" if scenario.times else ""
+            row = f"to {100 * scenario.share:g} %{times}"
+            print(
+                f"{row:<34}{len(decided):>8,}{right:>8.3f}{share_by_incidents:>14.2f}{years:>7,.0f}"
+            )
+            least = 1 - RISK if scenario.times else MIN_COVERAGE
+            failed += right < least - 2 * math.sqrt(RISK * (1 - RISK) / len(decided))
+    print(f"\n{failed} rows below the nominal level")
     return int(bool(failed))
 
 

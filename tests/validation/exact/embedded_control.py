@@ -1,10 +1,11 @@
 """The embedded control system of the PRISM benchmarks.
 
-Sensors feed an input processor, that a main processor, that an output processor with actuators.
-Every minute (in the mean) the main processor looks whether it has completed a cycle since the last
-time-out; three skipped in a row shut the system down. Input and output processors have transient
-faults that a reboot ends. How requests are passed on is that of the published model (Muppala,
-Ciardo and Trivedi 1994; prism-benchmarks ``embedded.sm``); its time-outs are a ticker here.
+Sensors feed an input processor, which feeds a main processor, which drives an output processor with
+actuators. Once a minute on average, the main processor checks whether it has completed a cycle
+since the last timeout; three skipped cycles in a row shut the system down. The input and output
+processors have transient faults, which a reboot clears. Request passing follows the published model
+(Muppala, Ciardo and Trivedi 1994; prism-benchmarks ``embedded.sm``). Its timeouts are a ticker
+here.
 """
 
 from __future__ import annotations
@@ -29,8 +30,8 @@ from tests.validation.exact.parts import board_of, exponential_h, hours, wear
 from tests.validation.exact.poisson_grid import PoissonGrid
 
 MAX_COUNT: Final = 2
-SENSORS, LEAST_SENSORS = 3, 2
-ACTUATORS, LEAST_ACTUATORS = 2, 1
+SENSORS, MIN_SENSORS = 3, 2
+ACTUATORS, MIN_ACTUATORS = 2, 1
 PROCESSOR_H: Final = 365 * 24.0
 SENSOR_H: Final = 30 * 24.0
 ACTUATOR_H: Final = 60 * 24.0
@@ -40,75 +41,77 @@ CYCLE_NS: Final = 60 * NS_PER_S
 BOUND_H: Final = 12.0
 
 OK, REBOOTING, BROKEN = 2, 1, 0
-"""What an input or output processor can be, numbered as in the published model."""
+"""The states of an input or output processor, numbered as in the published model."""
 
 
 class System(NamedTuple):
-    """All that the system is: parts that work, skipped cycles, and who waits for whom.
+    """The system state: working components, skipped cycles and pending messages.
 
-    ``complete``: a cycle was completed since the last time-out; ``asks``: the input processor has
-    data for the main one; ``owed``: the output processor has instructions waiting.
+    ``complete``: a cycle has completed since the last timeout. ``input_pending``: the input
+    processor has data for the main processor. ``output_pending``: instructions await the output
+    processor.
     """
 
     sensors: int = SENSORS
-    entry: int = OK
+    input_state: int = OK
     actuators: int = ACTUATORS
-    outlet: int = OK
+    output_state: int = OK
     main: bool = True
     skipped: int = 0
     complete: bool = True
-    asks: bool = True
-    owed: bool = False
+    input_pending: bool = True
+    output_pending: bool = False
 
     @property
     def reads(self) -> bool:
-        """Whether the input processor delivers."""
-        return self.entry == OK and self.sensors >= LEAST_SENSORS
+        """Whether the input processor delivers data."""
+        return self.input_state == OK and self.sensors >= MIN_SENSORS
 
     @property
     def writes(self) -> bool:
-        """Whether the output processor takes instructions."""
-        return self.outlet == OK and self.actuators >= LEAST_ACTUATORS
+        """Whether the output processor accepts instructions."""
+        return self.output_state == OK and self.actuators >= MIN_ACTUATORS
 
     @property
     def condition(self) -> str:
-        """``up``, ``danger`` (a reboot is under way), or the cause of the shut-down."""
+        """``up``, ``danger`` (a processor is rebooting), or the cause of the shutdown."""
         if not self.main:
             return "main"
         if self.skipped > MAX_COUNT:
             return "I/O"
-        if self.entry == OK and self.sensors < LEAST_SENSORS:
+        if self.input_state == OK and self.sensors < MIN_SENSORS:
             return "sensors"
-        if self.outlet == OK and self.actuators < LEAST_ACTUATORS:
+        if self.output_state == OK and self.actuators < MIN_ACTUATORS:
             return "actuators"
-        return "danger" if REBOOTING in (self.entry, self.outlet) else "up"
+        return "danger" if REBOOTING in (self.input_state, self.output_state) else "up"
 
-    def timed_out(self) -> System:
-        """Return what a time-out of the main processor makes of it."""
-        acts = self.asks and self.main
+    def after_timeout(self) -> System:
+        """Return the state after a timeout of the main processor."""
+        processes = self.input_pending and self.main
         return self._replace(
             skipped=0 if self.complete else min(self.skipped + 1, MAX_COUNT + 1),
-            complete=acts and not self.owed,
-            asks=self.reads or (self.asks and (self.owed or not self.main)),
-            owed=not self.writes and (self.owed or acts),
+            complete=processes and not self.output_pending,
+            input_pending=self.reads
+            or (self.input_pending and (self.output_pending or not self.main)),
+            output_pending=not self.writes and (self.output_pending or processes),
         )
 
-    def entry_rebooted(self) -> System:
-        """Return it with the input processor up again: it has data to deliver."""
+    def after_input_reboot(self) -> System:
+        """Return the state after the input processor has rebooted and has data to deliver."""
         return self._replace(
-            entry=OK,
-            complete=self.complete or (self.main and not self.owed),
-            asks=True,
-            owed=not self.writes and (self.owed or self.main),
+            input_state=OK,
+            complete=self.complete or (self.main and not self.output_pending),
+            input_pending=True,
+            output_pending=not self.writes and (self.output_pending or self.main),
         )
 
-    def outlet_rebooted(self) -> System:
-        """Return it with the output processor up again: it takes what was waiting."""
+    def after_output_reboot(self) -> System:
+        """Return the state after the output processor has rebooted and taken its instructions."""
         return self._replace(
-            outlet=OK,
-            complete=self.complete or (self.asks and self.main),
-            asks=self.reads or (self.asks and not self.main),
-            owed=False,
+            output_state=OK,
+            complete=self.complete or (self.input_pending and self.main),
+            input_pending=self.reads or (self.input_pending and not self.main),
+            output_pending=False,
         )
 
 
@@ -121,49 +124,52 @@ def is_down(system: System) -> bool:
 
 
 def _rates(system: System) -> Iterator[tuple[float, System]]:
-    """Rates an hour. A processor without enough sensors or actuators neither fails nor reboots."""
-    if system.sensors >= LEAST_SENSORS:
+    """Yield the hourly transition rates.
+
+    A processor without enough sensors or actuators neither fails nor reboots.
+    """
+    if system.sensors >= MIN_SENSORS:
         yield system.sensors / SENSOR_H, system._replace(sensors=system.sensors - 1)
     if system.actuators:
         yield system.actuators / ACTUATOR_H, system._replace(actuators=system.actuators - 1)
     if system.main:
         yield 1 / PROCESSOR_H, system._replace(main=False)
-    if system.sensors >= LEAST_SENSORS and system.entry != BROKEN:
-        yield 1 / PROCESSOR_H, system._replace(entry=BROKEN)
-        if system.entry == OK:
-            yield 1 / TRANSIENT_H, system._replace(entry=REBOOTING)
+    if system.sensors >= MIN_SENSORS and system.input_state != BROKEN:
+        yield 1 / PROCESSOR_H, system._replace(input_state=BROKEN)
+        if system.input_state == OK:
+            yield 1 / TRANSIENT_H, system._replace(input_state=REBOOTING)
         else:
-            yield 1 / REBOOT_H, system.entry_rebooted()
-    if system.actuators >= LEAST_ACTUATORS and system.outlet != BROKEN:
-        yield 1 / PROCESSOR_H, system._replace(outlet=BROKEN)
-        if system.outlet == OK:
-            yield 1 / TRANSIENT_H, system._replace(outlet=REBOOTING)
+            yield 1 / REBOOT_H, system.after_input_reboot()
+    if system.actuators >= MIN_ACTUATORS and system.output_state != BROKEN:
+        yield 1 / PROCESSOR_H, system._replace(output_state=BROKEN)
+        if system.output_state == OK:
+            yield 1 / TRANSIENT_H, system._replace(output_state=REBOOTING)
         else:
-            yield 1 / REBOOT_H, system.outlet_rebooted()
-    yield 3600 * NS_PER_S / CYCLE_NS, system.timed_out()
+            yield 1 / REBOOT_H, system.after_output_reboot()
+    yield 3600 * NS_PER_S / CYCLE_NS, system.after_timeout()
 
 
 def chain_of(until: Callable[[System], bool] = lambda _: False) -> Chain[System]:
-    """Return the system as a Markov chain that begins with everything good."""
+    """Return the system as a Markov chain that starts with all components working."""
     return Chain(System(), _rates, until=until)
 
 
 @cache
 def exact() -> dict[str, float]:
-    """Return the exact value of each figure, by the name of its row."""
+    """Return the exact value of each figure, by row name."""
     chain = chain_of(until=is_down)
     spent_h, ends = chain.absorption()
-    soon, _ = chain.transient(BOUND_H)
+    at_bound, _ = chain.transient(BOUND_H)
 
     def in_condition(condition: str) -> float:
-        return float(spent_h @ chain.where(lambda one: one.condition == condition))
+        return float(spent_h @ chain.where(lambda system: system.condition == condition))
 
     values = {"hours up": in_condition("up"), "hours in danger": in_condition("danger")}
     for cause in DOWN:
-        failed = chain.where(lambda one, cause=cause: one.condition == cause)  # type: ignore[misc]
+        failed = chain.where(lambda system, cause=cause: system.condition == cause)  # type: ignore[misc]
         values[f"P(shut down by {cause})"] = float(ends @ failed)
-        values[f"P(by {cause}, in {BOUND_H:g} h)"] = float(soon @ failed)
-    values[f"P(any, in {BOUND_H:g} h)"] = float(soon @ chain.where(is_down))
+        values[f"P(by {cause}, in {BOUND_H:g} h)"] = float(at_bound @ failed)
+    values[f"P(any, in {BOUND_H:g} h)"] = float(at_bound @ chain.where(is_down))
     return values
 
 
@@ -183,59 +189,59 @@ PRINTED: Final = {
 
 
 class Controller(Entity):
-    """The system on the kernel: faults and time-outs change it until it has shut down."""
+    """The simulated system; faults and timeouts change its state until it shuts down."""
 
     system: System = state(System())
 
-    def become(self, system: System) -> None:
-        """Change, unless it has shut down."""
+    def transition(self, system: System) -> None:
+        """Enter a new state, unless the system has shut down."""
         if not is_down(self.system):
             self.system = system
 
     def time_out(self) -> None:
         """Let the main processor's timer expire."""
-        self.become(self.system.timed_out())
+        self.transition(self.system.after_timeout())
 
-    def would_matter(self) -> bool:
-        """Return whether a time-out would change anything."""
-        return not is_down(self.system) and self.system.timed_out() != self.system
+    def timeout_has_effect(self) -> bool:
+        """Return whether a timeout would change the state."""
+        return not is_down(self.system) and self.system.after_timeout() != self.system
 
     def lose_sensor(self) -> None:
-        """Lose a sensor; with too few the last one does not count any more."""
-        if self.system.sensors >= LEAST_SENSORS:
-            self.become(self.system._replace(sensors=self.system.sensors - 1))
+        """Fail a sensor; below the minimum, further failures are ignored."""
+        if self.system.sensors >= MIN_SENSORS:
+            self.transition(self.system._replace(sensors=self.system.sensors - 1))
 
     def lose_actuator(self) -> None:
-        """Lose an actuator."""
-        self.become(self.system._replace(actuators=self.system.actuators - 1))
+        """Fail an actuator."""
+        self.transition(self.system._replace(actuators=self.system.actuators - 1))
 
     def lose_main(self) -> None:
-        """Lose the main processor."""
-        self.become(self.system._replace(main=False))
+        """Fail the main processor."""
+        self.transition(self.system._replace(main=False))
 
-    def strike_entry(self, into: int) -> None:
-        """Break the input processor, or have it reboot."""
-        if self.system.sensors >= LEAST_SENSORS and self.system.entry > into:
-            self.become(self.system._replace(entry=into))
+    def fail_input(self, new_state: int) -> None:
+        """Fail the input processor, permanently or until a reboot."""
+        if self.system.sensors >= MIN_SENSORS and self.system.input_state > new_state:
+            self.transition(self.system._replace(input_state=new_state))
 
-    def strike_outlet(self, into: int) -> None:
-        """Break the output processor, or have it reboot."""
-        if self.system.actuators >= LEAST_ACTUATORS and self.system.outlet > into:
-            self.become(self.system._replace(outlet=into))
+    def fail_output(self, new_state: int) -> None:
+        """Fail the output processor, permanently or until a reboot."""
+        if self.system.actuators >= MIN_ACTUATORS and self.system.output_state > new_state:
+            self.transition(self.system._replace(output_state=new_state))
 
-    def mend_entry(self) -> None:
-        """End the input processor's reboot, if that is still under way."""
-        if self.system.entry == REBOOTING and self.system.sensors >= LEAST_SENSORS:
-            self.become(self.system.entry_rebooted())
+    def recover_input(self) -> None:
+        """Complete the input processor's reboot, if it is still in progress."""
+        if self.system.input_state == REBOOTING and self.system.sensors >= MIN_SENSORS:
+            self.transition(self.system.after_input_reboot())
 
-    def mend_outlet(self) -> None:
-        """End the output processor's reboot, if that is still under way."""
-        if self.system.outlet == REBOOTING and self.system.actuators >= LEAST_ACTUATORS:
-            self.become(self.system.outlet_rebooted())
+    def recover_output(self) -> None:
+        """Complete the output processor's reboot, if it is still in progress."""
+        if self.system.output_state == REBOOTING and self.system.actuators >= MIN_ACTUATORS:
+            self.transition(self.system.after_output_reboot())
 
 
-_FOR_EVER: Final = Fixed(1e11)
-"""How long what nobody repairs stays broken: three thousand years."""
+_PERMANENT: Final = Fixed(1e11)
+"""The duration of a permanent fault: about 3,000 years."""
 
 _STRIDE_H: Final = 250.0
 
@@ -243,39 +249,39 @@ _STRIDE_H: Final = 250.0
 def _add_faults(kernel: Kernel, controller: Controller) -> None:
     board = board_of(kernel)
 
-    def breaks(target: str, mean_h: float, begin: Callable[[], object]) -> None:
+    def add_permanent(target: str, mean_h: float, begin: Callable[[], object]) -> None:
         effect = Effect(begin, lambda: None)
-        wear(kernel, board, target, effect, exponential_h(mean_h), lasts=_FOR_EVER)
+        wear(kernel, board, target, effect, exponential_h(mean_h), lasts=_PERMANENT)
 
-    def reboots(target: str, begin: Callable[[], object], end: Callable[[], object]) -> None:
+    def add_transient(target: str, begin: Callable[[], object], end: Callable[[], object]) -> None:
         every, lasts = exponential_h(TRANSIENT_H), exponential_h(REBOOT_H)
         wear(kernel, board, target, Effect(begin, end), every, lasts=lasts, cause="transient")
 
     for number in range(SENSORS):
-        breaks(f"sensor/{number}", SENSOR_H, controller.lose_sensor)
+        add_permanent(f"sensor/{number}", SENSOR_H, controller.lose_sensor)
     for number in range(ACTUATORS):
-        breaks(f"actuator/{number}", ACTUATOR_H, controller.lose_actuator)
-    breaks("main", PROCESSOR_H, controller.lose_main)
-    breaks("entry", PROCESSOR_H, partial(controller.strike_entry, BROKEN))
-    breaks("outlet", PROCESSOR_H, partial(controller.strike_outlet, BROKEN))
-    reboots("entry", partial(controller.strike_entry, REBOOTING), controller.mend_entry)
-    reboots("outlet", partial(controller.strike_outlet, REBOOTING), controller.mend_outlet)
+        add_permanent(f"actuator/{number}", ACTUATOR_H, controller.lose_actuator)
+    add_permanent("main", PROCESSOR_H, controller.lose_main)
+    add_permanent("entry", PROCESSOR_H, partial(controller.fail_input, BROKEN))
+    add_permanent("outlet", PROCESSOR_H, partial(controller.fail_output, BROKEN))
+    add_transient("entry", partial(controller.fail_input, REBOOTING), controller.recover_input)
+    add_transient("outlet", partial(controller.fail_output, REBOOTING), controller.recover_output)
 
 
 def _run(until_h: float, kernel: Kernel) -> list[float]:
-    """Hours up, hours in danger, and the number of the cause of the shut-down; -1 if none.
+    """Run until shutdown, or for ``until_h`` hours.
 
-    Ends with the shut-down, or when ``until_h`` hours have passed without one.
+    Returns the hours up, the hours in danger, and the index of the shutdown's cause (-1 if none).
     """
     controller = Controller(kernel, "controller")
     _add_faults(kernel, controller)
     grid = PoissonGrid(CYCLE_NS, kernel.stream("controller", "time-outs"))
-    Ticker(kernel, "controller/time-out", grid, controller.would_matter, controller.time_out)
+    Ticker(kernel, "controller/time-out", grid, controller.timeout_has_effect, controller.time_out)
     meter = StateMeter(kernel, "condition", lambda: controller.system.condition, "up")
     end_ns = hours(until_h)
     while not is_down(controller.system) and kernel.now < end_ns:
         kernel.run_until(min(kernel.now + hours(_STRIDE_H), end_ns))
-    up_h, danger_h = (meter.totals_ns.get(one, 0) / hours(1) for one in ("up", "danger"))
+    up_h, danger_h = (meter.totals_ns.get(name, 0) / hours(1) for name in ("up", "danger"))
     condition = controller.system.condition
     return [up_h, danger_h, DOWN.index(condition) if condition in DOWN else -1]
 
@@ -292,13 +298,13 @@ def _rows(samples: Samples) -> list[Row]:
         _share_row(f"P(shut down by {name})", cause == number) for number, name in enumerate(DOWN)
     ]
     times = [
-        Row(name, exact()[name], *mean_of(seen), "h", PRINTED[name])
-        for name, seen in (("hours up", up_h), ("hours in danger", danger_h))
+        Row(name, exact()[name], *mean_of(observed), "h", PRINTED[name])
+        for name, observed in (("hours up", up_h), ("hours in danger", danger_h))
     ]
     return [*shares, *times]
 
 
-def _soon_rows(samples: Samples) -> list[Row]:
+def _time_bounded_rows(samples: Samples) -> list[Row]:
     cause = samples[:, -1]
     rows = [_share_row(f"P(any, in {BOUND_H:g} h)", cause >= 0)]
     for number, name in enumerate(DOWN):
@@ -310,6 +316,6 @@ FAMILY: Final = Family(
     f"PRISM embedded control system, MAX_COUNT {MAX_COUNT}",
     (
         Model("embedded-control", partial(_run, 1e6), _rows, 10_000, 150),
-        Model("embedded-control/soon", partial(_run, BOUND_H), _soon_rows, 75_000, 1500),
+        Model("embedded-control/soon", partial(_run, BOUND_H), _time_bounded_rows, 75_000, 1500),
     ),
 )

@@ -1,7 +1,7 @@
-"""k of n units must be good; crews of r repair them.
+"""k-out-of-n systems with r repairers.
 
-The number of units down is a birth-death process. At usual rates two units are rarely down at
-once; with rates forty times as high the same formulas can be held to 1 %.
+The number of failed units is a birth-death process. At typical rates two units are rarely down at
+once; at forty times these rates the same formulas can be checked to 1 %.
 """
 
 from __future__ import annotations
@@ -28,12 +28,12 @@ from tests.validation.exact.parts import (
 )
 
 MTTR_H: Final = 4.0
-SELDOM_H: Final = 1000.0
-OFTEN_H: Final = 25.0
+LONG_MTTF_H: Final = 1000.0
+SHORT_MTTF_H: Final = 25.0
 
 
 class Design(NamedTuple):
-    """So many of so many, a crew, the mean life; minutes and outages a year as printed."""
+    """A k-out-of-n system, with its published downtime and outages per year."""
 
     needed: int
     units: int
@@ -44,20 +44,20 @@ class Design(NamedTuple):
 
     @property
     def name(self) -> str:
-        """The design in words."""
+        """The label in reports."""
         return f"{self.needed}-of-{self.units}, crew {self.crew}, MTTF {self.mttf_h:g} h"
 
 
 DESIGNS: Final = (
-    Design(1, 1, 1, SELDOM_H, "2095.458", "8.7311"),
-    Design(1, 2, 1, SELDOM_H, "16.69661", "0.069569"),
-    Design(1, 2, 2, SELDOM_H, "8.34844", "0.069570"),
-    Design(2, 2, 2, SELDOM_H, "4182.568", "17.3926"),
-    Design(2, 3, 1, SELDOM_H, "50.08824", "0.207870"),
-    Design(2, 3, 3, SELDOM_H, "24.97880", "0.207880"),
-    Design(1, 2, 1, OFTEN_H),
-    Design(2, 3, 2, OFTEN_H),
-    Design(3, 5, 2, OFTEN_H),
+    Design(1, 1, 1, LONG_MTTF_H, "2095.458", "8.7311"),
+    Design(1, 2, 1, LONG_MTTF_H, "16.69661", "0.069569"),
+    Design(1, 2, 2, LONG_MTTF_H, "8.34844", "0.069570"),
+    Design(2, 2, 2, LONG_MTTF_H, "4182.568", "17.3926"),
+    Design(2, 3, 1, LONG_MTTF_H, "50.08824", "0.207870"),
+    Design(2, 3, 3, LONG_MTTF_H, "24.97880", "0.207880"),
+    Design(1, 2, 1, SHORT_MTTF_H),
+    Design(2, 3, 2, SHORT_MTTF_H),
+    Design(3, 5, 2, SHORT_MTTF_H),
 )
 
 _FAILURES: Final = 200
@@ -65,11 +65,11 @@ _WARM_UP_H: Final = 200.0
 
 
 def down_law(units: int, crew: int, mttf_h: float, mttr_h: float) -> NDArray[np.float64]:
-    """Return the probabilities of 0, 1, ... units down in the long run."""
+    """Return the stationary probabilities of 0, 1, ... failed units."""
     steps = [(units - down) / mttf_h * mttr_h / min(down + 1, crew) for down in range(units)]
     weights = np.array([1.0, *steps]).cumprod()
-    law: NDArray[np.float64] = weights / weights.sum()
-    return law
+    probabilities: NDArray[np.float64] = weights / weights.sum()
+    return probabilities
 
 
 def _measured_h(design: Design) -> float:
@@ -77,7 +77,7 @@ def _measured_h(design: Design) -> float:
 
 
 def _run(design: Design, kernel: Kernel) -> tuple[float, float]:
-    """Hours down and outages after the warm-up."""
+    """Return the hours of downtime and the number of outages after the warm-up."""
     board = board_of(kernel)
     crew = crew_of(kernel, design.crew, exponential_h(MTTR_H))
     worn_units(kernel, board, design.units, exponential_h(design.mttf_h), crew=crew)
@@ -90,7 +90,7 @@ def _run(design: Design, kernel: Kernel) -> tuple[float, float]:
 
 
 def _error_of_share(design: Design, replications: int) -> float:
-    """Return the exact standard error of the share down: few outages underrate their own."""
+    """Return the exact standard error of the unavailability; few outages underestimate it."""
 
     def rates(down: int) -> Iterator[tuple[float, int]]:
         if down < design.units:
@@ -104,10 +104,10 @@ def _error_of_share(design: Design, replications: int) -> float:
 
 
 def _rows(design: Design, samples: Samples) -> list[Row]:
-    law = down_law(design.units, design.crew, design.mttf_h, MTTR_H)
+    probabilities = down_law(design.units, design.crew, design.mttf_h, MTTR_H)
     spare = design.units - design.needed
-    down = float(law[spare + 1 :].sum())
-    outages = YEAR_H * float(law[spare]) * design.needed / design.mttf_h
+    down = float(probabilities[spare + 1 :].sum())
+    outages = YEAR_H * float(probabilities[spare]) * design.needed / design.mttf_h
     years = _measured_h(design) / YEAR_H
     rows = [
         Row(

@@ -1,6 +1,6 @@
-"""A stand-by that fails unseen, and is found out by a test every so often.
+"""A standby unit with latent failures, which only a periodic test reveals.
 
-The failure is a dormant fault; the test is a ticker, which sleeps while there is nothing to find.
+The failure is a dormant fault. The test is a ticker, which sleeps while the unit works.
 """
 
 from __future__ import annotations
@@ -30,17 +30,17 @@ from tests.validation.exact.parts import (
 MTTF_H: Final = 1000.0
 TESTS: Final = ((24.0, "0.01190"), (168.0, "0.07949"), (720.0, "0.28716"))
 _MEASURED_H: Final = 720.0 * 140
-"""A multiple of all three: after a test all is as at the start."""
+"""A multiple of all test intervals; each test resets the system to its initial state."""
 
 
 def unavailability(test_every_h: float) -> float:
-    """Return the share of time for which the stand-by would not work."""
+    """Return the fraction of time for which the standby would not work."""
     share = test_every_h / MTTF_H
     return 1 + math.expm1(-share) / share
 
 
-class StandBy(Unit):
-    """A unit whose failure nobody sees until :meth:`test`."""
+class Standby(Unit):
+    """A unit whose failure stays undetected until :meth:`test`."""
 
     notice: Callable[[], object] | None = hidden(None)
 
@@ -51,16 +51,16 @@ class StandBy(Unit):
         self.notice = notice
 
     def test(self) -> None:
-        """Find a failure, if there is one."""
+        """Detect a failure, if there is one."""
         if not self.good and self.notice is not None:
             self.notice()
 
 
 def _run(test_every_h: float, kernel: Kernel) -> tuple[float]:
     board = board_of(kernel)
-    # Whoever tests it mends it there and then.
+    # A detected failure is repaired immediately.
     crew = crew_of(kernel, 1, Fixed(0.0))
-    unit = StandBy(kernel, "stand-by")
+    unit = Standby(kernel, "stand-by")
     wear(kernel, board, unit.path, unit.effect(), exponential_h(MTTF_H), crew=crew)
     grid = Regular(phase_ns=hours(test_every_h), period_ns=hours(test_every_h))
     Ticker(kernel, "stand-by/test", grid, guard=lambda: not unit.good, act=unit.test)
@@ -71,12 +71,12 @@ def _run(test_every_h: float, kernel: Kernel) -> tuple[float]:
 
 def _rows(test_every_h: float, printed: str, samples: Samples) -> list[Row]:
     exact = unavailability(test_every_h)
-    name = f"tested every {test_every_h:g} h: share of time unfit"
+    name = f"tested every {test_every_h:g} h: unavailability"
     return [Row(name, exact, *mean_of(samples[:, 0]), printed=printed)]
 
 
 FAMILY: Final = Family(
-    "A stand-by that fails unseen until it is tested, MTTF 1000 h",
+    "A standby with latent failures and periodic tests, MTTF 1000 h",
     tuple(
         Model(
             f"latent/{every_h:g}",

@@ -1,4 +1,4 @@
-"""Ten machines and a crew that cannot keep up: the machine repair model of queueing theory."""
+"""The machine repair model of queueing theory: ten machines and a limited crew."""
 
 from __future__ import annotations
 
@@ -21,9 +21,9 @@ _MEASURED_H: Final = 5_000.0
 
 
 class Crew(NamedTuple):
-    """The people of a crew, and the printed figures."""
+    """A crew size, and the published figures for it."""
 
-    people: int
+    size: int
     down: str
     waiting: str
     availability: str
@@ -36,10 +36,10 @@ CREWS: Final = (
 )
 
 
-def _run(people: int, kernel: Kernel) -> list[float]:
-    """Share of time with 0, 1, ... machines down."""
+def _run(size: int, kernel: Kernel) -> list[float]:
+    """Return the fraction of time with 0, 1, ... machines down."""
     board = board_of(kernel)
-    crew = crew_of(kernel, people, exponential_h(MTTR_H))
+    crew = crew_of(kernel, size, exponential_h(MTTR_H))
     worn_units(kernel, board, MACHINES, exponential_h(MTTF_H), crew=crew)
     kernel.run_until(hours(_WARM_UP_H))
     meter = StateMeter(kernel, "down", lambda: board.active, board.active)
@@ -49,18 +49,18 @@ def _run(people: int, kernel: Kernel) -> list[float]:
 
 
 def _rows(crew: Crew, samples: Samples) -> list[Row]:
-    law = down_law(MACHINES, crew.people, MTTF_H, MTTR_H)
+    probabilities = down_law(MACHINES, crew.size, MTTF_H, MTTR_H)
     down = np.arange(MACHINES + 1)
     figures = (
         ("machines down", down, crew.down),
-        ("machines waiting", np.maximum(down - crew.people, 0), crew.waiting),
+        ("machines waiting", np.maximum(down - crew.size, 0), crew.waiting),
         ("availability of a machine", 1 - down / MACHINES, crew.availability),
-        ("utilisation of the crew", np.minimum(down, crew.people) / crew.people, crew.utilisation),
+        ("utilisation of the crew", np.minimum(down, crew.size) / crew.size, crew.utilisation),
     )
     return [
         Row(
-            f"crew of {crew.people}: {name}",
-            float(law @ values),
+            f"crew of {crew.size}: {name}",
+            float(probabilities @ values),
             *mean_of(samples @ values),
             printed=printed,
         )
@@ -72,8 +72,8 @@ FAMILY: Final = Family(
     "Machine repair: ten machines, MTTF 100 h, MTTR 10 h",
     tuple(
         Model(
-            f"machine-repair/{crew.people}",
-            partial(_run, crew.people),
+            f"machine-repair/{crew.size}",
+            partial(_run, crew.size),
             partial(_rows, crew),
             500,
             30,

@@ -1,8 +1,8 @@
-"""Continuous-time Markov chains small enough to be solved: the exact answers without a formula.
+"""Numerical solution of small continuous-time Markov chains, for models without a formula.
 
-A chain is explored from its first state by a function that gives the rates out of any state.
-Transient answers are by uniformization: the chain is observed at the ticks of a Poisson process of
-rate q, and probabilities of the number of ticks weight the powers of the jump matrix.
+A chain is explored from its initial state, using a function that yields the transitions out of a
+state. Transient results use uniformization: the chain is observed at the events of a Poisson
+process of rate q, and the powers of the jump matrix are weighted by the Poisson probabilities.
 """
 
 from __future__ import annotations
@@ -21,11 +21,11 @@ S = TypeVar("S", bound=Hashable)
 Vector = NDArray[np.float64]
 
 _NEGLIGIBLE: Final = 1e-15
-"""Probability of more ticks than are summed over."""
+"""The Poisson tail probability at which the sum is truncated."""
 
 
 class Chain(Generic[S]):
-    """States in the order of exploration (the first is the start) and the rates between them."""
+    """A Markov chain; ``states`` are in order of discovery, starting with the initial state."""
 
     def __init__(
         self,
@@ -34,19 +34,19 @@ class Chain(Generic[S]):
         *,
         until: Callable[[S], bool] = lambda _: False,
     ) -> None:
-        """Explore; a state for which ``until`` is true is absorbing."""
+        """Explore the state space; states for which ``until`` is true are absorbing."""
         self.states = [start]
-        place = {start: 0}
+        index = {start: 0}
         entries: list[tuple[float, int, int]] = []
-        waiting = deque([start])
-        while waiting:
-            state = waiting.popleft()
-            for rate, following in () if until(state) else rates(state):
-                if following not in place:
-                    place[following] = len(self.states)
-                    self.states.append(following)
-                    waiting.append(following)
-                entries.append((rate, place[state], place[following]))
+        queue = deque([start])
+        while queue:
+            state = queue.popleft()
+            for rate, successor in () if until(state) else rates(state):
+                if successor not in index:
+                    index[successor] = len(self.states)
+                    self.states.append(successor)
+                    queue.append(successor)
+                entries.append((rate, index[state], index[successor]))
         self.transitions = len({(row, column) for _, row, column in entries})
         values, rows, columns = zip(*entries, strict=True)
         size = len(self.states)
@@ -58,30 +58,30 @@ class Chain(Generic[S]):
         return np.array([float(condition(state)) for state in self.states])
 
     def values(self, value: Callable[[S], float]) -> Vector:
-        """Return a value of each state."""
+        """Return ``value`` for each state."""
         return np.array([value(state) for state in self.states], dtype=np.float64)
 
     def stationary(self) -> Vector:
-        """Return the long-run probabilities of an irreducible chain."""
+        """Return the stationary distribution of an irreducible chain."""
         system = self._generator.T.tolil()
         system[0, :] = 1.0
-        right = np.zeros(len(self.states))
-        right[0] = 1.0
-        solution: Vector = splu(csc_matrix(system)).solve(right)
+        rhs = np.zeros(len(self.states))
+        rhs[0] = 1.0
+        solution: Vector = splu(csc_matrix(system)).solve(rhs)
         return solution
 
     def variance_rate(self, values: Vector) -> float:
-        """Return the variance of the time integral of ``values`` over a long time, over that time.
+        """Return the asymptotic variance per unit time of the time integral of ``values``.
 
-        By the deviation of the chain from its long run: Q g = mean - values.
+        Solves the Poisson equation Q g = mean - values.
         """
-        law = self.stationary()
-        centred = values - float(law @ values)
+        stationary = self.stationary()
+        centred = values - float(stationary @ values)
         system = self._generator.tolil()
-        system[0, :] = law
-        right = -centred
-        right[0] = 0.0
-        return 2 * float((law * centred) @ splu(csc_matrix(system)).solve(right))
+        system[0, :] = stationary
+        rhs = -centred
+        rhs[0] = 0.0
+        return 2 * float((stationary * centred) @ splu(csc_matrix(system)).solve(rhs))
 
     def transient(self, time: float) -> tuple[Vector, Vector]:
         """Return the probabilities at ``time``, and the expected time in each state until then."""
@@ -101,13 +101,13 @@ class Chain(Generic[S]):
         return at, until
 
     def absorption(self) -> tuple[Vector, Vector]:
-        """Return the expected time in each state before absorption, and where that ends."""
+        """Return the expected time in each state, and the absorption probabilities."""
         absorbing = np.asarray(self._generator.diagonal()) == 0
-        inner, last = np.flatnonzero(~absorbing), np.flatnonzero(absorbing)
-        start = np.zeros(len(inner))
+        transient, terminal = np.flatnonzero(~absorbing), np.flatnonzero(absorbing)
+        start = np.zeros(len(transient))
         start[0] = 1.0
-        times = splu(csc_matrix(-self._generator[inner][:, inner].T)).solve(start)
+        times = splu(csc_matrix(-self._generator[transient][:, transient].T)).solve(start)
         spent, ends = np.zeros(len(self.states)), np.zeros(len(self.states))
-        spent[inner] = times
-        ends[last] = times @ self._generator[inner][:, last]
+        spent[transient] = times
+        ends[terminal] = times @ self._generator[transient][:, terminal]
         return spent, ends

@@ -1,4 +1,4 @@
-"""A model with exact answers: how one replication runs, and what the replications must give."""
+"""Models with exact solutions: replications, estimators, and rows that compare the two."""
 
 from __future__ import annotations
 
@@ -16,24 +16,24 @@ from sengu.experiments.study.workers import map_in_order
 from sengu.sim.engine import Kernel, rank_of
 
 WITHIN_STANDARD_ERRORS: Final = 3.0
-FEWEST: Final = 5
-"""An estimate that rests on fewer events (a share: expects fewer) is shown and not judged."""
+MIN_EVENTS: Final = 5
+"""The minimum number of events (for a proportion, expected events) for a verdict."""
 CLOSE_SHARE: Final = 0.01
-"""Estimates this near are counted as close; the rarest figures cannot be afforded so."""
+"""The relative error that counts as close; the rarest figures are too costly to reach it."""
 
 Samples = NDArray[np.float64]
-"""What the replications of a model returned: shape (replications, numbers of each)."""
+"""The results of a model's replications: shape (replications, values per replication)."""
 
 Column = NDArray[np.float64]
-"""One number of each replication: shape (replications,)."""
+"""One value per replication: shape (replications,)."""
 
 
 class Row(NamedTuple):
-    """A figure: exact, as estimated, and the estimate's standard error, all in ``unit``.
+    """An exact value, its estimate, and the estimate's standard error, all in ``unit``.
 
-    ``printed`` is the figure as the source prints it, if it does. An infinite standard error says
-    that the sample holds too few events. ``first_z`` is that of a first sample which was off, if
-    this row is of the second.
+    ``printed`` is the published figure, if any. An infinite standard error means that the sample
+    has too few events. If the row comes from a second sample, ``first_z`` is the z-score of the
+    first.
     """
 
     name: str
@@ -46,20 +46,20 @@ class Row(NamedTuple):
 
     @property
     def z(self) -> float:
-        """How many standard errors the estimate is above the exact value."""
-        off = self.estimate - self.exact
+        """The z-score of the estimate."""
+        error_of_estimate = self.estimate - self.exact
         if self.standard_error > 0:
-            return off / self.standard_error
+            return error_of_estimate / self.standard_error
         return 0.0 if math.isclose(self.estimate, self.exact, rel_tol=1e-9) else math.inf
 
     @property
     def judged(self) -> bool:
-        """Whether there were enough events to judge by."""
+        """Whether there were enough events for a verdict."""
         return math.isfinite(self.standard_error)
 
     @property
     def off_share(self) -> float:
-        """Estimate over exact value, less 1."""
+        """The relative error of the estimate."""
         return self.estimate / self.exact - 1
 
     @property
@@ -69,7 +69,7 @@ class Row(NamedTuple):
 
     @property
     def print_agrees(self) -> bool:
-        """Whether the printed figure is the exact one to within a unit of its last digit."""
+        """Whether the published figure is within one unit in its last digit of the exact value."""
         if not self.printed:
             return True
         mantissa, _, power = self.printed.partition("e")
@@ -77,11 +77,11 @@ class Row(NamedTuple):
         return abs(float(self.printed) - self.exact) <= 10.0 ** (int(power or 0) - digits)
 
     def holds(self, standard_errors: float = WITHIN_STANDARD_ERRORS) -> bool:
-        """Whether the estimate is within so many standard errors; True where that is not judged."""
+        """Return whether the estimate is within ``standard_errors``, or has no verdict."""
         return not self.judged or abs(self.z) <= standard_errors
 
     def sentence(self) -> str:
-        """Say in one line how far it is off."""
+        """Describe the deviation in one line."""
         return (
             f"{self.name}: exact {self.exact:.6g} {self.unit}, estimated {self.estimate:.6g} "
             f"+- {self.standard_error:.2g}, z = {self.z:+.2f}"
@@ -95,28 +95,30 @@ Estimate = tuple[float, float]
 def mean_of(values: Column) -> Estimate:
     """Return the mean of independent values and its standard error.
 
-    Values that are nearly all zero are events: too few of them know no error of their own.
+    The error is infinite if too few values are nonzero to estimate it.
     """
     mean = float(np.mean(values))
-    if np.count_nonzero(values) < min(FEWEST, len(values)):
+    if np.count_nonzero(values) < min(MIN_EVENTS, len(values)):
         return mean, math.inf
     return mean, float(np.std(values, ddof=1)) / math.sqrt(len(values))
 
 
-def ratio_of(above: Column, below: Column) -> Estimate:
-    """Return the ratio of two totals, replication by replication, and its standard error."""
-    if min(np.sum(above), np.sum(below)) < FEWEST:
+def ratio_of(numerator: Column, denominator: Column) -> Estimate:
+    """Return the ratio estimator of two totals and its standard error."""
+    if min(np.sum(numerator), np.sum(denominator)) < MIN_EVENTS:
         return math.nan, math.inf
-    ratio = float(np.sum(above) / np.sum(below))
-    rest = above - ratio * below
-    error = float(np.std(rest, ddof=1)) / math.sqrt(len(rest)) / float(np.mean(below))
+    ratio = float(np.sum(numerator) / np.sum(denominator))
+    residuals = numerator - ratio * denominator
+    error = (
+        float(np.std(residuals, ddof=1)) / math.sqrt(len(residuals)) / float(np.mean(denominator))
+    )
     return ratio, error
 
 
 def share_of(happened: Column, exact: float) -> Estimate:
-    """Return the share of ones; its error is the binomial one of the exact value."""
+    """Return the proportion of ones, and the binomial standard error at the exact value."""
     share = float(np.mean(happened))
-    if exact * len(happened) < FEWEST:
+    if exact * len(happened) < MIN_EVENTS:
         return share, math.inf
     return share, math.sqrt(exact * (1 - exact) / len(happened))
 
@@ -129,25 +131,25 @@ def variance_of(values: Column) -> Estimate:
 
 
 def quantile_of(values: Column, p: float, exact: float, cdf: Callable[[float], float]) -> Estimate:
-    """Return the p-quantile, and its error by the density of the exact law at ``exact``."""
+    """Return the p-quantile, and its standard error from the exact density at ``exact``."""
     step = 1e-4 * exact
     density = (cdf(exact + step) - cdf(exact - step)) / (2 * step)
     return float(np.quantile(values, p)), math.sqrt(p * (1 - p) / len(values)) / density
 
 
 Run = Callable[[Kernel], Sequence[float]]
-"""Builds a world on the kernel, runs it, returns its numbers; picklable."""
+"""A picklable function that builds a model on a kernel, runs it, and returns its results."""
 
 
 _CHUNKS: Final = 20
-"""So many chunks a model keep two processes busy to its end."""
+"""The number of chunks per model; enough to keep two processes busy until the end."""
 
 
 @dataclass(frozen=True)
 class Model:
-    """``replications`` independent runs, each of the same count of numbers, and their rows.
+    """A model: the function for one replication, and the one that turns samples into rows.
 
-    ``quick``: so many replications make a sample of half a second or less, for the tests.
+    ``quick`` is the number of replications for tests, which take half a second or less.
     """
 
     name: str
@@ -159,10 +161,10 @@ class Model:
     def sample(
         self, replications: int | None = None, *, seed: int = 0, pool: Executor | None = None
     ) -> Samples:
-        """Return the numbers of the replications, in their order whoever ran them."""
+        """Return the results of the replications, in order regardless of the worker."""
         count = self.replications if replications is None else replications
         size = max(1, -(-count // _CHUNKS))
-        chunks = [range(at, min(at + size, count)) for at in range(0, count, size)]
+        chunks = [range(start, min(start + size, count)) for start in range(0, count, size)]
         run = partial(_replicate, self.run, seed + rank_of(self.name))
         parts = map(run, chunks) if pool is None else map_in_order(pool, run, chunks)
         return np.array([numbers for part in parts for numbers in part], dtype=np.float64)
@@ -174,7 +176,7 @@ def _replicate(run: Run, seed: int, replications: range) -> list[Sequence[float]
 
 @dataclass(frozen=True)
 class Family:
-    """Models that belong together: one table of the report."""
+    """Related models, which share one table of the report."""
 
     title: str
     models: tuple[Model, ...]

@@ -1,4 +1,4 @@
-"""What most of the models are made of: units that wear out, and the outages of a system."""
+"""Building blocks of the exact models: failing units, repair crews, and an outage meter."""
 
 from __future__ import annotations
 
@@ -21,36 +21,36 @@ YEAR_H: Final = 8766.0
 
 
 def hours(count: float) -> int:
-    """Return so many hours in ns."""
+    """Convert hours to nanoseconds."""
     return from_seconds(count * HOUR_S)
 
 
 def exponential_h(mean_h: float) -> Exponential:
-    """Return the exponential law with a mean in hours."""
+    """Return an exponential distribution with a mean in hours."""
     return Exponential(mean_h * HOUR_S)
 
 
 def board_of(kernel: Kernel) -> FaultBoard:
-    """Return a board of faults that keeps no trace."""
+    """Return a fault board without a trace."""
     return FaultBoard(kernel, Trace(enabled=False))
 
 
-def crew_of(kernel: Kernel, people: int, fix: Distribution, path: str = "crew") -> Crew:
-    """Return a crew that is there at once: the models of the literature know no way to work."""
-    return Crew(kernel, path, people, Fixed(0.0), fix, Trace(enabled=False))
+def crew_of(kernel: Kernel, size: int, fix: Distribution, path: str = "crew") -> Crew:
+    """Return a crew with no response time, as in the textbook models."""
+    return Crew(kernel, path, size, Fixed(0.0), fix, Trace(enabled=False))
 
 
 class Unit(Entity):
-    """A unit that is good or not; its faults say which."""
+    """A unit that is either working or failed."""
 
     good: bool = state(True)
 
     def is_good(self) -> bool:
-        """Return whether it is good, as a reading for meters."""
+        """Return whether the unit works; meters take this method as their reading."""
         return self.good
 
     def effect(self) -> Effect:
-        """Return the effect of a fault: the unit is not good while it stands."""
+        """Return the effect of a fault: the unit is failed while the fault is active."""
         return Effect(self._fail, self._recover)
 
     def _fail(self) -> None:
@@ -71,7 +71,7 @@ def wear(
     crew: Crew | None = None,
     cause: str = "wear",
 ) -> FaultSource:
-    """Have ``target`` struck after up times of ``every``, until ``lasts`` or the crew ends it."""
+    """Fail ``target`` after uptimes drawn from ``every``, for ``lasts`` or until repaired."""
     path = source_path(cause, target)
     return FaultSource(kernel, board, path, cause, "down", [(target, effect)], every, lasts, crew)
 
@@ -79,7 +79,7 @@ def wear(
 def worn_units(
     kernel: Kernel, board: FaultBoard, count: int, every: Distribution, *, crew: Crew
 ) -> tuple[Unit, ...]:
-    """Return so many units under one law, repaired by one crew."""
+    """Return ``count`` units that share an uptime distribution and a repair crew."""
     units = tuple(Unit(kernel, f"unit/{number}") for number in range(count))
     for unit in units:
         wear(kernel, board, unit.path, unit.effect(), every, crew=crew)
@@ -87,25 +87,25 @@ def worn_units(
 
 
 class Outages:
-    """How long and how often a condition did not hold; :meth:`restart` ends a warm-up."""
+    """The duration and number of periods in which a condition was false."""
 
     def __init__(self, kernel: Kernel, path: str, good: Callable[[], bool]) -> None:
         self.meter = StateMeter(kernel, path, good, initial=True)
         self.count = 0
-        self._forgotten_ns = 0
-        self._watch = Watch(kernel, f"{path}/turns", good, self._turned, initial=True)
+        self._warm_up_down_ns = 0
+        self._watch = Watch(kernel, f"{path}/turns", good, self._on_change, initial=True)
 
-    def _turned(self, good: bool) -> None:
+    def _on_change(self, good: bool) -> None:
         self.count += not good
 
     def restart(self) -> None:
-        """Count and measure from now on."""
+        """Discard the measurements so far, to end a warm-up."""
         self.count = 0
         self.meter.close()
-        self._forgotten_ns = self.meter.totals_ns.get(False, 0)
+        self._warm_up_down_ns = self.meter.totals_ns.get(False, 0)
 
     def down_h(self) -> float:
-        """Return the hours down so far."""
+        """Return the downtime so far, in hours."""
         self.meter.close()
-        down_ns = self.meter.totals_ns.get(False, 0) - self._forgotten_ns
+        down_ns = self.meter.totals_ns.get(False, 0) - self._warm_up_down_ns
         return to_seconds(down_ns) / HOUR_S

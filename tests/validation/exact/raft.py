@@ -1,11 +1,11 @@
-"""Elections by randomised timeouts: split votes and the time without a leader.
+"""Raft elections with randomised timeouts: split votes and the time without a leader.
 
-The analysis in Ongaro's dissertation ("Consensus: Bridging Theory and Practice", 2014, chapter on
-leader election), in units of the least election timeout: timeouts
-are uniform from 1 to 2 after the last heartbeat, heartbeats come every 1/2, a message takes a
-latency l. The vote is split if so many servers time out within l of the first that no majority is
-left for it. As in the analysis, all timers begin anew when the first candidate's request arrives,
-also those of candidates, so that rounds do not overlap, and a heartbeat takes no time.
+Follows the analysis in Ongaro's dissertation ("Consensus: Bridging Theory and Practice", 2014,
+chapter on leader election), in units of the minimum election timeout. Timeouts are uniform from 1
+to 2 after the last heartbeat, heartbeats are 1/2 apart, and a message has latency l. The vote is
+split if so many servers time out within l of the first that it cannot get a majority. As in the
+analysis, heartbeats have no latency, and all timers, including the candidates', restart when the
+first candidate's request arrives, so rounds do not overlap.
 """
 
 from __future__ import annotations
@@ -24,7 +24,7 @@ from tests.validation.exact.model import Family, Model, Row, Samples, ratio_of
 from tests.validation.exact.parts import board_of, wear
 
 UNIT_NS: Final = NS_PER_S
-"""The least election timeout; a second stands for it."""
+"""The minimum election timeout, simulated as one second."""
 
 TIMEOUT: Final = Uniform(1.0, 2.0)
 HEARTBEAT: Final = 0.5
@@ -33,7 +33,7 @@ _BETWEEN_CRASHES_S: Final = 500.0
 
 
 class Cluster(NamedTuple):
-    """So many servers, of which so many are alive once the leader has crashed; figures in print."""
+    """A cluster, the servers alive after the leader's crash, and the published figures."""
 
     servers: int
     alive: int
@@ -43,7 +43,7 @@ class Cluster(NamedTuple):
 
     @property
     def majority(self) -> int:
-        """Votes that are needed."""
+        """The number of votes needed to win."""
         return self.servers // 2 + 1
 
 
@@ -68,16 +68,16 @@ def p_split(cluster: Cluster) -> float:
 
 
 def mean_election(cluster: Cluster) -> float:
-    """Return the mean time from the leader's crash to the next leader, in least timeouts."""
-    a_round = 1 + 1 / (cluster.alive + 1) + cluster.latency
-    return a_round / (1 - p_split(cluster)) + cluster.latency - HEARTBEAT / 2
+    """Return the mean time from the leader's crash to the next leader, in minimum timeouts."""
+    round_length = 1 + 1 / (cluster.alive + 1) + cluster.latency
+    return round_length / (1 - p_split(cluster)) + cluster.latency - HEARTBEAT / 2
 
 
 class Election(Entity):
-    """The servers that are left: timeouts, requests, votes.
+    """The election among the surviving servers.
 
-    ``leader`` is None while there is none. A round is one term: whoever times out before the
-    first request arrives is a candidate of the same term and votes for itself.
+    ``leader`` is None during an election. A round is one term: every server that times out before
+    the first request arrives is a candidate in that term and votes for itself.
     """
 
     cluster: Final[Cluster]
@@ -104,7 +104,7 @@ class Election(Entity):
         )
 
     def crash(self) -> None:
-        """Crash the leader, if there is one; its place is filled as soon as another is elected."""
+        """Crash the leader, if any; it is replaced once a new leader is elected."""
         if self.leader is None:
             return
         now = self.kernel.now
@@ -124,23 +124,25 @@ class Election(Entity):
         self.first_timeouts_ns += first
         heard_ns = from_ns + first + self.latency_ns
         for number, wait_ns in enumerate(waits):
-            # Who hears of a candidate before its own timeout never becomes one.
+            # A server that receives a request before its own timeout does not become a candidate.
             if from_ns + wait_ns < heard_ns:
-                self._at(from_ns + wait_ns, number, partial(self._stand, number))
+                self._schedule(from_ns + wait_ns, number, partial(self._become_candidate, number))
 
-    def _at(self, at_ns: int, number: int, call: partial[None]) -> None:
+    def _schedule(self, at_ns: int, number: int, call: partial[None]) -> None:
         self.kernel.call_at(at_ns, self.ranks[number], call)
 
-    def _stand(self, number: int) -> None:
+    def _become_candidate(self, number: int) -> None:
         self.candidates = (*self.candidates, number)
         if len(self.candidates) == 1:
-            self._at(self.kernel.now + self.latency_ns, number, partial(self._asked, number))
+            self._schedule(
+                self.kernel.now + self.latency_ns, number, partial(self._on_vote_request, number)
+            )
 
-    def _asked(self, first: int) -> None:
-        """The first candidate's request has arrived: all who do not stand vote for it."""
+    def _on_vote_request(self, first: int) -> None:
+        """Count the votes; all servers that are not candidates vote for the first one."""
         votes = 1 + self.cluster.alive - len(self.candidates)
         if votes >= self.cluster.majority:
-            self._at(self.kernel.now + self.latency_ns, first, partial(self._win, first))
+            self._schedule(self.kernel.now + self.latency_ns, first, partial(self._win, first))
         else:
             self.splits += 1
             self._begin_round(self.kernel.now)
@@ -151,11 +153,11 @@ class Election(Entity):
 
 
 def _run(cluster: Cluster, kernel: Kernel) -> list[float]:
-    """Rounds, splits, sum of first timeouts, elections, time without a leader."""
+    """Return rounds, split votes, the sum of first timeouts, elections and leaderless time."""
     election = Election(kernel, cluster)
     board = board_of(kernel)
-    strike = Effect(election.crash, lambda: None)
-    wear(kernel, board, "leader", strike, Exponential(_BETWEEN_CRASHES_S), cause="crash")
+    effect = Effect(election.crash, lambda: None)
+    wear(kernel, board, "leader", effect, Exponential(_BETWEEN_CRASHES_S), cause="crash")
     kernel.run_until(from_seconds(_CRASHES * _BETWEEN_CRASHES_S))
     return [
         election.rounds,
@@ -185,15 +187,15 @@ def _rows(cluster: Cluster, samples: Samples) -> list[Row]:
 
 
 FAMILY: Final = Family(
-    "Raft elections, times in least election timeouts",
+    "Raft elections, times in minimum election timeouts",
     tuple(
         Model(
-            f"raft/{one.servers}/{one.alive}/{one.latency:g}",
-            partial(_run, one),
-            partial(_rows, one),
+            f"raft/{cluster.servers}/{cluster.alive}/{cluster.latency:g}",
+            partial(_run, cluster),
+            partial(_rows, cluster),
             500,
             30,
         )
-        for one in CLUSTERS
+        for cluster in CLUSTERS
     ),
 )

@@ -1,8 +1,8 @@
-"""Three types of two units each, down when both of a type are.
+"""Three types of two units each; the system fails when both units of a type are down.
 
-On this, estimators of rare events are tried. A cycle begins and ends with all good; its chance of a
-system failure on the way can just be seen by crude simulation. With rates a thousand times as high
-the same exact solution is held to about 1 %.
+This is a benchmark for rare-event estimators. A regenerative cycle starts and ends with all units
+up, and crude simulation can barely resolve its probability of a system failure. At a thousand times
+these rates, the same exact solution is checked to about 1 %.
 """
 
 from __future__ import annotations
@@ -24,7 +24,7 @@ MTTR_H: Final = 1.0
 
 
 class Rates(NamedTuple):
-    """Failures an hour of a unit of each type, a run's length, and the figures in print."""
+    """The hourly failure rate of each type, the length of a run, and the published figures."""
 
     name: str
     per_hour: tuple[float, float, float]
@@ -40,14 +40,14 @@ CASES: Final = (
 )
 
 Down = tuple[int, ...]
-"""Units down of each type."""
+"""The number of failed units of each type."""
 
 
 def _failed(down: Down) -> bool:
     return 2 in down
 
 
-def _moves(rates: Rates, down: Down) -> Iterator[tuple[float, Down]]:
+def _transitions(rates: Rates, down: Down) -> Iterator[tuple[float, Down]]:
     for kind, per_hour in enumerate(rates.per_hour):
         for step, rate in ((1, (2 - down[kind]) * per_hour), (-1, down[kind] / MTTR_H)):
             if rate:
@@ -55,7 +55,7 @@ def _moves(rates: Rates, down: Down) -> Iterator[tuple[float, Down]]:
 
 
 def unavailability(rates: Rates) -> float:
-    """Return the share of time for which both units of some type are down."""
+    """Return the fraction of time for which both units of some type are down."""
     up = 1.0
     for per_hour in rates.per_hour:
         up *= 1 - (per_hour * MTTR_H / (1 + per_hour * MTTR_H)) ** 2
@@ -63,19 +63,19 @@ def unavailability(rates: Rates) -> float:
 
 
 def mttf_h(rates: Rates) -> float:
-    """Return the mean hours from all good to the first system failure."""
-    spent, _ = Chain[Down]((0, 0, 0), partial(_moves, rates), until=_failed).absorption()
+    """Return the mean hours from all units up to the first system failure."""
+    spent, _ = Chain[Down]((0, 0, 0), partial(_transitions, rates), until=_failed).absorption()
     return float(spent.sum())
 
 
 def p_failure_in_cycle(rates: Rates) -> float:
-    """Return the chance that a system failure comes between one all-good and the next."""
+    """Return the probability of a system failure within one regenerative cycle."""
     total = sum(rates.per_hour)
     share = 0.0
     for kind, per_hour in enumerate(rates.per_hour):
         first = tuple(int(other == kind) for other in range(3))
         chain = Chain(
-            first, partial(_moves, rates), until=lambda down: _failed(down) or not any(down)
+            first, partial(_transitions, rates), until=lambda down: _failed(down) or not any(down)
         )
         _, ends = chain.absorption()
         share += per_hour / total * float(ends @ chain.where(_failed))
@@ -83,7 +83,7 @@ def p_failure_in_cycle(rates: Rates) -> float:
 
 
 class Cycles:
-    """Cycles from all good to all good, those with a system failure, and first failures."""
+    """Counts of regenerative cycles and of failed cycles, and the time before failures."""
 
     def __init__(self) -> None:
         self.count = 0
@@ -92,7 +92,7 @@ class Cycles:
         self._failed = False
 
     def add(self, condition: str, start_ns: int, end_ns: int) -> None:
-        """Take one interval of a condition into account."""
+        """Record one interval spent in a condition."""
         if condition == "down":
             self._failed = True
         elif condition == "all good":
@@ -100,12 +100,12 @@ class Cycles:
             self._failed = False
             self.count += 1
         if not self._failed:
-            # From all good to the first failure; what follows a failure in its cycle is left out.
+            # Exclude the part of a cycle that follows a system failure.
             self.before_failure_h += (end_ns - start_ns) / hours(1)
 
 
 def _run(rates: Rates, kernel: Kernel) -> list[float]:
-    """Share of time down, cycles, those that failed, hours before failures."""
+    """Return unavailability, cycles, failed cycles, and hours before failures."""
     board = board_of(kernel)
     lasts = exponential_h(MTTR_H)
     pairs = []
@@ -117,7 +117,7 @@ def _run(rates: Rates, kernel: Kernel) -> list[float]:
         pairs.append(pair)
 
     def working() -> bool:
-        return board.active < 2 or all(one.good or other.good for one, other in pairs)
+        return board.active < 2 or all(first.good or second.good for first, second in pairs)
 
     def condition() -> str:
         if not working():
@@ -137,9 +137,9 @@ def _run(rates: Rates, kernel: Kernel) -> list[float]:
     ]
 
 
-def _error_of_share(rates: Rates, replications: int) -> float:
-    """Return the exact standard error: a sample of few outages underrates its own."""
-    chain = Chain[Down]((0, 0, 0), partial(_moves, rates))
+def _unavailability_error(rates: Rates, replications: int) -> float:
+    """Return the exact standard error, which a sample with few outages underestimates."""
+    chain = Chain[Down]((0, 0, 0), partial(_transitions, rates))
     return math.sqrt(chain.variance_rate(chain.where(_failed)) / (rates.measured_h * replications))
 
 
@@ -151,7 +151,7 @@ def _rows(rates: Rates, samples: Samples) -> list[Row]:
             f"{rates.name} an hour: unavailability",
             unavailability(rates),
             float(np.mean(down)),
-            _error_of_share(rates, len(down)),
+            _unavailability_error(rates, len(down)),
             printed=rates.printed_unavailability,
         ),
         Row(
@@ -167,7 +167,7 @@ def _rows(rates: Rates, samples: Samples) -> list[Row]:
 FAMILY: Final = Family(
     "Rare events: three types of two units, rates 100 : 10 : 1, repair 1 h",
     tuple(
-        Model(f"rare/{one.name}", partial(_run, one), partial(_rows, one), 1000, 20)
-        for one in CASES
+        Model(f"rare/{case.name}", partial(_run, case), partial(_rows, case), 1000, 20)
+        for case in CASES
     ),
 )

@@ -1,8 +1,8 @@
-"""Alternating renewal under four laws of up time.
+"""Alternating renewal processes with four uptime distributions.
 
-Availability rests on the means alone; the variance of the downtime on two moments of each law; and
-a unit that is in service when the run begins fails once in its first mean life, whatever its law,
-because the first up time is a residual one.
+Availability depends only on the means, and the variance of downtime on the first two moments. A
+unit that is already in service at the start fails once on average within one mean lifetime,
+whatever the distribution, because its first uptime is a residual lifetime.
 """
 
 from __future__ import annotations
@@ -21,14 +21,14 @@ MTTF_H, MTTR_H = 1000.0, 4.0
 _MTTF_S: Final = MTTF_H * HOUR_S
 _WARM_UP_H: Final = 5000.0
 _MEASURED_H: Final = 100_000.0
-_FIRST_LIVES_OF: Final = 250
+_UNITS_IN_SERVICE: Final = 250
 
 
 class UpTimes(NamedTuple):
-    """A law of up times with a mean of 1000 h, and its standard deviation over its mean."""
+    """An uptime distribution with a mean of 1000 h, and its coefficient of variation."""
 
     name: str
-    law: Distribution
+    distribution: Distribution
     variation: float
 
 
@@ -50,19 +50,19 @@ UP_TIMES: Final = (
 )
 
 DOWN_LOG_SD: Final = 1.4
-"""The printed variance is that of this down time; its fourth moment is out of a sample's reach."""
+"""The repair-time sigma of the published variance; its fourth moment is too large to sample."""
 
 DOWN_SHAPE: Final = 2.0
-"""Gamma down times of this shape, by which the variance is judged."""
+"""The shape of the gamma repair times on which the variance is judged."""
 
 
 def variance_rate_h(up_variation: float, down_variation: float) -> float:
-    """Return the variance of the downtime in T hours over T, for a long T, in hours."""
+    """Return the asymptotic variance of downtime per hour of operation, in hours."""
     up_h, down_h = up_variation * MTTF_H, down_variation * MTTR_H
     return (MTTR_H**2 * up_h**2 + MTTF_H**2 * down_h**2) / (MTTF_H + MTTR_H) ** 3
 
 
-def _down(kernel: Kernel, every: Distribution, lasts: Distribution) -> float:
+def _downtime_h(kernel: Kernel, every: Distribution, lasts: Distribution) -> float:
     board = board_of(kernel)
     unit = Unit(kernel, "unit")
     wear(kernel, board, unit.path, unit.effect(), every, lasts=lasts)
@@ -74,24 +74,24 @@ def _down(kernel: Kernel, every: Distribution, lasts: Distribution) -> float:
 
 
 def _run(every: Distribution, kernel: Kernel) -> tuple[float, float]:
-    """Downtime in hours with gamma down times; failures of new residual lives in a mean life."""
-    down_h = _down(kernel, every, Gamma(DOWN_SHAPE, MTTR_H * HOUR_S))
-    return down_h, _first_lives(kernel, every)
+    """Return the hours of downtime with gamma repairs, and the failures in the first lifetime."""
+    down_h = _downtime_h(kernel, every, Gamma(DOWN_SHAPE, MTTR_H * HOUR_S))
+    return down_h, _first_lifetime_failures(kernel, every)
 
 
-def _first_lives(kernel: Kernel, every: Distribution) -> float:
-    """Return failures a unit in one mean life from now, for units in service at the start."""
-    struck = 0
+def _first_lifetime_failures(kernel: Kernel, every: Distribution) -> float:
+    """Return the failures per unit within one mean lifetime, for units already in service."""
+    failures = 0
 
-    def strike() -> None:
-        nonlocal struck
-        struck += 1
+    def count_failure() -> None:
+        nonlocal failures
+        failures += 1
 
     board = FaultBoard(kernel, board_of(kernel).trace, "first-lives")
-    for number in range(_FIRST_LIVES_OF):
-        wear(kernel, board, f"in-service/{number}", Effect(strike, lambda: None), every)
+    for number in range(_UNITS_IN_SERVICE):
+        wear(kernel, board, f"in-service/{number}", Effect(count_failure, lambda: None), every)
     kernel.run_until(kernel.now + hours(MTTF_H))
-    return struck / _FIRST_LIVES_OF
+    return failures / _UNITS_IN_SERVICE
 
 
 def _rows(up: UpTimes, samples: Samples) -> list[Row]:
@@ -100,7 +100,7 @@ def _rows(up: UpTimes, samples: Samples) -> list[Row]:
     rate_h = variance_rate_h(up.variation, 1 / math.sqrt(DOWN_SHAPE))
     variance, error = variance_of(samples[:, 0])
     return [
-        Row(f"{up.name}: share down", exact, *mean_of(share), printed="0.00398406"),
+        Row(f"{up.name}: unavailability", exact, *mean_of(share), printed="0.00398406"),
         Row(
             "    variance of the downtime, over T",
             rate_h,
@@ -113,8 +113,8 @@ def _rows(up: UpTimes, samples: Samples) -> list[Row]:
 
 
 def _run_printed(kernel: Kernel) -> tuple[float]:
-    law = Lognormal(MTTR_H * HOUR_S * math.exp(-(DOWN_LOG_SD**2) / 2), DOWN_LOG_SD)
-    return (_down(kernel, UP_TIMES[1].law, law),)
+    distribution = Lognormal(MTTR_H * HOUR_S * math.exp(-(DOWN_LOG_SD**2) / 2), DOWN_LOG_SD)
+    return (_downtime_h(kernel, UP_TIMES[1].distribution, distribution),)
 
 
 def _printed_rows(samples: Samples) -> list[Row]:
@@ -133,10 +133,12 @@ def _printed_rows(samples: Samples) -> list[Row]:
 
 
 FAMILY: Final = Family(
-    "Alternating renewal: mean up time 1000 h, mean down time 4 h (gamma 2), four laws",
+    "Alternating renewal: mean uptime 1000 h, mean repair 4 h (gamma 2), four distributions",
     (
         *(
-            Model(f"renewal/{up.name}", partial(_run, up.law), partial(_rows, up), 1000, 25)
+            Model(
+                f"renewal/{up.name}", partial(_run, up.distribution), partial(_rows, up), 1000, 25
+            )
             for up in UP_TIMES
         ),
         Model("renewal/printed", _run_printed, _printed_rows, 1000, 30),

@@ -1,7 +1,8 @@
-"""All of n units down at once, by splitting: too rare for plain runs of the same CPU time.
+"""Multilevel splitting for n units down at once, which is too rare for plain runs.
 
-The units are good at time 0, independent, and repaired by as many people. So all are down at time
-t with chance p(t)^n, where p(t) = r / (1 + r) (1 - exp(-(1 / MTTF + 1 / MTTR) t)), r = MTTR / MTTF.
+The units are independent, work at time 0, and each has a repairer. All are down at time t with
+probability p(t)^n, where p(t) = r / (1 + r) (1 - exp(-(1 / MTTF + 1 / MTTR) t)) and r = MTTR /
+MTTF.
 """
 
 from __future__ import annotations
@@ -29,7 +30,7 @@ MEASURED_H: Final = 100.0
 
 
 class Units(NamedTuple):
-    """So many units of a mean life, and into how many a run is split as more of them are down."""
+    """The number of units, their MTTF, and the splitting factor at each level."""
 
     number: int
     mttf_h: float
@@ -37,7 +38,7 @@ class Units(NamedTuple):
 
     @property
     def name(self) -> str:
-        """The units in words."""
+        """The label in reports."""
         return f"{self.number} of {self.number} down, MTTF {self.mttf_h:g} h"
 
 
@@ -48,7 +49,7 @@ CASES: Final = (
 
 
 class UnitsWalk:
-    """A run of units: its level is how many are down, its harm the time with all down."""
+    """A trajectory whose level is the number of failed units."""
 
     def __init__(self, units: Units, seed: int, replication: int) -> None:
         self.kernel = Kernel(seed=seed, replication=replication)
@@ -59,23 +60,23 @@ class UnitsWalk:
         self._outages = Outages(self.kernel, "system", lambda: self._board.active < units.number)
 
     def level(self) -> int:
-        """How many units are down."""
+        """Return the number of failed units."""
         return self._board.active
 
     def harm_s(self) -> float:
-        """The time with all of them down, s."""
+        """Return the seconds for which all units were down."""
         return HOUR_S * self._outages.down_h()
 
 
 def _run(units: Units, kernel: Kernel) -> tuple[float]:
-    """Hours with all down, by the whole tree."""
+    """Return the hours with all units down, estimated from one splitting tree."""
     begin = partial(UnitsWalk, units, kernel.streams.seed, kernel.streams.replication)
     tree = grow(begin, Splits(units.splits), hours(MEASURED_H))
     return (tree.harm_s / HOUR_S,)
 
 
 def down_h(units: Units) -> float:
-    """The exact mean of the hours with all down."""
+    """Return the exact expected hours with all units down."""
     from scipy.integrate import quad
 
     ratio, per_h = MTTR_H / units.mttf_h, 1 / units.mttf_h + 1 / MTTR_H
@@ -91,9 +92,9 @@ def _rows(units: Units, samples: Samples) -> list[Row]:
 
 
 def model_of(units: Units) -> Model:
-    """The units as a model: in each replication a root, its branches, and the hours that they say.
+    """Return a model in which each replication is one splitting tree.
 
-    Split into 1 everywhere, it is a plain run.
+    With all splitting factors 1, a replication is a plain run.
     """
     return Model(f"splitting/{units.name}", partial(_run, units), partial(_rows, units), 400, 8)
 

@@ -1,10 +1,10 @@
-"""Two units, one active, with coverage and a failover that takes time.
+"""An active/standby pair with imperfect coverage and a failover delay.
 
-A failure of the active unit is covered with probability c: the failover is automatic and takes a
-minute in the mean; otherwise people do it, in an hour. Repair begins when the failover is over,
-and nothing else fails meanwhile. A unit of two fails at the rate of its role: each has a source
-of strikes for either role, and a strike that finds the unit in the other role does nothing, which
-is exact because up times are exponential.
+A failure of the active unit is covered with probability c: failover is then automatic and takes a
+minute on average; otherwise it is manual and takes an hour. Repair starts after the failover, and
+nothing else fails meanwhile. A unit's failure rate depends on its role: each unit has one fault
+source per role, and a fault for the other role is ignored. This is exact because uptimes are
+exponential.
 """
 
 from __future__ import annotations
@@ -23,17 +23,17 @@ from tests.validation.exact.parts import YEAR_H, board_of, crew_of, exponential_
 
 MTTR_H: Final = 4.0
 FAILOVER_H: Final = 1 / 60
-BY_HAND_H: Final = 1.0
-LIVES_H: Final = 1000.0
-OFTEN_H: Final = 25.0
+MANUAL_FAILOVER_H: Final = 1.0
+LONG_MTTF_H: Final = 1000.0
+SHORT_MTTF_H: Final = 25.0
 
-BOTH, AUTOMATIC, BY_HAND, ONE, NONE = "both", "automatic", "by hand", "one", "none"
+BOTH, AUTOMATIC, MANUAL, ONE, NONE = "both", "automatic", "by hand", "one", "none"
 
 
 class Design(NamedTuple):
-    """Mean life of the active unit and of the stand-by (None: cold), coverage, people who repair.
+    """The MTTF of the active and the standby unit (None: cold), the coverage and the crew size.
 
-    Printed: minutes down a year, and mean hours to the first failure not covered.
+    The published figures are the downtime per year and the mean time to an uncovered failure.
     """
 
     name: str
@@ -46,49 +46,49 @@ class Design(NamedTuple):
 
 
 DESIGNS: Final = (
-    Design("cold, c = 1, crew 1", LIVES_H, None, 1.0, 1, "17.1124", "252000"),
-    Design("cold, c = .95, crew 1", LIVES_H, None, 0.95, 1, "42.8661", "18662.96"),
-    Design("warm, c = .95, crew 2", LIVES_H, 5 * LIVES_H, 0.95, 2, "39.4824", "18405.11"),
-    Design("hot, c = 1, crew 2", LIVES_H, LIVES_H, 1.0, 2, "17.0444", "126500"),
-    Design("hot, c = .9, crew 1", LIVES_H, LIVES_H, 0.9, 1),
-    Design("hot, c = .9, crew 1, MTTF 25 h", OFTEN_H, OFTEN_H, 0.9, 1),
-    Design("cold, c = .8, crew 2, MTTF 25 h", OFTEN_H, None, 0.8, 2),
+    Design("cold, c = 1, crew 1", LONG_MTTF_H, None, 1.0, 1, "17.1124", "252000"),
+    Design("cold, c = .95, crew 1", LONG_MTTF_H, None, 0.95, 1, "42.8661", "18662.96"),
+    Design("warm, c = .95, crew 2", LONG_MTTF_H, 5 * LONG_MTTF_H, 0.95, 2, "39.4824", "18405.11"),
+    Design("hot, c = 1, crew 2", LONG_MTTF_H, LONG_MTTF_H, 1.0, 2, "17.0444", "126500"),
+    Design("hot, c = .9, crew 1", LONG_MTTF_H, LONG_MTTF_H, 0.9, 1),
+    Design("hot, c = .9, crew 1, MTTF 25 h", SHORT_MTTF_H, SHORT_MTTF_H, 0.9, 1),
+    Design("cold, c = .8, crew 2, MTTF 25 h", SHORT_MTTF_H, None, 0.8, 2),
 )
 
-_STRIKES: Final = 200
+_FAILURES: Final = 200
 _WARM_UP_H: Final = 100.0
 
 
 def long_run(design: Design) -> dict[str, float]:
-    """Return the long-run probability of each condition."""
+    """Return the stationary probability of each condition."""
     active, repair = 1 / design.active_h, 1 / MTTR_H
     idle = 0.0 if design.idle_h is None else 1 / design.idle_h
-    one = (active + idle) / repair
+    one_up = (active + idle) / repair
     weights = {
         BOTH: 1.0,
         AUTOMATIC: design.p_covered * active * FAILOVER_H,
-        BY_HAND: (1 - design.p_covered) * active * BY_HAND_H,
-        ONE: one,
-        NONE: active / (design.people * repair) * one,
+        MANUAL: (1 - design.p_covered) * active * MANUAL_FAILOVER_H,
+        ONE: one_up,
+        NONE: active / (design.people * repair) * one_up,
     }
     total = sum(weights.values())
     return {condition: weight / total for condition, weight in weights.items()}
 
 
 def mttf_h(design: Design) -> float:
-    """Return the mean hours in service from two good units to the first failure not covered.
+    """Return the mean hours in service from two working units to the first uncovered failure.
 
-    A failure of the only good unit is one. Time in automatic failovers does not count.
+    A failure of the last working unit is uncovered. Time in automatic failovers does not count.
     """
     active, repair = 1 / design.active_h, 1 / MTTR_H
     idle = 0.0 if design.idle_h is None else 1 / design.idle_h
-    saved = (design.p_covered * active + idle) / (active + idle)
+    p_survives = (design.p_covered * active + idle) / (active + idle)
     first = 1 / (active + idle)
-    return (first + saved / (active + repair)) / (1 - saved * repair / (active + repair))
+    return (first + p_survives / (active + repair)) / (1 - p_survives * repair / (active + repair))
 
 
 class Pair(Entity):
-    """Two units and whoever looks after them."""
+    """Two units, with the crews that fail over and repair them."""
 
     condition: str = state(BOTH)
     active: str = hidden("a")
@@ -103,10 +103,10 @@ class Pair(Entity):
         self.p_covered = design.p_covered
         self.coverage = kernel.stream("pair", "covered")
         self.controller = crew_of(kernel, 1, exponential_h(FAILOVER_H), "crew/controller")
-        self.people = crew_of(kernel, 1, exponential_h(BY_HAND_H), "crew/people")
+        self.people = crew_of(kernel, 1, exponential_h(MANUAL_FAILOVER_H), "crew/people")
         self.repairers = crew_of(kernel, design.people, exponential_h(MTTR_H), "crew/repair")
 
-    def strike_active(self, unit: str) -> None:
+    def fail_active(self, unit: str) -> None:
         """Fail ``unit`` if it is the one in service."""
         if unit != self.active:
             return
@@ -115,12 +115,12 @@ class Pair(Entity):
             self._repair(unit)
         elif self.condition == BOTH:
             covered = self.coverage.uniform() < self.p_covered
-            self.condition = AUTOMATIC if covered else BY_HAND
+            self.condition = AUTOMATIC if covered else MANUAL
             crew = self.controller if covered else self.people
             crew.call(unit, lambda: self._take_over(unit))
 
-    def strike_idle(self, unit: str) -> None:
-        """Fail ``unit`` if it is standing by."""
+    def fail_standby(self, unit: str) -> None:
+        """Fail ``unit`` if it is the standby."""
         if unit != self.active and self.condition == BOTH:
             self.condition = ONE
             self._repair(unit)
@@ -142,7 +142,7 @@ class Pair(Entity):
 
 
 class FirstFailures:
-    """Hours in service from two good units to the first failure not covered, again and again."""
+    """The number of uncovered failures, and the hours in service that preceded them."""
 
     def __init__(self) -> None:
         self.count = 0
@@ -150,8 +150,8 @@ class FirstFailures:
         self._counting = False
 
     def add(self, condition: str, start_ns: int, end_ns: int) -> None:
-        """Take one interval of a condition into account."""
-        if condition in (BY_HAND, NONE):
+        """Record one interval spent in a condition."""
+        if condition in (MANUAL, NONE):
             self.count += self._counting
             self._counting = False
         else:
@@ -161,19 +161,19 @@ class FirstFailures:
 
 
 def _measured_h(design: Design) -> float:
-    return _STRIKES * design.active_h
+    return _FAILURES * design.active_h
 
 
 def _run(design: Design, kernel: Kernel) -> list[float]:
-    """Share of time in each condition, then served hours and count of first failures."""
+    """Return the fraction of time in each outage condition, hours in service, and failures."""
     board = board_of(kernel)
     pair = Pair(kernel, design)
     for unit in ("a", "b"):
-        strike = Effect(partial(pair.strike_active, unit), lambda: None)
-        wear(kernel, board, unit, strike, exponential_h(design.active_h), cause="active")
+        effect = Effect(partial(pair.fail_active, unit), lambda: None)
+        wear(kernel, board, unit, effect, exponential_h(design.active_h), cause="active")
         if design.idle_h is not None:
-            strike = Effect(partial(pair.strike_idle, unit), lambda: None)
-            wear(kernel, board, unit, strike, exponential_h(design.idle_h), cause="idle")
+            effect = Effect(partial(pair.fail_standby, unit), lambda: None)
+            wear(kernel, board, unit, effect, exponential_h(design.idle_h), cause="idle")
     kernel.run_until(hours(_WARM_UP_H))
     meter = StateMeter(kernel, "condition", lambda: pair.condition, pair.condition)
     first = FirstFailures()
@@ -181,39 +181,44 @@ def _run(design: Design, kernel: Kernel) -> list[float]:
     span_h = _measured_h(design)
     kernel.run_until(hours(_WARM_UP_H + span_h))
     meter.close()
-    shares = [meter.totals_ns.get(one, 0) / hours(span_h) for one in _CONDITIONS]
+    shares = [meter.totals_ns.get(condition, 0) / hours(span_h) for condition in _CONDITIONS]
     return [*shares, first.served_h, first.count]
 
 
-_CONDITIONS: Final = (AUTOMATIC, BY_HAND, NONE)
+_CONDITIONS: Final = (AUTOMATIC, MANUAL, NONE)
 
 
 def _rows(design: Design, samples: Samples) -> list[Row]:
-    law = long_run(design)
-    a_year = 60 * YEAR_H
+    probabilities = long_run(design)
+    minutes_per_year = 60 * YEAR_H
     rows = [
         Row(
             f"{design.name}: down",
-            a_year * sum(law[one] for one in _CONDITIONS),
-            *mean_of(a_year * samples[:, : len(_CONDITIONS)].sum(axis=1)),
+            minutes_per_year * sum(probabilities[name] for name in _CONDITIONS),
+            *mean_of(minutes_per_year * samples[:, : len(_CONDITIONS)].sum(axis=1)),
             "min/year",
             design.printed_min,
         )
     ]
     for column, condition in enumerate(_CONDITIONS):
-        if law[condition]:
-            estimate = mean_of(a_year * samples[:, column])
+        if probabilities[condition]:
+            estimate = mean_of(minutes_per_year * samples[:, column])
             rows.append(
-                Row(f"    of it {condition}", a_year * law[condition], *estimate, "min/year")
+                Row(
+                    f"    of which {condition}",
+                    minutes_per_year * probabilities[condition],
+                    *estimate,
+                    "min/year",
+                )
             )
     time = ratio_of(samples[:, -2], samples[:, -1])
     return [*rows, Row("    MTTF", mttf_h(design), *time, "h", design.printed_mttf_h)]
 
 
 FAMILY: Final = Family(
-    "Two units, coverage, failover 1 min or 1 h by hand, MTTF 1000 h, MTTR 4 h",
+    "Two units, coverage, failover 1 min or 1 h if manual, MTTF 1000 h, MTTR 4 h",
     tuple(
-        Model(f"standby/{one.name}", partial(_run, one), partial(_rows, one), 700, 30)
-        for one in DESIGNS
+        Model(f"standby/{design.name}", partial(_run, design), partial(_rows, design), 700, 30)
+        for design in DESIGNS
     ),
 )

@@ -1,4 +1,4 @@
-"""All families of models with exact answers, and their validation."""
+"""The families of models with exact solutions, and their validation."""
 
 from __future__ import annotations
 
@@ -29,15 +29,15 @@ from tests.validation.report import Fact, Report
 
 @dataclass(frozen=True)
 class ExactReport(Report):
-    """A report whose rows have exact answers."""
+    """A report whose rows compare estimates with exact values."""
 
     rows: list[Row] = field(default_factory=list)
 
     @property
     def missed(self) -> list[str]:
-        """The rows that are off, and the facts that do not hold, in words."""
-        off = [row.sentence() for row in self.rows if not row.holds()]
-        return off + [fact.text for fact in self.facts if not fact.holds]
+        """Descriptions of the rows and checks that failed."""
+        outliers = [row.sentence() for row in self.rows if not row.holds()]
+        return outliers + [fact.text for fact in self.facts if not fact.holds]
 
     def render(self) -> RenderableType:
         """Return the report as a table and lines."""
@@ -46,28 +46,28 @@ class ExactReport(Report):
 
 
 def exact_report(title: str, rows: list[Row]) -> ExactReport:
-    """Return the report of a family: its rows, and what they say together."""
+    """Return the report of a family, with checks that summarise its rows."""
     judged = [row for row in rows if row.judged]
     largest = max(abs(row.z) for row in judged)
-    held = sum(row.holds() for row in judged)
+    passed = sum(row.holds() for row in judged)
     close = sum(row.is_close for row in judged)
     facts = [
         Fact(
-            f"{held} of {len(judged)} within {WITHIN_STANDARD_ERRORS:g} standard errors "
+            f"{passed} of {len(judged)} within {WITHIN_STANDARD_ERRORS:g} standard errors "
             f"(largest |z| {largest:.2f}), {close} within 1 %",
-            held == len(judged),
+            passed == len(judged),
         )
     ]
     for row in rows:
         if row.first_z is not None:
             name = row.name.strip()
-            text = f"{name}: off in a first sample (z {row.first_z:+.2f}), judged by a second"
+            text = f"{name}: outlier in the first sample (z {row.first_z:+.2f}), judged by a second"
             facts.append(Fact(text, row.holds()))
     printed = [row for row in rows if row.printed]
     if printed:
-        other = [row.name for row in printed if not row.print_agrees]
-        text = f"{len(printed) - len(other)} of {len(printed)} figures in print are the exact ones"
-        facts.append(Fact(text + "".join(f"; not {name}" for name in other), not other))
+        mismatches = [row.name for row in printed if not row.print_agrees]
+        text = f"{len(printed) - len(mismatches)} of {len(printed)} published figures match"
+        facts.append(Fact(text + "".join(f"; not {name}" for name in mismatches), not mismatches))
     return ExactReport(title, facts=facts, rows=rows)
 
 
@@ -85,10 +85,10 @@ def _note(row: Row) -> str:
 def _table(rows: list[Row]) -> Table:
     table = Table(box=None, pad_edge=False, padding=(0, 1), header_style="")
     table.add_column("figure", no_wrap=True)
-    for name in ("exact", "sengu", "std. error", "z", "off"):
+    for name in ("exact", "sengu", "std. error", "z", "error"):
         table.add_column(name, justify="right", no_wrap=True)
     table.add_column("", no_wrap=True)
-    table.add_column("in print", justify="right", no_wrap=True)
+    table.add_column("published", justify="right", no_wrap=True)
     table.add_column("", no_wrap=True)
     for row in rows:
         table.add_row(
@@ -118,14 +118,14 @@ FAMILIES: Final[dict[str, Family]] = {
     "rare": rare.FAMILY,
     "splitting": splitting.FAMILY,
 }
-"""A new family is added here."""
+"""All families, in the order of the report."""
 
 _SECOND_SAMPLE: Final = 1 << 40
-"""Added to the seed of a second sample, beyond any seed that one would ask for."""
+"""The seed offset of a second sample; larger than any seed that a user would pass."""
 
 
 def validate_exact(*, seed: int = 0, workers: int = 1) -> list[Report]:
-    """Run every model in full and compare with its exact answers; one report a family."""
+    """Run every model in full and return one report per family."""
     if workers <= 1:
         return [_report(family, seed, None) for family in FAMILIES.values()]
     with process_pool(workers) as pool:
@@ -138,10 +138,10 @@ def _report(family: Family, seed: int, pool: Executor | None) -> Report:
 
 
 def judged_rows(model: Model, seed: int, pool: Executor | None = None) -> list[Row]:
-    """Return the rows of a full sample; what is off is judged by a second, independent one.
+    """Return the rows of a full sample; outliers are judged on a second, independent sample.
 
-    Of some 150 rows one is beyond three standard errors in every third run, by chance; what is
-    really wrong is off again in a sample twice as large.
+    With about 150 rows, every third run has one beyond three standard errors by chance. A real
+    error shows again in a sample twice as large.
     """
     rows = model.rows(model.sample(seed=seed, pool=pool))
     if all(row.holds() for row in rows):

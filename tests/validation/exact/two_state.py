@@ -1,7 +1,7 @@
-"""One unit that fails and is repaired at constant rates.
+"""A single unit with constant failure and repair rates.
 
-Point and interval availability from a start in good order, and the law of a year's downtime,
-which is Takács's: the best single test of percentiles.
+Checks point and interval availability from a working start, and Takács's distribution of annual
+downtime, which is the best single test of percentiles.
 """
 
 from __future__ import annotations
@@ -28,8 +28,8 @@ from tests.validation.exact.parts import (
 )
 
 MTTF_H, MTTR_H = 1000.0, 2.0
-LOOKED_AT_H: Final = ((1.0, "0.000786577980"), (5.0, "0.001832982838"), (10.0, "0.001982692808"))
-"""When the units are looked at, and 1 less the availability that is printed."""
+OBSERVED_AT_H: Final = ((1.0, "0.000786577980"), (5.0, "0.001832982838"), (10.0, "0.001982692808"))
+"""The observation times, and 1 minus the published availability at each."""
 
 _UNITS: Final = 500
 
@@ -46,20 +46,22 @@ _YEARLY_UNITS: Final = 100
 
 def availability_at(time_h: float, mttf_h: float, mttr_h: float) -> float:
     """Return the probability that a unit that is up at 0 is up at ``time_h``."""
-    fails, mends = 1 / mttf_h, 1 / mttr_h
-    both = fails + mends
-    return mends / both + fails / both * math.exp(-both * time_h)
+    failure_rate, repair_rate = 1 / mttf_h, 1 / mttr_h
+    total_rate = failure_rate + repair_rate
+    return repair_rate / total_rate + failure_rate / total_rate * math.exp(-total_rate * time_h)
 
 
 def availability_until(time_h: float, mttf_h: float, mttr_h: float) -> float:
-    """Return the expected share of the time up to ``time_h`` for which it is up."""
-    fails, mends = 1 / mttf_h, 1 / mttr_h
-    both = fails + mends
-    return mends / both - fails / (both**2 * time_h) * math.expm1(-both * time_h)
+    """Return the expected fraction of the time until ``time_h`` for which the unit is up."""
+    failure_rate, repair_rate = 1 / mttf_h, 1 / mttr_h
+    total_rate = failure_rate + repair_rate
+    return repair_rate / total_rate - failure_rate / (total_rate**2 * time_h) * math.expm1(
+        -total_rate * time_h
+    )
 
 
 def downtime_cdf(down_h: float, time_h: float, mttf_h: float, mttr_h: float) -> float:
-    """Return P(downtime in ``time_h`` <= ``down_h``): failures are Poisson in the time up."""
+    """Return P(downtime in ``time_h`` <= ``down_h``); failures are Poisson during uptime."""
     expected = (time_h - down_h) / mttf_h
     counts = np.arange(1, int(expected + 20 * math.sqrt(expected) + 60))
     weights = np.exp(counts * math.log(expected) - expected - gammaln(counts + 1))
@@ -67,7 +69,7 @@ def downtime_cdf(down_h: float, time_h: float, mttf_h: float, mttr_h: float) -> 
 
 
 def _first_hours(kernel: Kernel) -> list[float]:
-    """Share of units up at each look, then the share of time up."""
+    """Return the fraction of units up at each observation, then the fraction of time up."""
     board = board_of(kernel)
     every, lasts = exponential_h(MTTF_H), exponential_h(MTTR_H)
     units = [Unit(kernel, f"unit/{number}") for number in range(_UNITS)]
@@ -75,26 +77,26 @@ def _first_hours(kernel: Kernel) -> list[float]:
         wear(kernel, board, unit.path, unit.effect(), every, lasts=lasts)
     down = Integral(kernel, "down", lambda: board.active)
     shares = []
-    for look_h, _ in LOOKED_AT_H:
-        kernel.run_until(hours(look_h))
+    for observed_h, _ in OBSERVED_AT_H:
+        kernel.run_until(hours(observed_h))
         shares.append(sum(unit.good for unit in units) / _UNITS)
-    return [*shares, 1 - down.total() / (_UNITS * look_h * HOUR_S)]
+    return [*shares, 1 - down.total() / (_UNITS * observed_h * HOUR_S)]
 
 
 def _first_hours_rows(samples: Samples) -> list[Row]:
     rows = []
-    for column, (look_h, printed) in enumerate(LOOKED_AT_H):
-        exact = availability_at(look_h, MTTF_H, MTTR_H)
+    for column, (observed_h, printed) in enumerate(OBSERVED_AT_H):
+        exact = availability_at(observed_h, MTTF_H, MTTR_H)
         down = mean_of(1 - samples[:, column])
-        rows.append(Row(f"P(down at {look_h:g} h)", 1 - exact, *down, printed=printed))
-    share = 1 - availability_until(look_h, MTTF_H, MTTR_H)
+        rows.append(Row(f"P(down at {observed_h:g} h)", 1 - exact, *down, printed=printed))
+    share = 1 - availability_until(observed_h, MTTF_H, MTTR_H)
     down = mean_of(1 - samples[:, -1])
-    name = f"share down of the first {look_h:g} h"
+    name = f"unavailability in the first {observed_h:g} h"
     return [*rows, Row(name, share, *down, printed="0.001600260917")]
 
 
 def _year(kernel: Kernel) -> list[float]:
-    """Minutes down in a year, of each of a number of units."""
+    """Return each unit's downtime in one year, in minutes."""
     board = board_of(kernel)
     every, lasts = exponential_h(YEARLY_MTTF_H), exponential_h(YEARLY_MTTR_H)
     outages = []
@@ -103,7 +105,7 @@ def _year(kernel: Kernel) -> list[float]:
         wear(kernel, board, unit.path, unit.effect(), every, lasts=lasts)
         outages.append(Outages(kernel, f"{unit.path}/outages", unit.is_good))
     kernel.run_until(hours(YEAR_H))
-    return [60 * one.down_h() for one in outages]
+    return [60 * meter.down_h() for meter in outages]
 
 
 def _year_rows(samples: Samples) -> list[Row]:
@@ -112,15 +114,15 @@ def _year_rows(samples: Samples) -> list[Row]:
     def cdf(down_min: float) -> float:
         return downtime_cdf(down_min / 60, YEAR_H, YEARLY_MTTF_H, YEARLY_MTTR_H)
 
-    none = math.exp(-YEAR_H / YEARLY_MTTF_H)
-    share, error = share_of(minutes == 0, none)
-    rows = [Row("P(no downtime in a year)", none, share, error, printed="0.135335")]
+    p_no_downtime = math.exp(-YEAR_H / YEARLY_MTTF_H)
+    share, error = share_of(minutes == 0, p_no_downtime)
+    rows = [Row("P(no downtime in a year)", p_no_downtime, share, error, printed="0.135335")]
     mean = 60 * YEAR_H * (1 - availability_until(YEAR_H, YEARLY_MTTF_H, YEARLY_MTTR_H))
-    rows.append(Row("mean downtime of a year", mean, *mean_of(minutes), "min", "479.344"))
+    rows.append(Row("mean annual downtime", mean, *mean_of(minutes), "min", "479.344"))
     for p, printed in PERCENTILES:
         exact = float(brentq(lambda x, p=p: cdf(x) - p, 1e-6, 60 * YEAR_H / 2))
         quantile = quantile_of(minutes, p, exact, cdf)
-        rows.append(Row(f"p{100 * p:g} of it", exact, *quantile, "min", printed))
+        rows.append(Row(f"p{100 * p:g} of annual downtime", exact, *quantile, "min", printed))
     return rows
 
 

@@ -1,8 +1,9 @@
-"""The workstation cluster of Haverkort, Hermanns and Katoen (2000), a case study of PRISM.
+"""The workstation cluster of Haverkort, Hermanns and Katoen (2000), a PRISM case study.
 
-Two sub-clusters of N workstations, each behind a switch, joined by a backbone; everything can
-break, and one repairman mends it. Printed values: those of the QComp benchmarks (``ctmc/cluster``).
-With failures twenty times as frequent a sample can say more of the quality of service.
+Two sub-clusters of N workstations, each behind a switch, are joined by a backbone. Every component
+can fail, and there is one repairman. The published values are those of the QComp benchmarks
+(``ctmc/cluster``). A case with twenty times the failure rates tests the quality of service more
+precisely.
 """
 
 from __future__ import annotations
@@ -26,10 +27,10 @@ _Waiting = tuple[str, Callable[[], object]]
 
 
 class RacingRepairman(Crew):
-    """One person; of the kinds of job that wait, the one whose way to it is shortest comes first.
+    """A single repairman, who starts on the kind of job whose response delay ends first.
 
-    While he is free, each kind that waits has a way of its own, drawn anew (``acknowledge``); jobs
-    of one kind are taken in their order.
+    While the repairman is idle, each waiting kind has its own delay, freshly drawn from
+    ``acknowledge``. Jobs of one kind are served in order.
     """
 
     jobs: tuple[_Waiting, ...] = hidden(())
@@ -39,11 +40,11 @@ class RacingRepairman(Crew):
         self,
         kernel: Kernel,
         path: str,
-        way: Distribution,
+        response: Distribution,
         fix_of: Mapping[str, Distribution],
         trace: Trace,
     ) -> None:
-        super().__init__(kernel, path, 1, way, next(iter(fix_of.values())), trace, fix_of)
+        super().__init__(kernel, path, 1, response, next(iter(fix_of.values())), trace, fix_of)
 
     def call(
         self,
@@ -97,31 +98,32 @@ LEFT, RIGHT, TO_LEFT, TO_RIGHT, LINE = "left", "right", "to-left", "to-right", "
 KINDS: Final = (LEFT, RIGHT, TO_LEFT, TO_RIGHT, LINE)
 MTTF_H: Final = dict(zip(KINDS, (500.0, 500.0, 4000.0, 4000.0, 5000.0), strict=True))
 MTTR_H: Final = dict(zip(KINDS, (0.5, 0.5, 4.0, 4.0, 8.0), strict=True))
-WAY_H: Final = 0.1
-"""The repairman sets to work at a rate of 10 an hour for each kind of thing that waits."""
+RESPONSE_H: Final = 0.1
+"""The mean response delay: repair starts at a rate of 10 per hour for each waiting kind."""
 
-LOOK_H: Final = 20.0
+OBSERVED_AT_H: Final = 20.0
 
 PREMIUM, MINIMUM, BELOW = "premium", "minimum", "below"
 
 
 class Case(NamedTuple):
-    """N, by how much failures are hastened, the span of time that is looked at, printed values.
+    """N, the factor on the failure rates, the time horizon, and the published values.
 
-    Printed: hours below minimum, probability of that, % of workstations up after 20 h, repairs;
-    and the long-run probability of less than premium quality.
+    ``printed``: the hours below minimum quality, the probability of any, the percentage of
+    workstations up after 20 h, and the repairs. ``printed_below_premium``: the stationary
+    probability of less than premium quality.
     """
 
     size: int
-    hastened: float
+    rate_factor: float
     span_h: float
     printed: tuple[str, str, str, str] = ("", "", "", "")
-    printed_lacking: str = ""
+    printed_below_premium: str = ""
 
     @property
     def name(self) -> str:
-        """The case in words."""
-        faster = "" if self.hastened == 1 else f", {self.hastened:g} x failures"
+        """The label in reports."""
+        faster = "" if self.rate_factor == 1 else f", {self.rate_factor:g} x failures"
         return f"N = {self.size}{faster}"
 
 
@@ -144,8 +146,8 @@ CASES: Final = (
 )
 
 
-class Good(NamedTuple):
-    """How many of each kind are good."""
+class Working(NamedTuple):
+    """The number of working components of each kind."""
 
     left: int
     right: int
@@ -154,54 +156,54 @@ class Good(NamedTuple):
     line: int
 
 
-def quality(good: Good, size: int) -> str:
-    """Return the quality of service: premium needs N workstations joined, minimum 3/4 of it."""
+def quality(good: Working, size: int) -> str:
+    """Return the quality of service; premium needs N connected workstations, minimum 3N/4."""
 
-    def joined(least: int) -> bool:
+    def has_connected(count: int) -> bool:
         return (
-            (good.left >= least and good.to_left > 0)
-            or (good.right >= least and good.to_right > 0)
+            (good.left >= count and good.to_left > 0)
+            or (good.right >= count and good.to_right > 0)
             or (
-                good.left + good.right >= least
+                good.left + good.right >= count
                 and good.to_left > 0
                 and good.to_right > 0
                 and good.line > 0
             )
         )
 
-    if joined(size):
+    if has_connected(size):
         return PREMIUM
-    return MINIMUM if joined(3 * size // 4) else BELOW
+    return MINIMUM if has_connected(3 * size // 4) else BELOW
 
 
-State = tuple[Good, str]
-"""What is good, and the kind that is being repaired (empty: none)."""
+State = tuple[Working, str]
+"""The working components, and the kind under repair (empty if none)."""
 
 
 def _rates(case: Case, state: State) -> Iterator[tuple[float, State]]:
-    good, mending = state
-    whole = _whole(case.size)
-    for place, kind in enumerate(KINDS):
-        if good[place]:
-            rate = good[place] * case.hastened / MTTF_H[kind]
-            yield rate, (_changed(good, place, -1), mending)
-        if good[place] < whole[place] and not mending:
-            yield 1 / WAY_H, (good, kind)
-        if kind == mending:
-            yield 1 / MTTR_H[kind], (_changed(good, place, +1), "")
+    good, under_repair = state
+    installed = _all_working(case.size)
+    for index, kind in enumerate(KINDS):
+        if good[index]:
+            rate = good[index] * case.rate_factor / MTTF_H[kind]
+            yield rate, (_changed(good, index, -1), under_repair)
+        if good[index] < installed[index] and not under_repair:
+            yield 1 / RESPONSE_H, (good, kind)
+        if kind == under_repair:
+            yield 1 / MTTR_H[kind], (_changed(good, index, +1), "")
 
 
-def _changed(good: Good, place: int, by: int) -> Good:
-    return Good._make(count + by * (at == place) for at, count in enumerate(good))
+def _changed(good: Working, index: int, by: int) -> Working:
+    return Working._make(count + by * (position == index) for position, count in enumerate(good))
 
 
-def _whole(size: int) -> Good:
-    return Good(size, size, 1, 1, 1)
+def _all_working(size: int) -> Working:
+    return Working(size, size, 1, 1, 1)
 
 
 def chain_of(case: Case, until: Callable[[State], bool] = lambda _: False) -> Chain[State]:
-    """Return the cluster as a Markov chain that begins with everything good."""
-    return Chain((_whole(case.size), ""), partial(_rates, case), until=until)
+    """Return the cluster as a Markov chain that starts with all components working."""
+    return Chain((_all_working(case.size), ""), partial(_rates, case), until=until)
 
 
 class Exact(NamedTuple):
@@ -211,7 +213,7 @@ class Exact(NamedTuple):
     p_below: float
     up_percent: float
     repairs: float
-    lacking: float
+    below_premium: float
 
 
 @cache
@@ -219,56 +221,58 @@ def exact(case: Case) -> Exact:
     """Solve a case."""
     chain = chain_of(case)
     _, spent_h = chain.transient(case.span_h)
-    at_look, _ = chain.transient(LOOK_H)
+    at_observation, _ = chain.transient(OBSERVED_AT_H)
 
     def is_below(state: State) -> bool:
         return quality(state[0], case.size) == BELOW
 
-    stopped = chain_of(case, until=is_below)
-    at_end, _ = stopped.transient(case.span_h)
+    absorbing = chain_of(case, until=is_below)
+    at_end, _ = absorbing.transient(case.span_h)
     workstations = chain.values(lambda state: state[0].left + state[0].right)
-    mends = chain.values(lambda state: 1 / MTTR_H[state[1]] if state[1] else 0.0)
-    lacking = chain.where(lambda state: quality(state[0], case.size) != PREMIUM)
+    repair_rates = chain.values(lambda state: 1 / MTTR_H[state[1]] if state[1] else 0.0)
+    below_premium = chain.where(lambda state: quality(state[0], case.size) != PREMIUM)
     return Exact(
         float(spent_h @ chain.where(is_below)),
-        float(at_end @ stopped.where(is_below)),
-        float(at_look @ workstations) * 50 / case.size,
-        float(spent_h @ mends),
-        float(chain.stationary() @ lacking),
+        float(at_end @ absorbing.where(is_below)),
+        float(at_observation @ workstations) * 50 / case.size,
+        float(spent_h @ repair_rates),
+        float(chain.stationary() @ below_premium),
     )
 
 
 class Cluster:
-    """The cluster on the kernel: a unit for each thing that breaks, and the repairman."""
+    """The simulated cluster: a unit for each component, and the repairman."""
 
     def __init__(self, kernel: Kernel, case: Case) -> None:
         self.board: FaultBoard = board_of(kernel)
-        laws = {kind: exponential_h(mean_h) for kind, mean_h in MTTR_H.items()}
-        way = exponential_h(WAY_H)
-        self.repairman = RacingRepairman(kernel, "repairman", way, laws, self.board.trace)
+        repair_times = {kind: exponential_h(mean_h) for kind, mean_h in MTTR_H.items()}
+        response = exponential_h(RESPONSE_H)
+        self.repairman = RacingRepairman(
+            kernel, "repairman", response, repair_times, self.board.trace
+        )
         self.size = case.size
         self.units: dict[str, tuple[Unit, ...]] = {}
-        for kind, count in zip(KINDS, _whole(case.size), strict=True):
-            every = exponential_h(MTTF_H[kind] / case.hastened)
+        for kind, count in zip(KINDS, _all_working(case.size), strict=True):
+            every = exponential_h(MTTF_H[kind] / case.rate_factor)
             self.units[kind] = tuple(Unit(kernel, f"{kind}/{n}") for n in range(count))
             for unit in self.units[kind]:
                 target, effect = unit.path, unit.effect()
                 wear(kernel, self.board, target, effect, every, crew=self.repairman, cause=kind)
 
-    def good(self) -> Good:
-        """Return how many of each kind are good."""
-        return Good(*(sum(unit.good for unit in self.units[kind]) for kind in KINDS))
+    def good(self) -> Working:
+        """Return the number of working components of each kind."""
+        return Working(*(sum(unit.good for unit in self.units[kind]) for kind in KINDS))
 
     def quality(self) -> str:
-        """Return the quality of service now."""
+        """Return the current quality of service."""
         return quality(self.good(), self.size) if self.board.active else PREMIUM
 
 
 def _first_hours(case: Case, kernel: Kernel) -> list[float]:
-    """Hours below minimum, whether any, % of workstations up at the look, repairs."""
+    """Return hours below minimum, whether any, percent of workstations up, and repairs."""
     cluster = Cluster(kernel, case)
     meter = StateMeter(kernel, "quality", cluster.quality, PREMIUM)
-    kernel.run_until(hours(LOOK_H))
+    kernel.run_until(hours(OBSERVED_AT_H))
     good = cluster.good()
     kernel.run_until(hours(case.span_h))
     meter.close()
@@ -295,9 +299,9 @@ _MEASURED_H: Final = 20_000.0
 
 
 def _long_run(case: Case, kernel: Kernel) -> tuple[float]:
-    """Share of time with less than premium quality."""
+    """Return the fraction of time with less than premium quality."""
     cluster = Cluster(kernel, case)
-    measured_h = _MEASURED_H / case.hastened
+    measured_h = _MEASURED_H / case.rate_factor
     kernel.run_until(hours(_WARM_UP_H))
     meter = StateMeter(kernel, "quality", cluster.quality, cluster.quality())
     kernel.run_until(hours(_WARM_UP_H + measured_h))
@@ -308,11 +312,11 @@ def _long_run(case: Case, kernel: Kernel) -> tuple[float]:
 def _long_run_rows(case: Case, samples: Samples) -> list[Row]:
     name = f"{case.name}: below premium, long run"
     estimate = mean_of(samples[:, 0])
-    return [Row(name, exact(case).lacking, *estimate, printed=case.printed_lacking)]
+    return [Row(name, exact(case).below_premium, *estimate, printed=case.printed_below_premium)]
 
 
 def _models(case: Case, first: int, long: int) -> tuple[Model, Model]:
-    path = f"workstation-cluster/{case.size}/{case.hastened:g}"
+    path = f"workstation-cluster/{case.size}/{case.rate_factor:g}"
     return (
         Model(path, partial(_first_hours, case), partial(_first_hours_rows, case), first, 100),
         Model(f"{path}/long", partial(_long_run, case), partial(_long_run_rows, case), long, 30),
