@@ -13,15 +13,15 @@ from tests.support.paths import ROOT
 
 
 def test_every_system_is_registered() -> None:
-    """A new system would have no lane, no fault and no place in a drawing, and nobody would say."""
-    found = {
-        one
-        for place in (ROOT / "models").glob("*/system.py")
-        if place.parent.name != "base"
-        for one in vars(import_module(f"sengu.models.{place.parent.name}.system")).values()
-        if isinstance(one, System)
+    """A new system would silently lack a timeline lane, faults and a place in drawings."""
+    defined = {
+        value
+        for file in (ROOT / "models").glob("*/system.py")
+        if file.parent.name != "base"
+        for value in vars(import_module(f"sengu.models.{file.parent.name}.system")).values()
+        if isinstance(value, System)
     }
-    assert found == {*SYSTEMS}
+    assert defined == {*SYSTEMS}
 
 
 def test_every_model_states_its_evidence() -> None:
@@ -31,23 +31,23 @@ def test_every_model_states_its_evidence() -> None:
 
 
 def test_every_system_gets_into_a_world() -> None:
-    """The block of a new system would be read, and nothing of it would run."""
-    built = {*(one.block for one in (*STORES, *MANAGERS)), *CLUSTERS, *FRONTS}
-    beside_others = {"application", "consul_template", "dnsmasq", "script"}
-    assert {one.name for one in SYSTEMS} == built - {"address"} | beside_others
+    """A new system's block would be parsed, but nothing would be simulated."""
+    built = {*(kind.block for kind in (*STORES, *MANAGERS)), *CLUSTERS, *FRONTS}
+    built_with_others = {"application", "consul_template", "dnsmasq", "script"}
+    assert {system.name for system in SYSTEMS} == built - {"address"} | built_with_others
 
 
 def test_every_question_is_a_command() -> None:
-    """A new question would work from Python, and the command line would not know it."""
-    found = {
-        one.question.function
-        for place in (ROOT / "experiments/commands").glob("*/question.py")
-        for one in vars(
-            import_module(f"sengu.experiments.commands.{place.parent.name}.question")
+    """A new command would work from Python but be missing from the command line."""
+    defined = {
+        value.question.function
+        for file in (ROOT / "experiments/commands").glob("*/question.py")
+        for value in vars(
+            import_module(f"sengu.experiments.commands.{file.parent.name}.question")
         ).values()
-        if isinstance(getattr(one, "question", None), Question)
+        if isinstance(getattr(value, "question", None), Question)
     }
-    assert found == {one.function for one in QUESTIONS}
+    assert defined == {question.function for question in QUESTIONS}
 
 
 def test_each_versioned_option_exists() -> None:
@@ -59,11 +59,11 @@ def test_each_versioned_option_exists() -> None:
     assert options <= keys
 
 
-def test_a_folder_that_lists_its_files_lists_all() -> None:
-    """A newcomer would look for a file that is gone, or never hear of one that is there."""
+def test_file_lists_in_package_docstrings_are_complete() -> None:
+    """A package's docstring would list a deleted file, or omit an existing one."""
     for top in ("sim", "models", "experiments"):
-        for head in (ROOT / top).rglob("__init__.py"):
-            rows = re.findall(r"(?m)^ *\w+\.py\b.*", head.read_text(encoding="utf-8"))
+        for init_file in (ROOT / top).rglob("__init__.py"):
+            rows = re.findall(r"(?m)^ *\w+\.py\b.*", init_file.read_text(encoding="utf-8"))
             listed = {*re.findall(r"(?<![/`\w])\w+\.py\b", "\n".join(rows))}
-            there = {one.name for one in head.parent.glob("*.py")} - {head.name}
-            assert not rows or listed == there, head.parent
+            present = {file.name for file in init_file.parent.glob("*.py")} - {init_file.name}
+            assert not rows or listed == present, init_file.parent

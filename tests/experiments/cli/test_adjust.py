@@ -1,4 +1,4 @@
-"""``sengu adjust``: what it prints, and how it refuses."""
+"""Output and error messages of ``sengu adjust``."""
 
 from __future__ import annotations
 
@@ -13,30 +13,30 @@ from sengu.experiments.cli import main
 DESIGNS = ("deck-redis", "deck-redis-never-moved")
 
 
-def compared(out: Path, years: int, horizon: str, workers: str = "1") -> Path:
-    """A study of two designs."""
-    words = ["--profile", "cloud-2015", "--years", str(years), "--horizon", horizon]
-    assert main(["compare", *DESIGNS, *words, "--workers", workers, "--out", str(out)]) == 0
+def run_comparison(out: Path, years: int, horizon: str, workers: str = "1") -> Path:
+    """Run a study of two designs and return its directory."""
+    arguments = ["--profile", "cloud-2015", "--years", str(years), "--horizon", horizon]
+    assert main(["compare", *DESIGNS, *arguments, "--workers", workers, "--out", str(out)]) == 0
     return out
 
 
 @pytest.fixture(scope="module")
 def study(tmp_path_factory: pytest.TempPathFactory) -> Path:
-    """A small one, of which much is printed."""
-    return compared(tmp_path_factory.mktemp("adjust") / "study", 20, "20d")
+    """A small study that is large enough to print every table."""
+    return run_comparison(tmp_path_factory.mktemp("adjust") / "study", 20, "20d")
 
 
 @pytest.fixture(scope="module")
 def long_study(tmp_path_factory: pytest.TempPathFactory) -> Path:
-    """One from which much can be learnt."""
-    return compared(tmp_path_factory.mktemp("adjust") / "study", 120, "90d", "2")
+    """A study that is long enough for a measurable variance reduction."""
+    return run_comparison(tmp_path_factory.mktemp("adjust") / "study", 120, "90d", "2")
 
 
 @pytest.mark.slow
-def test_split_brain_is_known_far_better(
+def test_split_brain_variance_is_greatly_reduced(
     long_study: Path, capsys: pytest.CaptureFixture[str]
 ) -> None:
-    """The years of the two masters are nearly told by the cuts that were drawn."""
+    """Control variates would not exploit that partitions largely determine split-brain time."""
     capsys.readouterr()
     assert main(["adjust", str(long_study), "--json"]) == 0
     rows = json.loads(capsys.readouterr().out)
@@ -46,21 +46,21 @@ def test_split_brain_is_known_far_better(
         (DESIGNS[1], ""),
         (DESIGNS[1], DESIGNS[0]),
     ]
-    own = split[0]
-    assert own["variance_factor"] > 20 and split[2]["variance_factor"] > 3
-    assert own["plain_low"] < own["adjusted"] < own["plain_high"]
-    narrow = own["adjusted_high"] - own["adjusted_low"]
-    assert narrow < (own["plain_high"] - own["plain_low"]) / 5
-    assert own["years"] == 120 and not own["thin"]
+    first = split[0]
+    assert first["variance_factor"] > 20 and split[2]["variance_factor"] > 3
+    assert first["plain_low"] < first["adjusted"] < first["plain_high"]
+    adjusted_width = first["adjusted_high"] - first["adjusted_low"]
+    assert adjusted_width < (first["plain_high"] - first["plain_low"]) / 5
+    assert first["years"] == 120 and not first["thin"]
 
 
 @pytest.mark.parametrize(
     ("name", "years"), [("study", 20), pytest.param("long_study", 120, marks=pytest.mark.slow)]
 )
-def test_the_tables_can_be_read(
+def test_the_tables_are_readable(
     name: str, years: int, request: pytest.FixtureRequest, capsys: pytest.CaptureFixture[str]
 ) -> None:
-    """Columns that run over the edge, or brackets that nobody explains."""
+    """Lines would overflow the terminal, or the table's notes would be missing."""
     study = request.getfixturevalue(name)
     capsys.readouterr()
     assert main(["adjust", str(study)]) == 0
@@ -70,10 +70,10 @@ def test_the_tables_can_be_read(
     assert max(map(len, printed.splitlines())) <= 100
 
 
-def test_what_cannot_be_adjusted_is_told(
+def test_an_unusable_study_is_reported(
     study: Path, tmp_path: Path, capsys: pytest.CaptureFixture[str]
 ) -> None:
-    """A traceback, or a table of nothing."""
+    """A missing study or table would cause a traceback or an empty table."""
     assert main(["adjust", str(tmp_path)]) == 2
     assert "there is no complete study" in capsys.readouterr().err
     old = tmp_path / "old"
@@ -88,8 +88,8 @@ def test_a_study_in_which_nothing_happened(
 ) -> None:
     """An empty table would look like an error."""
     out = tmp_path / "quiet"
-    words = ["--profile", "no-faults", "--years", "2", "--horizon", "1d", "--workers", "1"]
-    assert main(["run", "sentinel-3-hosts", *words, "--out", str(out)]) == 0
+    arguments = ["--profile", "no-faults", "--years", "2", "--horizon", "1d", "--workers", "1"]
+    assert main(["run", "sentinel-3-hosts", *arguments, "--out", str(out)]) == 0
     capsys.readouterr()
     assert main(["adjust", str(out)]) == 0
     assert "nothing happened" in capsys.readouterr().out

@@ -1,4 +1,4 @@
-"""What is left of a study that a disk, or somebody, has damaged is told in one line."""
+"""A damaged study directory is reported in one line, without a traceback."""
 
 from __future__ import annotations
 
@@ -19,56 +19,60 @@ READERS = {
     "causes": [["plot", "waterfall"], ["resume"]],
     "controls": [["adjust"]],
 }
-CASES = [(table, words) for table, several in READERS.items() for words in several]
+CASES = [(table, arguments) for table, commands in READERS.items() for arguments in commands]
 
 
 @pytest.fixture(scope="module")
-def sound(tmp_path_factory: pytest.TempPathFactory) -> Path:
+def intact(tmp_path_factory: pytest.TempPathFactory) -> Path:
     """A complete study."""
     out = tmp_path_factory.mktemp("sound") / "results"
-    words = ["run", "deck-redis", "--profile", "cloud-2015", "--years", "2", "--horizon", "20d"]
-    assert main([*words, "--workers", "1", "--out", str(out)]) == 0
+    arguments = ["run", "deck-redis", "--profile", "cloud-2015", "--years", "2", "--horizon", "20d"]
+    assert main([*arguments, "--workers", "1", "--out", str(out)]) == 0
     return out
 
 
 @pytest.fixture
-def study(sound: Path, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
-    """A copy of it in the current directory."""
+def study(intact: Path, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
+    """A copy of the complete study, in the current directory."""
     monkeypatch.chdir(tmp_path)
-    return Path(shutil.copytree(sound, "results"))
+    return Path(shutil.copytree(intact, "results"))
 
 
-def cut(path: Path) -> None:
+def truncate(path: Path) -> None:
     path.write_bytes(path.read_bytes()[:-100])
 
 
-def not_parquet(path: Path) -> None:
+def replace_with_text(path: Path) -> None:
     path.write_text("design,profile\n")
 
 
-def of_something_else(path: Path) -> None:
+def replace_columns(path: Path) -> None:
     pd.DataFrame({"design": ["x"] * 2, "height": [1.0, 2.0]}).to_parquet(path)
 
 
-def of_words(path: Path) -> None:
+def replace_numbers_with_text(path: Path) -> None:
     table = pd.read_parquet(path)
     table["replication"] = table["downtime_s" if "downtime_s" in table else "value"] = "first"
     table.to_parquet(path)
 
 
-@pytest.mark.parametrize("damage", [cut, not_parquet, of_something_else, of_words, Path.unlink])
-@pytest.mark.parametrize(("table", "words"), CASES, ids=[f"{t}, {' '.join(w)}" for t, w in CASES])
-def test_a_damaged_table_is_one_line(
+@pytest.mark.parametrize(
+    "damage", [truncate, replace_with_text, replace_columns, replace_numbers_with_text, Path.unlink]
+)
+@pytest.mark.parametrize(
+    ("table", "arguments"), CASES, ids=[f"{t}, {' '.join(w)}" for t, w in CASES]
+)
+def test_a_damaged_table_is_reported(
     table: str,
-    words: list[str],
+    arguments: list[str],
     damage: Callable[[Path], None],
     study: Path,
     capsys: pytest.CaptureFixture[str],
 ) -> None:
-    """The reader would get a traceback of Arrow's, and not the name of the file."""
+    """Users would get an Arrow traceback instead of the name of the file."""
     damage(study / f"{table}.parquet")
-    more = [INCIDENT] if words[0] in ("replay", "shrink") else []
-    assert main([*words, str(study), *more]) == 2
+    incident = [INCIDENT] if arguments[0] in ("replay", "shrink") else []
+    assert main([*arguments, str(study), *incident]) == 2
     captured = capsys.readouterr()
     assert captured.out == ""
     assert captured.err.count("\n") == 1
@@ -76,45 +80,45 @@ def test_a_damaged_table_is_one_line(
     assert not list(Path().glob("*.png"))
 
 
-@pytest.mark.parametrize("words", [["plot", "ccdf"], ["adjust"], ["resume"]])
-def test_files_of_two_studies_are_one_line(
-    words: list[str], study: Path, capsys: pytest.CaptureFixture[str]
+@pytest.mark.parametrize("arguments", [["plot", "ccdf"], ["adjust"], ["resume"]])
+def test_mixed_files_of_two_studies_are_reported(
+    arguments: list[str], study: Path, capsys: pytest.CaptureFixture[str]
 ) -> None:
-    """Years of one study would be told under the name and the seed of another."""
-    ending, spec = json.loads((study / "complete.json").read_text()), study / "spec.json"
-    kept = spec.read_text()
+    """One study's years would be reported under the name and seed of another."""
+    completion, spec = json.loads((study / "complete.json").read_text()), study / "spec.json"
+    original = spec.read_text()
 
-    def told() -> str:
-        assert main([*words, str(study)]) == 2
+    def error_output() -> str:
+        assert main([*arguments, str(study)]) == 2
         return capsys.readouterr().err
 
     # Without checksums, as sengu 0.1.0 wrote it.
-    older = {"runs": 3, "failed": 0, "spec": ending["spec"]}
+    older = {"runs": 3, "failed": 0, "spec": completion["spec"]}
     (study / "complete.json").write_text(json.dumps(older))
-    assert "runs.parquet has 2 runs, and complete.json says 3" in told()
+    assert "runs.parquet has 2 runs, and complete.json says 3" in error_output()
     (study / "complete.json").write_text("{}")
-    assert "complete.json: is damaged" in told()
-    (study / "complete.json").write_text(json.dumps(ending))
-    spec.write_text(kept.replace('"seed": 0', '"seed": 1'))
-    assert "spec.json: is not what the study was run from" in told()
-    spec.write_text(kept[:100])
-    assert "spec.json: is" in told()
+    assert "complete.json: is damaged" in error_output()
+    (study / "complete.json").write_text(json.dumps(completion))
+    spec.write_text(original.replace('"seed": 0', '"seed": 1'))
+    assert "spec.json: is not what the study was run from" in error_output()
+    spec.write_text(original[:100])
+    assert "spec.json: is" in error_output()
 
 
-def test_a_damaged_table_of_sensitivities_is_one_line(
+def test_a_damaged_sensitivity_table_is_reported(
     study: Path, capsys: pytest.CaptureFixture[str]
 ) -> None:
-    """``sengu plot tornado`` would end in a traceback of pandas'."""
+    """``sengu plot tornado`` would end in a pandas traceback."""
     (study / "sensitivity.csv").write_bytes(b"\xff\x00")
     assert main(["plot", "tornado", str(study)]) == 2
     assert "sensitivity.csv: cannot be read" in capsys.readouterr().err
 
 
-def test_a_damaged_spec_is_not_begun_anew(study: Path, capsys: pytest.CaptureFixture[str]) -> None:
-    """What a damaged directory holds would be counted wrongly, in a traceback."""
+def test_a_damaged_spec_is_not_overwritten(study: Path, capsys: pytest.CaptureFixture[str]) -> None:
+    """Running into a directory with a damaged spec would end in a traceback."""
     (study / "complete.json").unlink()
     (study / "chunks").mkdir()
     (study / "spec.json").write_text('{"points": 3}')
-    words = ["run", "deck-redis", "--profile", "no-faults", "--years", "1"]
-    assert main([*words, "--out", str(study)]) == 2
+    arguments = ["run", "deck-redis", "--profile", "no-faults", "--years", "1"]
+    assert main([*arguments, "--out", str(study)]) == 2
     assert "spec.json: is damaged" in capsys.readouterr().err

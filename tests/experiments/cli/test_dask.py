@@ -1,4 +1,4 @@
-"""Commands on a Dask cluster: the same answers as on one machine, also when some of it dies."""
+"""Commands on a Dask cluster give the same results as locally, even if a worker dies."""
 
 from __future__ import annotations
 
@@ -35,81 +35,83 @@ COMMANDS = {
     "faults": ["faults", "deck-redis", "--repeat", "1"],
     "review": ["review", "deck-redis", *SHORT, "--years", "2", "--incidents", "0"],
 }
-"""Everything that simulates years or incidents."""
+"""All commands that simulate years or incidents."""
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("words", COMMANDS.values(), ids=COMMANDS)
-def test_all_that_takes_long_can_leave_the_machine(
-    words: list[str],
+@pytest.mark.parametrize("arguments", COMMANDS.values(), ids=COMMANDS)
+def test_every_long_command_can_use_dask(
+    arguments: list[str],
     tmp_path: Path,
     monkeypatch: pytest.MonkeyPatch,
     capsys: pytest.CaptureFixture[str],
 ) -> None:
-    """What takes hours would have to be done on a laptop, with a cluster at hand."""
-    asked = []
+    """A long-running command would ignore ``--dask``, or give different results with it."""
+    addresses = []
 
     @contextmanager
-    def elsewhere(address: str, workers: int) -> Iterator[tuple[InThisProcess, int]]:
-        asked.append(address)
+    def fake_executor(address: str, workers: int) -> Iterator[tuple[InThisProcess, int]]:
+        addresses.append(address)
         yield InThisProcess(), 1
 
     for module in (execution, worker_map):
-        monkeypatch.setattr(module, "dask_executor", elsewhere)
-    # To draw it takes longer than to simulate what is on it.
+        monkeypatch.setattr(module, "dask_executor", fake_executor)
+    # Rendering the page takes longer than simulating its contents.
     monkeypatch.setattr(answer, "render_page", lambda review: "a page")
     monkeypatch.chdir(tmp_path)
-    assert main([*words, "--workers", "1"]) == 0
-    alone = capsys.readouterr().out
-    assert not asked
-    assert main([*words, "--dask", "tcp://there"]) == 0
-    assert set(asked) == {"tcp://there"}
-    assert capsys.readouterr().out == alone
+    assert main([*arguments, "--workers", "1"]) == 0
+    local_output = capsys.readouterr().out
+    assert not addresses
+    assert main([*arguments, "--dask", "tcp://there"]) == 0
+    assert set(addresses) == {"tcp://there"}
+    assert capsys.readouterr().out == local_output
 
 
-def test_python_can_leave_the_machine_too(monkeypatch: pytest.MonkeyPatch) -> None:
-    """A notebook would have to call commands."""
+def test_python_functions_can_use_dask(monkeypatch: pytest.MonkeyPatch) -> None:
+    """A Python function would ignore its ``dask`` argument."""
     monkeypatch.setattr("sengu.experiments.study.dask_cluster._PATIENCE_S", 0.05)
-    one, under, nobody = "deck-redis", "no-faults", "tcp://127.0.0.1:1"
+    design, profile, unreachable = "deck-redis", "no-faults", "tcp://127.0.0.1:1"
     vary = {"sentinel.foo.quorum": [1, 2]}
     for simulate in (
-        lambda: sengu.run(one, under, dask=nobody),
-        lambda: sengu.compare(DESIGNS, under, dask=nobody),
-        lambda: sengu.sweep(one, under, vary, dask=nobody),
-        lambda: sensitivity(one, under, vary, dask=nobody),
-        lambda: sengu.faults(one, dask=nobody),
-        lambda: sengu.review(one, under, dask=nobody),
-        lambda: sengu.incident_mode(one, "cloud-2015", dask=nobody),
-        lambda: sengu.splitting(one, under, dask=nobody),
+        lambda: sengu.run(design, profile, dask=unreachable),
+        lambda: sengu.compare(DESIGNS, profile, dask=unreachable),
+        lambda: sengu.sweep(design, profile, vary, dask=unreachable),
+        lambda: sensitivity(design, profile, vary, dask=unreachable),
+        lambda: sengu.faults(design, dask=unreachable),
+        lambda: sengu.review(design, profile, dask=unreachable),
+        lambda: sengu.incident_mode(design, "cloud-2015", dask=unreachable),
+        lambda: sengu.splitting(design, profile, dask=unreachable),
     ):
         with pytest.raises(sengu.StudyError, match=r"tcp://127\.0\.0\.1:1: cannot be reached"):
             simulate()
 
 
 class Cluster:
-    """A scheduler and two workers, none of which anybody starts again."""
+    """A scheduler and two workers, none of which is restarted if it dies."""
 
-    def __init__(self, place: Path) -> None:
-        self.place, address = place, place / "scheduler.json"
-        told = ["--no-dashboard", "--host", "127.0.0.1"]
-        self.scheduler = self.begun("scheduler", *told, "--port", "0", "--scheduler-file", address)
+    def __init__(self, directory: Path) -> None:
+        self.directory, address = directory, directory / "scheduler.json"
+        options = ["--no-dashboard", "--host", "127.0.0.1"]
+        self.scheduler = self.start(
+            "scheduler", *options, "--port", "0", "--scheduler-file", address
+        )
         wait_until(address.exists)
         self.address = json.loads(address.read_text())["address"]
-        alone = [*told, "--nthreads", "1", "--no-nanny"]
-        self.workers = [self.begun("worker", self.address, *alone) for _ in range(2)]
+        worker_options = [*options, "--nthreads", "1", "--no-nanny"]
+        self.workers = [self.start("worker", self.address, *worker_options) for _ in range(2)]
 
-    def begun(self, *words: object) -> subprocess.Popen[str]:
-        command = [sys.executable, "-m", "dask", *map(str, words)]
-        with (self.place / "log").open("a") as log:
-            return subprocess.Popen(command, stdout=log, stderr=log, cwd=self.place, text=True)
+    def start(self, *arguments: object) -> subprocess.Popen[str]:
+        command = [sys.executable, "-m", "dask", *map(str, arguments)]
+        with (self.directory / "log").open("a") as log:
+            return subprocess.Popen(command, stdout=log, stderr=log, cwd=self.directory, text=True)
 
 
 @pytest.fixture
 def cluster(tmp_path: Path) -> Iterator[Cluster]:
-    """A cluster of other processes, as users have it."""
-    made = Cluster(tmp_path)
-    yield made
-    for process in (made.scheduler, *made.workers):
+    """A cluster of separate processes, as in production."""
+    local_cluster = Cluster(tmp_path)
+    yield local_cluster
+    for process in (local_cluster.scheduler, *local_cluster.workers):
         process.kill()
         process.wait()
 
@@ -121,15 +123,15 @@ def wait_until(condition: object) -> None:
         time.sleep(0.02)
 
 
-def deciding(out: Path) -> list[str]:
-    """A question that takes some seconds."""
+def decision_arguments(out: Path) -> list[str]:
+    """Return the arguments of a comparison that takes several seconds."""
     goal = ["--decide", "downtime", "--worth", "30%", "--seed", "5", "--json"]
     return ["compare", *DESIGNS, "--profile", "cloud-2015", *goal, "--out", str(out)]
 
 
-def begun_there(cluster: Cluster, out: Path) -> subprocess.Popen[str]:
-    """The command at work on the cluster, with some years done."""
-    command = [sys.executable, "-m", "sengu", *deciding(out), "--dask", cluster.address]
+def start_on_cluster(cluster: Cluster, out: Path) -> subprocess.Popen[str]:
+    """Start the comparison on the cluster, and wait until some years are complete."""
+    command = [sys.executable, "-m", "sengu", *decision_arguments(out), "--dask", cluster.address]
     process = subprocess.Popen(
         command, stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True, start_new_session=True
     )
@@ -140,24 +142,26 @@ def begun_there(cluster: Cluster, out: Path) -> subprocess.Popen[str]:
 
 @pytest.mark.slow
 def test_a_decision_stays_the_same_when_a_worker_dies(cluster: Cluster, tmp_path: Path) -> None:
-    """The answer would depend on the luck of the machines that have found it."""
-    there, here = tmp_path / "there", tmp_path / "here"
-    process = begun_there(cluster, there)
+    """The result would depend on which workers survived."""
+    remote, local = tmp_path / "there", tmp_path / "here"
+    process = start_on_cluster(cluster, remote)
     cluster.workers[0].kill()
-    told, errors = process.communicate(timeout=600)
+    output, errors = process.communicate(timeout=600)
     assert (process.returncode, errors) == (0, "")
-    # Not in this process, in which each fault is tried only once.
-    alone = [sys.executable, "-m", "sengu", *deciding(here), "--workers", "1"]
-    assert told == subprocess.run(alone, capture_output=True, text=True, check=True).stdout
+    # Use a subprocess, because this process is limited to one trial per fault.
+    local_command = [sys.executable, "-m", "sengu", *decision_arguments(local), "--workers", "1"]
+    assert (
+        output == subprocess.run(local_command, capture_output=True, text=True, check=True).stdout
+    )
     for name in (*(f"{name}.parquet" for name in TABLES), "complete.json"):
-        assert (there / name).read_bytes() == (here / name).read_bytes()
+        assert (remote / name).read_bytes() == (local / name).read_bytes()
 
 
 @pytest.mark.slow
-def test_a_scheduler_that_dies_is_one_line(cluster: Cluster, tmp_path: Path) -> None:
-    """What helps would stand below a page of Dask's tracebacks."""
+def test_a_dead_scheduler_is_reported_in_one_line(cluster: Cluster, tmp_path: Path) -> None:
+    """The advice on how to resume would be buried under Dask's tracebacks."""
     out = tmp_path / "results"
-    process = begun_there(cluster, out)
+    process = start_on_cluster(cluster, out)
     cluster.scheduler.kill()
     _, errors = process.communicate(timeout=600)
     (line,) = errors.splitlines()

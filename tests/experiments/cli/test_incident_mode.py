@@ -1,4 +1,4 @@
-"""``sengu run --estimator incident``: what it prints, and how it refuses."""
+"""Output and error messages of ``sengu run --estimator incident``."""
 
 from __future__ import annotations
 
@@ -18,43 +18,43 @@ from sengu.experiments.study.estimators.importance_sampling.study import (
     Map,
 )
 
-WORDS = ("run", "deck-redis", "--profile", "clean-lab", "--estimator", "incident")
+COMMAND = ("run", "deck-redis", "--profile", "clean-lab", "--estimator", "incident")
 SMALL = ("--incidents", "1", "--workers", "1")
 
 
 @pytest.fixture(scope="module", autouse=True)
 def each_study_once() -> Iterator[None]:
-    """What differs in its printing alone is simulated once."""
-    simulated, kept = rare_events.run_incident_study, dict[str, IncidentStudy]()
+    """Cache studies, so that tests of different output formats share one simulation."""
+    run_uncached, cache = rare_events.run_incident_study, dict[str, IncidentStudy]()
 
-    def once(
+    def run_cached(
         order: IncidentOrder, map_over: Map, progress: Callable[[int], object]
     ) -> IncidentStudy:
         key = repr(order)
-        if key not in kept:
-            kept[key] = simulated(order, map_over, progress)
-        return kept[key]
+        if key not in cache:
+            cache[key] = run_uncached(order, map_over, progress)
+        return cache[key]
 
     with pytest.MonkeyPatch.context() as patch:
-        # Half of what a real study has at the least: only its printing is tried here.
+        # Half the real minimum, since only the output is tested here.
         patch.setattr(study, "_LEAST_STREAMS", 16)
-        patch.setattr(rare_events, "run_incident_study", once)
+        patch.setattr(rare_events, "run_incident_study", run_cached)
         yield
 
 
 @pytest.mark.slow
-def test_the_table_and_json_tell_the_same_study(capsys: pytest.CaptureFixture[str]) -> None:
-    """Columns that run over the edge, or a mean in another unit than its label says."""
-    assert main([*WORDS, *SMALL]) == 0
+def test_the_table_and_json_agree(capsys: pytest.CaptureFixture[str]) -> None:
+    """Lines would overflow the terminal, or the mean's unit would not match its label."""
+    assert main([*COMMAND, *SMALL]) == 0
     printed = capsys.readouterr().out
     assert "downtime, min/year, under clean-lab, one incident at a time" in printed
     assert "512" in printed and "95 % interval" in printed
     assert max(map(len, printed.splitlines())) <= 100
 
-    assert main([*WORDS, *SMALL, "--json"]) == 0
-    whole = json.loads(capsys.readouterr().out)
-    (row,) = whole["rows"]
-    assert (whole["seed"], whole["estimator"]) == (0, "incident")
+    assert main([*COMMAND, *SMALL, "--json"]) == 0
+    document = json.loads(capsys.readouterr().out)
+    (row,) = document["rows"]
+    assert (document["seed"], document["estimator"]) == (0, "incident")
     assert row["metric"] == "downtime, min/year" and row["incidents"] == 512
     assert 0.1 < row["estimate"] < 50 and row["low"] < row["estimate"] < row["high"]
     assert format_range(row["low"], row["high"]) in printed
@@ -62,7 +62,7 @@ def test_the_table_and_json_tell_the_same_study(capsys: pytest.CaptureFixture[st
 
 
 @pytest.mark.parametrize(
-    ("words", "complaint"),
+    ("arguments", "message"),
     [
         (("--years", "5"), "--years has no effect with --estimator incident; leave it out"),
         (("--out", "x"), "--out has no effect"),
@@ -77,22 +77,22 @@ def test_the_table_and_json_tell_the_same_study(capsys: pytest.CaptureFixture[st
         (("--profile", "no-faults"), "no fault of the profile strikes anything"),
     ],
 )
-def test_what_cannot_be_done_is_told(
-    words: tuple[str, ...], complaint: str, capsys: pytest.CaptureFixture[str]
+def test_invalid_options_are_reported(
+    arguments: tuple[str, ...], message: str, capsys: pytest.CaptureFixture[str]
 ) -> None:
-    """A traceback, or an option that silently does nothing."""
-    at = WORDS.index(words[0]) if words[0] in WORDS else len(WORDS)
-    assert main([*WORDS[:at], *WORDS[at + 2 :], *words]) == 2
+    """An invalid option would cause a traceback, or be silently ignored."""
+    index = COMMAND.index(arguments[0]) if arguments[0] in COMMAND else len(COMMAND)
+    assert main([*COMMAND[:index], *COMMAND[index + 2 :], *arguments]) == 2
     printed = capsys.readouterr()
-    assert complaint in " ".join(printed.err.split()) and not printed.out
+    assert message in " ".join(printed.err.split()) and not printed.out
 
 
-def test_python_and_the_command_simulate_equally_many() -> None:
-    """Two answers to one question."""
+def test_python_and_the_command_have_the_same_default() -> None:
+    """Python and the command line would give different results by default."""
     assert IncidentOrder.incidents == INCIDENTS
 
 
-def test_incidents_mean_nothing_to_years(capsys: pytest.CaptureFixture[str]) -> None:
-    """A user who believes that rare events were forced."""
+def test_incidents_are_rejected_for_whole_years(capsys: pytest.CaptureFixture[str]) -> None:
+    """Users would believe that rare events had been forced."""
     assert main(["run", "deck-redis", "--profile", "clean-lab", "--incidents", "10"]) == 2
     assert "--incidents has no effect with --estimator years" in capsys.readouterr().err

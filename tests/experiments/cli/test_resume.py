@@ -1,4 +1,4 @@
-"""A study that is killed at any moment is gone on with, and nobody can tell from its tables."""
+"""A study that is killed at any moment can be resumed, and ends with identical tables."""
 
 from __future__ import annotations
 
@@ -16,45 +16,45 @@ import pytest
 from sengu.experiments.cli import main
 from sengu.experiments.simulation.recording import simulation
 
-UNDER = ["deck-redis", "--profile", "cloud-2015", "--seed", "5"]
-STUDY = [*UNDER, "--years", "24", "--horizon", "8d"]
-SHORT = [*UNDER, "--years", "3", "--horizon", "4d"]
+POINT = ["deck-redis", "--profile", "cloud-2015", "--seed", "5"]
+STUDY = [*POINT, "--years", "24", "--horizon", "8d"]
+SHORT = [*POINT, "--years", "3", "--horizon", "4d"]
 TABLES = ("runs", "incidents", "causes", "loads", "stages", "controls", "stores")
-PATIENCE_S = 60.0
+TIMEOUT_S = 60.0
 
 Start = Callable[..., subprocess.Popen[str]]
 CtrlC = Callable[[int], AbstractContextManager[None]]
 
 
 def wait_for_chunks(out: Path, count: int) -> None:
-    """Wait until that many chunks have finished."""
-    end_s = time.monotonic() + PATIENCE_S
+    """Wait until ``count`` chunks are complete."""
+    end_s = time.monotonic() + TIMEOUT_S
     while len(list((out / "chunks").glob("*.zip"))) < count:
         assert time.monotonic() < end_s, "no chunk was written"
         time.sleep(0.02)
 
 
 def tables_of(directory: Path) -> list[bytes]:
-    """The bytes of the Parquet files."""
+    """Return the bytes of the Parquet files."""
     return [(directory / f"{name}.parquet").read_bytes() for name in TABLES]
 
 
 @pytest.fixture(scope="module")
-def whole(tmp_path_factory: pytest.TempPathFactory) -> list[bytes]:
-    """The tables of the study, never interrupted."""
+def uninterrupted(tmp_path_factory: pytest.TempPathFactory) -> list[bytes]:
+    """The tables of the same study without interruption."""
     out = tmp_path_factory.mktemp("whole")
     assert main(["run", *STUDY, "--workers", "1", "--out", str(out)]) == 0
     return tables_of(out)
 
 
-def runs_kept(out: Path) -> int:
-    """The runs in the chunk files, by their names."""
+def count_saved_runs(out: Path) -> int:
+    """Count the runs in the chunk files, from their names."""
     names = [path.stem.split("-") for path in (out / "chunks").glob("*.zip")]
     return sum(int(last) - int(first) + 1 for _, first, last in names)
 
 
 @pytest.mark.parametrize(
-    ("workers", "chunks", "more", "first_size"),
+    ("workers", "chunks", "resume_workers", "first_size"),
     [
         pytest.param("1", 2, "2", ["--chunk-runs", "7"], marks=pytest.mark.slow),
         pytest.param("2", 3, "1", [], marks=pytest.mark.slow),
@@ -62,37 +62,37 @@ def runs_kept(out: Path) -> int:
         ("1", 3, "1", ["--chunk-runs", "1"]),
     ],
 )
-def test_a_killed_study_goes_on_to_the_same_bytes(
+def test_a_killed_study_resumes_to_identical_tables(
     workers: str,
     chunks: int,
-    more: str,
+    resume_workers: str,
     first_size: list[str],
-    whole: list[bytes],
+    uninterrupted: list[bytes],
     tmp_path: Path,
     capfd: pytest.CaptureFixture[str],
     in_terminal: Start,
 ) -> None:
-    """A power cut would cost the night, or leave other numbers than a night without one."""
+    """A power failure would lose the finished runs, or change the results."""
     out = tmp_path / "results"
     process = in_terminal("run", *STUDY, "--workers", workers, "--out", str(out), *first_size)
     wait_for_chunks(out, chunks)
     os.kill(process.pid, signal.SIGKILL)
-    # The pipes close only when its workers have gone too. Python tells of what it cleans up.
-    output, errors = process.communicate(timeout=PATIENCE_S)
+    # The pipes close only after the workers have exited. Python may warn about leaked resources.
+    output, errors = process.communicate(timeout=TIMEOUT_S)
     assert (process.returncode, output) == (-signal.SIGKILL, "")
     assert "Traceback" not in errors
-    kept = runs_kept(out)
-    assert 0 < kept < 24 and not (out / "runs.parquet").exists()
-    assert main(["resume", str(out), "--workers", more, "--chunk-runs", "5"]) == 0
+    saved = count_saved_runs(out)
+    assert 0 < saved < 24 and not (out / "runs.parquet").exists()
+    assert main(["resume", str(out), "--workers", resume_workers, "--chunk-runs", "5"]) == 0
     printed = capfd.readouterr()
-    assert f"{kept} of 24 runs are there" in printed.err
+    assert f"{saved} of 24 runs are there" in printed.err
     assert "downtime" in printed.out
-    assert tables_of(out) == whole
+    assert tables_of(out) == uninterrupted
     assert not (out / "chunks").exists()
 
 
 @pytest.mark.parametrize(
-    ("number", "code", "word", "workers", "everyone"),
+    ("number", "code", "word", "workers", "whole_group"),
     [
         (signal.SIGINT, 130, "interrupted", "1", True),
         (signal.SIGTERM, 143, "terminated", "1", True),
@@ -101,63 +101,72 @@ def test_a_killed_study_goes_on_to_the_same_bytes(
         pytest.param(signal.SIGTERM, 143, "terminated", "2", False, marks=pytest.mark.slow),
     ],
 )
-def test_a_signal_leaves_a_study_to_go_on_with(
+def test_a_signal_leaves_a_resumable_study(
     number: signal.Signals,
     code: int,
     word: str,
     workers: str,
-    everyone: bool,
+    whole_group: bool,
     tmp_path: Path,
     in_terminal: Start,
 ) -> None:
-    """Ctrl-C, or a machine that shuts down, would print tracebacks, or lose what has finished."""
+    """Ctrl-C or a shutdown would print tracebacks, or lose the finished runs."""
     out = tmp_path / "results"
-    words = ["--profile", "cloud-2015", "--years", "100000", "--workers", workers]
-    process = in_terminal("run", "deck-redis", *words, "--out", str(out))
+    arguments = ["--profile", "cloud-2015", "--years", "100000", "--workers", workers]
+    process = in_terminal("run", "deck-redis", *arguments, "--out", str(out))
     wait_for_chunks(out, 1)
-    if everyone:
+    if whole_group:
         os.killpg(process.pid, number)
     else:
         os.kill(process.pid, number)
-    output, errors = process.communicate(timeout=PATIENCE_S)
-    kept = runs_kept(out)
-    told = f"sengu: {word}; {kept} runs are saved, and `sengu resume {out}` continues the study\n"
-    assert (process.returncode, output, errors) == (code, "", told)
-    assert kept > 0
+    output, errors = process.communicate(timeout=TIMEOUT_S)
+    saved = count_saved_runs(out)
+    expected = (
+        f"sengu: {word}; {saved} runs are saved, and `sengu resume {out}` continues the study\n"
+    )
+    assert (process.returncode, output, errors) == (code, "", expected)
+    assert saved > 0
     assert not list((out / "chunks").glob(".*"))
 
 
 @pytest.mark.slow
-def test_impatience_is_no_reason_to_hang(tmp_path: Path, in_terminal: Start) -> None:
-    """The command would never end, and its idle workers would stay."""
+def test_repeated_ctrl_c_does_not_hang(tmp_path: Path, in_terminal: Start) -> None:
+    """After repeated Ctrl-C, the command and its idle workers would never exit."""
     out = tmp_path / "results"
-    words = ["--profile", "cloud-2015", "--years", "100000", "--workers", "2"]
-    process = in_terminal("run", "deck-redis", *words, "--out", str(out))
+    arguments = ["--profile", "cloud-2015", "--years", "100000", "--workers", "2"]
+    process = in_terminal("run", "deck-redis", *arguments, "--out", str(out))
     wait_for_chunks(out, 1)
     for _ in range(4):
         os.killpg(process.pid, signal.SIGINT)
         time.sleep(0.1)
-    _, errors = process.communicate(timeout=PATIENCE_S)
+    _, errors = process.communicate(timeout=TIMEOUT_S)
     assert process.returncode == 130
     assert errors.startswith("sengu: interrupted; ") and "Traceback" not in errors
 
 
 @pytest.mark.slow
 def test_ctrl_c_reaches_no_worker_of_dask(tmp_path: Path, in_terminal: Start) -> None:
-    """The workers would die of it, and the study wait for them."""
+    """Ctrl-C would kill the workers, and the study would wait for them forever."""
     pytest.importorskip("distributed")
     out = tmp_path / "results"
-    words = ["--profile", "cloud-2015", "--years", "100000", "--dask", "local", "--workers", "2"]
-    process = in_terminal("run", "deck-redis", *words, "--out", str(out))
+    arguments = [
+        "--profile",
+        "cloud-2015",
+        "--years",
+        "100000",
+        "--dask",
+        "local",
+        "--workers",
+        "2",
+    ]
+    process = in_terminal("run", "deck-redis", *arguments, "--out", str(out))
     wait_for_chunks(out, 1)
     os.killpg(process.pid, signal.SIGINT)
-    _, errors = process.communicate(timeout=PATIENCE_S)
-    kept = runs_kept(out)
-    told = (
-        f"sengu: interrupted; {kept} runs are saved, and `sengu resume {out}` continues the study\n"
-    )
-    # A slow disk may make Dask warn before.
-    assert process.returncode == 130 and errors.endswith(told) and kept > 0
+    _, errors = process.communicate(timeout=TIMEOUT_S)
+    saved = count_saved_runs(out)
+    expected = f"sengu: interrupted; {saved} runs are saved, and `sengu resume {out}` continues the study\n"
+    # On a slow disk, Dask may print a warning first.
+    assert process.returncode == 130 and errors.endswith(expected) and saved > 0
     assert "Traceback" not in errors
 
 
@@ -165,15 +174,15 @@ def test_ctrl_c_reaches_no_worker_of_dask(tmp_path: Path, in_terminal: Start) ->
 def test_an_interrupted_study_without_a_directory_leaves_nothing(
     tmp_path: Path, in_terminal: Start
 ) -> None:
-    """Every Ctrl-C would leave some megabytes in the temporary directory."""
-    words = ["--years", "100000", "--workers", "1", "--chunk-runs", "1"]
-    process = in_terminal("run", *UNDER, *words, env={**os.environ, "TMPDIR": str(tmp_path)})
-    end_s = time.monotonic() + PATIENCE_S
+    """Every Ctrl-C would leave several megabytes in the temporary directory."""
+    arguments = ["--years", "100000", "--workers", "1", "--chunk-runs", "1"]
+    process = in_terminal("run", *POINT, *arguments, env={**os.environ, "TMPDIR": str(tmp_path)})
+    end_s = time.monotonic() + TIMEOUT_S
     while not list(tmp_path.glob("sengu-*/chunks/*.zip")):
         assert time.monotonic() < end_s
         time.sleep(0.02)
     process.send_signal(signal.SIGTERM)
-    _, errors = process.communicate(timeout=PATIENCE_S)
+    _, errors = process.communicate(timeout=TIMEOUT_S)
     assert (process.returncode, errors) == (143, "sengu: terminated\n")
     assert list(tmp_path.iterdir()) == []
 
@@ -181,13 +190,13 @@ def test_an_interrupted_study_without_a_directory_leaves_nothing(
 def test_the_first_failure_can_end_the_command(
     monkeypatch: pytest.MonkeyPatch, tmp_path: Path, capsys: pytest.CaptureFixture[str]
 ) -> None:
-    """A defect would be told at the end of the night, behind nine thousand good years."""
-    sound = simulation.simulate
+    """A defect would be reported only after thousands of successful years."""
+    original = simulation.simulate
 
     def broken(order: simulation.RunOrder, run: simulation.DrivenWorld) -> simulation.RunRecord:
         if order.replication == 1:
             raise RuntimeError("the second run is broken")
-        return sound(order, run)
+        return original(order, run)
 
     out = str(tmp_path)
     command = ["run", *SHORT, "--workers", "1", "--out", out, "--on-error", "raise"]
@@ -202,8 +211,10 @@ def test_the_first_failure_can_end_the_command(
     assert main(["resume", out, "--workers", "1"]) == 0
 
 
-def test_a_complete_study_is_summed_up(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
-    """Resuming once too often would be an error, or run everything again."""
+def test_resuming_a_complete_study_prints_its_summary(
+    tmp_path: Path, capsys: pytest.CaptureFixture[str]
+) -> None:
+    """Resuming a complete study would fail, or simulate everything again."""
     assert main(["run", *SHORT, "--workers", "1", "--out", str(tmp_path)]) == 0
     summary = capsys.readouterr().out
     before = (tmp_path / "runs.parquet").stat().st_mtime_ns
@@ -219,20 +230,22 @@ def test_a_complete_study_is_summed_up(tmp_path: Path, capsys: pytest.CaptureFix
 def test_a_complete_study_says_that_max_time_changes_nothing(
     tmp_path: Path, capsys: pytest.CaptureFixture[str]
 ) -> None:
-    """Who gives a study more time that lacked years would wait for nothing, and not be told."""
-    words = [*UNDER, "--precision", "1%", "--max-years", "100", "--horizon", "1d"]
-    assert main(["run", *words, "--workers", "1", "--out", str(tmp_path)]) == 1
+    """Users would not learn that more time cannot extend a study that hit its year limit."""
+    arguments = [*POINT, "--precision", "1%", "--max-years", "100", "--horizon", "1d"]
+    assert main(["run", *arguments, "--workers", "1", "--out", str(tmp_path)]) == 1
     capsys.readouterr()
     assert main(["resume", str(tmp_path), "--max-time", "1h"]) == 0
-    said = capsys.readouterr().err
-    assert said == f"sengu: {tmp_path}: is complete already, so that --max-time changes nothing\n"
+    errors = capsys.readouterr().err
+    assert errors == f"sengu: {tmp_path}: is complete already, so that --max-time changes nothing\n"
     assert main(["resume", str(tmp_path), "--max-time", "soon"]) == 2
 
 
-def test_what_is_no_study_is_one_line(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
+def test_a_path_without_a_study_is_reported(
+    tmp_path: Path, capsys: pytest.CaptureFixture[str]
+) -> None:
     """A mistyped directory would end in a traceback."""
     (tmp_path / "spec.json").write_text("{")
-    for name, words in {
+    for name, message in {
         "": "is damaged",
         "nowhere": "holds no study",
         "spec.json": "no study",
@@ -240,7 +253,7 @@ def test_what_is_no_study_is_one_line(tmp_path: Path, capsys: pytest.CaptureFixt
         assert main(["resume", str(tmp_path / name)]) == 2
         printed = capsys.readouterr()
         assert printed.out == ""
-        assert words in printed.err and printed.err.count("\n") == 1
+        assert message in printed.err and printed.err.count("\n") == 1
     (tmp_path / "spec.json").write_text("{}")
     assert main(["resume", str(tmp_path)]) == 2
     assert "holds no unfinished study" in capsys.readouterr().err
@@ -249,17 +262,17 @@ def test_what_is_no_study_is_one_line(tmp_path: Path, capsys: pytest.CaptureFixt
 def test_an_unfinished_study_is_not_overwritten(
     tmp_path: Path, capsys: pytest.CaptureFixture[str], ctrl_c_after: CtrlC
 ) -> None:
-    """The same command, given again in the morning, would throw the night away."""
+    """Repeating a command would discard the runs of an unfinished study."""
     out = tmp_path / "results"
     with ctrl_c_after(1):
-        begun = ["run", *STUDY, "--workers", "1", "--chunk-runs", "1", "--out", str(out)]
-        assert main(begun) == 130
+        first_command = ["run", *STUDY, "--workers", "1", "--chunk-runs", "1", "--out", str(out)]
+        assert main(first_command) == 130
     capsys.readouterr()
     command = ["run", *SHORT, "--workers", "1", "--out", str(out)]
     assert main(command) == 2
-    said = capsys.readouterr().err
-    assert "holds another unfinished study" in said and "years: 24 there, 3 here" in said
-    assert f"`sengu resume {out}` goes on with it, `--force` begins anew" in said
-    assert said.count("\n") == 1
+    errors = capsys.readouterr().err
+    assert "holds another unfinished study" in errors and "years: 24 there, 3 here" in errors
+    assert f"`sengu resume {out}` goes on with it, `--force` begins anew" in errors
+    assert errors.count("\n") == 1
     assert main([*command, "--force"]) == 0
     assert not (out / "chunks").exists()

@@ -1,4 +1,4 @@
-"""A study that has a script goes on with its code, and not without."""
+"""A study with a custom script can be resumed only with the same code."""
 
 from __future__ import annotations
 
@@ -27,59 +27,62 @@ YEARS = 6
 
 
 @pytest.fixture
-def told(
+def interruption_message(
     tmp_path: Path,
     monkeypatch: pytest.MonkeyPatch,
     capsys: pytest.CaptureFixture[str],
     ctrl_c_after: Callable[[int], AbstractContextManager[None]],
 ) -> str:
-    """What is said when a study in the directory `kept` is interrupted after 3 years."""
+    """The stderr of a study in the directory `kept` that is interrupted after 3 years."""
     monkeypatch.chdir(tmp_path)
     Path("shop.yaml").write_text(DESIGN)
     Path("my own.py").write_text(CODE)
     study = ["run", "shop.yaml", "--profile", "no-faults", "--years", str(YEARS), "--horizon", "1h"]
-    how = ["--workers", "1", "--chunk-runs", "1", "--out", "kept", "--script", "my own.py"]
+    options = ["--workers", "1", "--chunk-runs", "1", "--out", "kept", "--script", "my own.py"]
     with ctrl_c_after(3):
-        assert main([*study, *how]) == 130
-    # As in a new process, which knows no code yet.
+        assert main([*study, *options]) == 130
+    # Forget the code, as a new process would.
     code._KNOWN.clear()
     return capsys.readouterr().err
 
 
-def test_it_is_refused_without_its_code_and_goes_on_as_told(
-    told: str, capsys: pytest.CaptureFixture[str]
+def test_resuming_requires_the_same_code(
+    interruption_message: str, capsys: pytest.CaptureFixture[str]
 ) -> None:
-    """Whoever typed what sengu said would have each further year fail, and the study spoilt."""
-    assert "3 runs are saved, and `sengu resume kept --script 'my own.py'` continues" in told
+    """Following the printed command would make every further year fail and spoil the study."""
+    assert (
+        "3 runs are saved, and `sengu resume kept --script 'my own.py'` continues"
+        in interruption_message
+    )
     Path("other.py").write_text(f"{CODE}    # another\n")
-    for given in ([], ["--script", "other.py"]):
-        assert main(["resume", "kept", *given]) == 2
-    assert "its code is missing" in (said := capsys.readouterr().err)
-    assert "ran with different code from that in other.py" in said
+    for script_options in ([], ["--script", "other.py"]):
+        assert main(["resume", "kept", *script_options]) == 2
+    assert "its code is missing" in (errors := capsys.readouterr().err)
+    assert "ran with different code from that in other.py" in errors
     assert len([*Path("kept/chunks").iterdir()]) == 3
-    _, *words = shlex.split(told.split("`")[1])
-    assert main(words) == 0
+    _, *arguments = shlex.split(interruption_message.split("`")[1])
+    assert main(arguments) == 0
     assert sengu.open_study("kept").tables.runs["status"].tolist() == ["ok"] * YEARS
 
 
-def test_it_goes_on_from_python(told: str) -> None:
-    """A notebook could only end such a study, or fail."""
+def test_python_can_resume_with_the_code(interruption_message: str) -> None:
+    """Such a study could not be resumed from a notebook."""
     with pytest.raises(StudyRefused, match="its code is missing"):
         sengu.resume("kept")
-    found = sengu.resume("kept", scripts="my own.py", workers=1)
-    assert found.tables.runs["status"].tolist() == ["ok"] * YEARS
+    results = sengu.resume("kept", scripts="my own.py", workers=1)
+    assert results.tables.runs["status"].tolist() == ["ok"] * YEARS
 
 
 @pytest.mark.slow
-def test_commands_that_are_printed_carry_the_code(
+def test_printed_commands_include_the_script(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    """Who copies a line of a post-mortem or a page would be told that the code is not here."""
+    """A command copied from a post-mortem or a review would fail for lack of the script."""
     monkeypatch.chdir(tmp_path)
     Path("shop.yaml").write_text(DESIGN)
     Path("own.py").write_text(CODE)
-    often = "{fault: down, on: hosts, every: 2h, lasts: 60s, source: x}"
-    Path("often.yaml").write_text(f"title: often\nfaults: {{down: {often}}}\n")
+    frequent_fault = "{fault: down, on: hosts, every: 2h, lasts: 60s, source: x}"
+    Path("often.yaml").write_text(f"title: often\nfaults: {{down: {frequent_fault}}}\n")
     short = ["--profile", "often.yaml", "--years", "2", "--horizon", "5h", "--workers", "1"]
     study = ["shop.yaml", *short, "--script", "own.py"]
     assert main(["run", *study, "--out", "kept"]) == 0

@@ -1,4 +1,4 @@
-"""``sengu run --estimator splitting``: what it prints, and how it refuses."""
+"""Output and error messages of ``sengu run --estimator splitting``."""
 
 from __future__ import annotations
 
@@ -11,13 +11,13 @@ from sengu.experiments.cli import main
 from sengu.experiments.cli.advanced_options import SPLITS
 from sengu.experiments.study.estimators.splitting.study import SplittingOrder
 
-WORDS = ("run", "deck-redis", "--profile", "clean-lab", "--estimator", "splitting")
+COMMAND = ("run", "deck-redis", "--profile", "clean-lab", "--estimator", "splitting")
 SMALL = ("--years", "4", "--horizon", "300d", "--splits", "2,3", "--workers", "1")
 
 
-def test_the_table_can_be_read(capsys: pytest.CaptureFixture[str]) -> None:
-    """Columns that run over the edge, or a metric without a unit."""
-    assert main([*WORDS, *SMALL, "--metric", "split-brain"]) == 0
+def test_the_table_is_readable(capsys: pytest.CaptureFixture[str]) -> None:
+    """Lines would overflow the terminal, or a metric would lack its unit."""
+    assert main([*COMMAND, *SMALL, "--metric", "split-brain"]) == 0
     printed = capsys.readouterr().out
     assert "split brain, s/run, under clean-lab, split 2 x 3" in printed
     assert "95 % interval" in printed and "(rough, " in printed
@@ -25,19 +25,19 @@ def test_the_table_can_be_read(capsys: pytest.CaptureFixture[str]) -> None:
 
 
 @pytest.mark.slow
-def test_json_and_python_hold_the_same_figures(capsys: pytest.CaptureFixture[str]) -> None:
-    """Two answers to one question."""
-    assert main([*WORDS, *SMALL, "--json"]) == 0
-    whole = json.loads(capsys.readouterr().out)
-    (row,) = whole["rows"]
-    assert (whole["seed"], whole["estimator"], row["roots"]) == (0, "splitting", 4)
+def test_json_and_python_agree(capsys: pytest.CaptureFixture[str]) -> None:
+    """Python and the command line would give different results."""
+    assert main([*COMMAND, *SMALL, "--json"]) == 0
+    document = json.loads(capsys.readouterr().out)
+    (row,) = document["rows"]
+    assert (document["seed"], document["estimator"], row["roots"]) == (0, "splitting", 4)
     assert row["low"] <= row["estimate"] <= row["high"] and row["branches"] > 4
     frame = sengu.splitting("deck-redis", "clean-lab", years=4, splits=[2, 3], horizon="300d").frame
     assert frame.loc[0, "estimate"] == row["estimate"] and frame.loc[0, "z"] == row["z"]
 
 
 @pytest.mark.parametrize(
-    ("words", "complaint"),
+    ("arguments", "message"),
     [
         (
             ("--incidents", "5"),
@@ -51,18 +51,18 @@ def test_json_and_python_hold_the_same_figures(capsys: pytest.CaptureFixture[str
         (("--estimator", "splittng"), "did you mean 'splitting'?"),
     ],
 )
-def test_what_cannot_be_done_is_told(
-    words: tuple[str, ...], complaint: str, capsys: pytest.CaptureFixture[str]
+def test_invalid_options_are_reported(
+    arguments: tuple[str, ...], message: str, capsys: pytest.CaptureFixture[str]
 ) -> None:
-    """A traceback, or an option that silently does nothing."""
-    at = WORDS.index(words[0]) if words[0] in WORDS else len(WORDS)
-    assert main([*WORDS[:at], *WORDS[at + 2 :], *words]) == 2
+    """An invalid option would cause a traceback, or be silently ignored."""
+    index = COMMAND.index(arguments[0]) if arguments[0] in COMMAND else len(COMMAND)
+    assert main([*COMMAND[:index], *COMMAND[index + 2 :], *arguments]) == 2
     printed = capsys.readouterr()
-    assert complaint in " ".join(printed.err.split()) and not printed.out
+    assert message in " ".join(printed.err.split()) and not printed.out
 
 
 def test_python_refuses_what_the_command_refuses() -> None:
-    """A number that no tree can be grown with would end in a traceback from its depth."""
+    """An invalid argument would end in a traceback from deep inside the estimator."""
     for bad in (
         {"metric": "pages"},
         {"splits": ()},
@@ -74,12 +74,12 @@ def test_python_refuses_what_the_command_refuses() -> None:
             sengu.splitting("deck-redis", "clean-lab", **bad)  # type: ignore[arg-type]
 
 
-def test_splits_mean_nothing_to_years(capsys: pytest.CaptureFixture[str]) -> None:
-    """A user who believes that years were split."""
+def test_splits_are_rejected_for_whole_years(capsys: pytest.CaptureFixture[str]) -> None:
+    """Users would believe that splitting had been used."""
     assert main(["run", "deck-redis", "--profile", "clean-lab", "--splits", "1,2"]) == 2
     assert "--splits has no effect with --estimator years" in capsys.readouterr().err
 
 
 def test_python_and_the_command_split_alike() -> None:
-    """Two answers to one question."""
+    """Python and the command line would give different results by default."""
     assert ",".join(map(str, SplittingOrder.splits)) == SPLITS

@@ -1,7 +1,7 @@
-"""What `sengu improve` tells first, against every single change that the systems of a design offer.
+"""Validate the top proposals of `sengu improve` against an exhaustive search of single changes.
 
-It looks briefly at what could gain much, and closely at what then seems good. Here each change is
-looked at as closely as it takes, with incidents of its own, whether there is much to gain or not.
+The command screens promising changes cheaply, and evaluates only the best in full. Here every
+change is evaluated in full on independent incidents, however little it could gain.
 """
 
 from __future__ import annotations
@@ -23,11 +23,11 @@ from tests.validation.report import Fact, Report
 
 PROFILE: Final = "cloud-2026"
 
-FIRST: Final = 3
-"""So many proposals people read."""
+TOP_PROPOSALS: Final = 3
+"""The number of proposals that users are expected to read."""
 
 AS_GOOD: Final = 0.9
-"""Chosen: whoever is told of a change that brings so much of the best one has lost nothing."""
+"""Chosen: a change that saves this fraction of the best one's saving counts as equally good."""
 
 _WEB = {"web": {"instances": ["a", "b"], "stores": ["shop"]}}
 
@@ -72,22 +72,27 @@ DESIGNS: Final[Mapping[str, str | dict[str, Any]]] = {
 
 
 class Gain(NamedTuple):
-    """A change, and how much less downtime a year has with it."""
+    """A change, and the annual downtime that it saves."""
 
     text: str
-    less_s: float
+    saved_s: float
 
 
-def gains_of(chosen: Design, profile: ProfileSpec, workers: int) -> list[Gain]:
-    """Every single change that can be built, the best first."""
-    several = {one.text: changed(chosen, one.settings) for one in proposed_changes(chosen.spec)}
-    designs = {text: design.spec for text, design in several.items() if design is not None}
+def gains_of(design_under_test: Design, profile: ProfileSpec, workers: int) -> list[Gain]:
+    """Evaluate every valid single change, and return them with the best first."""
+    variants = {
+        change.text: changed(design_under_test, change.settings)
+        for change in proposed_changes(design_under_test.spec)
+    }
+    designs = {text: design.spec for text, design in variants.items() if design is not None}
     with worker_map(workers) as map_over:
-        today_s, *others_s = map_over(
-            partial(_downtime_s, profile), [chosen.spec, *designs.values()]
+        baseline_s, *others_s = map_over(
+            partial(_downtime_s, profile), [design_under_test.spec, *designs.values()]
         )
-    gains = [Gain(text, today_s - down_s) for text, down_s in zip(designs, others_s, strict=True)]
-    return sorted(gains, key=lambda gain: -gain.less_s)
+    gains = [
+        Gain(text, baseline_s - down_s) for text, down_s in zip(designs, others_s, strict=True)
+    ]
+    return sorted(gains, key=lambda gain: -gain.saved_s)
 
 
 def _downtime_s(profile: ProfileSpec, design: DesignSpec) -> float:
@@ -95,25 +100,29 @@ def _downtime_s(profile: ProfileSpec, design: DesignSpec) -> float:
 
 
 def validate_improvements(*, workers: int = 1) -> list[Report]:
-    """Try all changes of ten small designs."""
+    """Evaluate all changes of ten small designs."""
     return [Report("The best single change among the first three", facts=[*_facts(workers)])]
 
 
 def _facts(workers: int) -> Iterator[Fact]:
     profile = Profile.of(PROFILE)
-    for name, written in DESIGNS.items():
-        chosen = Design.of(written or name)
-        gains = gains_of(chosen, profile.spec, workers)
-        found = sengu.improve(chosen, profile, workers=workers).found
-        least_s = NOTABLE * found.baseline.mean_of("down_s")
-        best = gains[0].less_s if gains else 0.0
-        as_good = {one.text for one in gains if one.less_s >= max(least_s, AS_GOOD * best)}
-        # Two changes together hold what each would bring.
-        first = {change.text for one in found.helpful[:FIRST] for change in one.changes}
-        told = "; ".join(one.text for one in found.helpful[:FIRST]) or "nothing"
+    for name, definition in DESIGNS.items():
+        design_under_test = Design.of(definition or name)
+        gains = gains_of(design_under_test, profile.spec, workers)
+        search = sengu.improve(design_under_test, profile, workers=workers).found
+        min_saved_s = NOTABLE * search.baseline.mean_of("down_s")
+        best = gains[0].saved_s if gains else 0.0
+        as_good = {gain.text for gain in gains if gain.saved_s >= max(min_saved_s, AS_GOOD * best)}
+        # A proposal that combines two changes counts for each of them.
+        first = {
+            change.text for variant in search.helpful[:TOP_PROPOSALS] for change in variant.changes
+        }
+        proposed = (
+            "; ".join(variant.text for variant in search.helpful[:TOP_PROPOSALS]) or "nothing"
+        )
         saves = f"{gains[0].text} saves {best / 60:.1f} min" if as_good else "nothing saves much"
-        down = f"{found.baseline.mean_of('down_s') / 60:.1f} min of downtime a year"
+        down = f"{search.baseline.mean_of('down_s') / 60:.1f} min of downtime a year"
         yield Fact(
-            f"{name}: {saves} of {down}; told: {told}",
+            f"{name}: {saves} of {down}; proposed: {proposed}",
             bool(first & as_good) or not as_good,
         )
