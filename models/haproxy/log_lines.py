@@ -27,7 +27,8 @@ HAPROXY_LOG: Final = ProgramLog(
     lines=(
         LogLine(
             "UP", "Server {backend}/{server} is UP", "published", at="UP",
-            suffix=", reason: Layer7 {reason}, check duration: 2ms" + _LEFT + " remaining in queue.",
+            suffix=", reason: Layer7 {reason}, check duration: 2ms"
+            + _LEFT + " remaining in queue.",
         ),
         LogLine("UP", "Backup Server {backend}/{server} is UP", "published"),
         # The check got no answer: from the host, or from the program on it.

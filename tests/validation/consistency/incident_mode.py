@@ -203,7 +203,7 @@ def _compare(studies: Sequence[IncidentStudy], years: Years, cpu_ratio: float) -
     metric, result = studies[0].order.metric, agreement(studies, years)
     errors = [study.estimate.standard_error for study in studies]
     estimate = float(np.mean([study.estimate.interval.estimate for study in studies]))
-    mean_variance = float(np.mean(np.mean_variance(errors)))
+    mean_variance = float(np.mean(np.square(errors)))
     # Use the median: a study that includes an outage of weeks estimates a far larger variance.
     year_variance = float(np.median([study.estimate.year_variance for study in studies]))
     gain, seen = (

@@ -70,7 +70,7 @@ def test_every_line_of_the_tables_can_be_found() -> None:
 
 
 @pytest.mark.parametrize(
-    ("name", "packed"),
+    ("name", "compress"),
     [
         ("shop.log", bytes),
         ("shop.log.1.gz", gzip.compress),
