@@ -1,6 +1,7 @@
-"""``python -m tests.benchmarks.answers``: what common questions take, beside an earlier version.
+"""``python -m tests.benchmarks.answers``: CPU time of common commands, now and at an earlier
+commit.
 
-Whole commands with one process, start included: of each pair the quicker of some runs in turn.
+Each command runs in one process, start-up included. The versions alternate; the fastest run counts.
 """
 
 from __future__ import annotations
@@ -18,16 +19,16 @@ EARLIER: Final = "61e18e16"
 ROUNDS: Final = 2
 
 DRAFT: Final = "draft.yaml"
-_ALONE: Final = ("--workers", "1")
+_ONE_WORKER: Final = ("--workers", "1")
 _CRASH: Final = ("--fault", "down a at 60s", "--repeat", "100")
-_YEARS: Final = ("--profile", "cloud-2026", "--years", "100", *_ALONE)
+_YEARS: Final = ("--profile", "cloud-2026", "--years", "100", *_ONE_WORKER)
 
-QUESTIONS: Final = {
-    "a first look at deck-redis": ("deck-redis", *_ALONE),
-    "what to change in deck-redis": ("improve", "deck-redis", *_ALONE),
-    "all faults of deck-full": ("faults", "deck-full", *_ALONE),
-    "all faults of patroni-haproxy": ("faults", "patroni-haproxy", *_ALONE),
-    "all faults of a drafted Patroni": ("faults", DRAFT, *_ALONE),
+COMMANDS: Final = {
+    "a first look at deck-redis": ("deck-redis", *_ONE_WORKER),
+    "what to change in deck-redis": ("improve", "deck-redis", *_ONE_WORKER),
+    "all faults of deck-full": ("faults", "deck-full", *_ONE_WORKER),
+    "all faults of patroni-haproxy": ("faults", "patroni-haproxy", *_ONE_WORKER),
+    "all faults of a drafted Patroni": ("faults", DRAFT, *_ONE_WORKER),
     "a crash in patroni-haproxy, 100 times": ("inject", "patroni-haproxy", *_CRASH),
     "100 years of deck-redis": ("run", "deck-redis", *_YEARS),
     "100 years of patroni-haproxy": ("run", "patroni-haproxy", *_YEARS),
@@ -35,27 +36,25 @@ QUESTIONS: Final = {
 
 
 def main(arguments: Sequence[str] | None = None) -> int:
-    """Measure and print; returns the exit code 0, as a machine's speed is no failure."""
+    """Run the benchmark and print the results. Always returns 0."""
     parser = argparse.ArgumentParser(prog="answers", description="CPU of common questions.")
     parser.add_argument("--rounds", type=int, default=ROUNDS)
     rounds = parser.parse_args(arguments).rounds
     program = [sys.executable, "-m", "sengu"]
-    with TemporaryDirectory(prefix="sengu-earlier-") as place:
-        earlier, here = Path(place), Path()
+    with TemporaryDirectory(prefix="sengu-earlier-") as directory:
+        earlier, current = Path(directory), Path()
         unpack(EARLIER, earlier)
         _, draft = cpu_of([*program, "design", "--template", "patroni"], earlier)
         (earlier / DRAFT).write_bytes(draft)
-        print(f"{'CPU s':<40}{EARLIER:>9}{'now':>7}{'times':>7}")
-        for question, words in QUESTIONS.items():
-            asked = [str(earlier / word) if word == DRAFT else word for word in words]
+        print(f"{'CPU s':<40}{EARLIER:>9}{'now':>7}{'ratio':>7}")
+        for label, template in COMMANDS.items():
+            command_line = [str(earlier / word) if word == DRAFT else word for word in template]
             pairs = [
-                [cpu_of([*program, *asked], version)[0] for version in (earlier, here)]
+                [cpu_of([*program, *command_line], version)[0] for version in (earlier, current)]
                 for _ in range(rounds)
             ]
             before_s, now_s = map(min, zip(*pairs, strict=True))
-            print(
-                f"{question:<40}{before_s:>9.1f}{now_s:>7.1f}{before_s / now_s:>7.1f}", flush=True
-            )
+            print(f"{label:<40}{before_s:>9.1f}{now_s:>7.1f}{before_s / now_s:>7.1f}", flush=True)
     return 0
 
 

@@ -51,7 +51,7 @@ def time_moves(name: str) -> Iterator[float]:
 
 
 def main() -> None:
-    """Print the median and the worst of each design."""
+    """Print the median and the worst time for each design."""
     for name in sys.argv[1:] or DESIGNS:
         times_s = [*time_moves(name)]
         print(f"{name}: median {median(times_s):.2f} s, worst {max(times_s):.2f} s", flush=True)

@@ -1,9 +1,9 @@
-"""``python -m tests.benchmarks.decisions``: what it takes to know which of two designs is better.
+"""``python -m tests.benchmarks.decisions``: CPU time to decide which of two designs is better.
 
-Beside it stands the version that was released first. That one simulates as many years as it is told
-to, 100 if it is told nothing. Some years of it say how many would have decided, as intervals shrink
-with their root; it is charged with those, and with 100 at the least. No look again and again is
-charged to it, as if somebody had known the number.
+The baseline is the first release, which simulates a fixed number of years, 100 by default. A pilot
+run estimates how many years would decide, since intervals shrink with the square root of the sample
+size. The baseline is charged for that many, and at least 100, but not for interim analyses, as if
+the number had been known in advance.
 """
 
 from __future__ import annotations
@@ -25,76 +25,80 @@ from sengu.experiments.study.stopping import Stopping
 from tests.benchmarks.earlier import cpu_of, unpack
 
 RELEASED: Final = "814a7c9"
-ITS_YEARS: Final = 100
-SAMPLED: Final = {"clean-lab": 100, "cloud-2015": 40}
-"""How many years of the released version are simulated, by profile."""
+RELEASED_DEFAULT_YEARS: Final = 100
+PILOT_YEARS: Final = {"clean-lab": 100, "cloud-2015": 40}
+"""The years of the baseline's pilot run, by profile."""
 
 PAIRS: Final = (
     ("deck-redis", "deck-redis-never-moved"),
     ("deck-full", "deck-full-manual"),
     ("deck-full", "deck-full-third-site"),
 )
-MOST_TIME: Final = "5min"
+MAX_TIME: Final = "5min"
 METRICS: Final = ("downtime", "split-brain")
 
 
 class Row(NamedTuple):
-    """CPU seconds until a question is decided, of the released version and of this one."""
+    """The CPU seconds to a decision, in the first release and now."""
 
     released_s: float
     now_s: float
 
     @property
-    def times(self) -> float:
-        """How many times less it takes now."""
+    def speed_up(self) -> float:
+        """The speed-up over the first release."""
         return self.released_s / self.now_s
 
 
 def main() -> int:
-    """Measure and print; returns the exit code 0, as a machine's speed is no failure."""
+    """Run the benchmark and print the results. Always returns 0."""
     rows = []
-    print(f"{'CPU s until it is decided':<68}{'released':>9}{'now':>7}{'times':>8}")
-    with TemporaryDirectory(prefix="sengu-released-") as place:
-        unpack(RELEASED, Path(place))
-        for pair, profile in product(PAIRS, SAMPLED):
-            a_year_s, years = _released(Path(place), pair, profile)
+    print(f"{'CPU s to a decision':<68}{'released':>9}{'now':>7}{'ratio':>8}")
+    with TemporaryDirectory(prefix="sengu-released-") as directory:
+        unpack(RELEASED, Path(directory))
+        for pair, profile in product(PAIRS, PILOT_YEARS):
+            per_year_s, years = _time_released(Path(directory), pair, profile)
             for metric in METRICS:
-                needed = max(ITS_YEARS, years[metric])
-                now_s, told = _now(pair, profile, metric)
-                row = Row(needed * a_year_s, now_s)
+                needed = max(RELEASED_DEFAULT_YEARS, years[metric])
+                now_s, decision = _time_current(pair, profile, metric)
+                row = Row(needed * per_year_s, now_s)
                 question = f"{metric} of {' and '.join(pair)}, {profile}"
                 print(
-                    f"{question:<68}{row.released_s:>9.0f}{now_s:>7.0f}{row.times:>8.1f}  {told}",
+                    f"{question:<68}{row.released_s:>9.0f}{now_s:>7.0f}{row.speed_up:>8.1f}  "
+                    f"{decision}",
                     flush=True,
                 )
                 rows.append(row)
-    print(f"median: {median(row.times for row in rows):.1f} times less")
+    print(f"median: {median(row.speed_up for row in rows):.1f} times faster")
     return 0
 
 
-def _released(place: Path, pair: Sequence[str], profile: str) -> tuple[float, dict[str, float]]:
-    """CPU seconds of a year of both designs, and by metric how many years decide."""
-    out, years = place / f"{'-'.join(pair)}-{profile}", SAMPLED[profile]
-    words = ["compare", *pair, "--profile", profile, "--years", str(years), "--out", str(out)]
+def _time_released(
+    directory: Path, pair: Sequence[str], profile: str
+) -> tuple[float, dict[str, float]]:
+    """Return the baseline's CPU seconds per year of both designs, and the years to decide."""
+    out, years = directory / f"{'-'.join(pair)}-{profile}", PILOT_YEARS[profile]
+    arguments = ["compare", *pair, "--profile", profile, "--years", str(years), "--out", str(out)]
     program = "import sys; sys.path.insert(0, '.'); from experiments.cli import main; main()"
-    spent_s, _ = cpu_of([sys.executable, "-c", program, *words, "--workers", "1"], place)
+    spent_s, _ = cpu_of([sys.executable, "-c", program, *arguments, "--workers", "1"], directory)
     columns = [metric_of(metric).column for metric in METRICS]
     runs = read_columns(out, "runs", ["design", *columns])
     needed = {}
     for metric, column in zip(METRICS, columns, strict=True):
-        one, other = (runs[runs["design"] == name][column].to_numpy() for name in pair)
-        less, more = sorted((one, other), key=lambda values: float(values.sum()))
-        needed[metric] = years * distance(more, less, WORTH, confidence=0.95) ** 2
+        first, second = (runs[runs["design"] == name][column].to_numpy() for name in pair)
+        better, worse = sorted((first, second), key=lambda values: float(values.sum()))
+        needed[metric] = years * distance(worse, better, WORTH, confidence=0.95) ** 2
     return spent_s / years, needed
 
 
-def _now(pair: Sequence[str], profile: str, metric: str) -> tuple[float, str]:
-    """CPU seconds until this version has decided, and what it says.
+def _time_current(pair: Sequence[str], profile: str, metric: str) -> tuple[float, str]:
+    """Return this version's CPU seconds to a decision, and the decision.
 
-    Where it has not within `MOST_TIME`, its last look says how long it would take.
+    If it has not decided within `MAX_TIME`, the time is extrapolated from its last interim
+    analysis.
     """
-    words = ["compare", *pair, "--profile", profile, "--decide", metric, "--max-time", MOST_TIME]
-    program = [sys.executable, "-m", "sengu", *words, "--workers", "1", "--json"]
+    arguments = ["compare", *pair, "--profile", profile, "--decide", metric, "--max-time", MAX_TIME]
+    program = [sys.executable, "-m", "sengu", *arguments, "--workers", "1", "--json"]
     spent_s, printed = cpu_of(program, Path())
     document = json.loads(printed)
     look = Stopping.from_json(document["stopping"]).looks[-1]

@@ -1,4 +1,4 @@
-"""An earlier version beside this one: its files, and what a command takes."""
+"""Check out an earlier version and time commands, for before-and-after benchmarks."""
 
 from __future__ import annotations
 
@@ -10,16 +10,16 @@ from io import BytesIO
 from pathlib import Path
 
 
-def unpack(commit: str, place: Path) -> None:
-    """Put the files of a commit into a directory."""
+def unpack(commit: str, directory: Path) -> None:
+    """Extract the files of a commit into a directory."""
     archive = subprocess.run(["git", "archive", commit], check=True, capture_output=True).stdout
     with tarfile.open(fileobj=BytesIO(archive)) as files:
-        files.extractall(place, filter="data")
+        files.extractall(directory, filter="data")
 
 
-def cpu_of(words: Sequence[str], place: Path) -> tuple[float, bytes]:
-    """The CPU time of a command, which may end with any exit code, and what it prints."""
+def cpu_of(command: Sequence[str], directory: Path) -> tuple[float, bytes]:
+    """Run a command and return its CPU seconds and stdout, whatever its exit code."""
     before = resource.getrusage(resource.RUSAGE_CHILDREN)
-    printed = subprocess.run(words, cwd=place, capture_output=True, check=False).stdout
+    output = subprocess.run(command, cwd=directory, capture_output=True, check=False).stdout
     after = resource.getrusage(resource.RUSAGE_CHILDREN)
-    return after.ru_utime + after.ru_stime - before.ru_utime - before.ru_stime, printed
+    return after.ru_utime + after.ru_stime - before.ru_utime - before.ru_stime, output

@@ -1,6 +1,6 @@
-"""``python -m tests.benchmarks.logs``: how fast logs are read, and how much memory that takes.
+"""``python -m tests.benchmarks.logs``: throughput and memory of the log reader.
 
-Three logs of 150 MB each: every statement of PostgreSQL, HAProxy's traffic, and an application.
+Reads three logs of 150 MB: a PostgreSQL statement log, HAProxy traffic, and an application log.
 """
 
 from __future__ import annotations
@@ -15,7 +15,7 @@ from sengu.experiments.commands.explain.log_merge import read_logs
 from tests.benchmarks.memory import peak_mb
 
 SIZE_BYTES: Final = 150_000_000
-BEGAN: Final = datetime(2026, 1, 1, tzinfo=UTC)
+START: Final = datetime(2026, 1, 1, tzinfo=UTC)
 
 LINES: Final = {
     "PostgreSQL": (
@@ -32,30 +32,30 @@ LINES: Final = {
         "{0:%Y-%m-%d %H:%M:%S},000 INFO [exec-7] com.shop.OrderController: order {1} saved in 9 ms"
     ),
 }
-"""A line of each, with its time and a number."""
+"""A line template for each log, with placeholders for the time and a sequence number."""
 
 
 def main() -> int:
-    """Measure and print; returns 0, as a machine's speed is no failure."""
-    with TemporaryDirectory(prefix="sengu-logs-") as place:
+    """Run the benchmark and print the results. Always returns 0."""
+    with TemporaryDirectory(prefix="sengu-logs-") as directory:
         before_mb = peak_mb()
         for name, line in LINES.items():
-            file = write(Path(place, f"{name}.log"), line)
+            file = write(Path(directory, f"{name}.log"), line)
             started_s = time.process_time()
             logs = read_logs([file])
-            took_s = time.process_time() - started_s
-            speed = logs.size_bytes / 1e6 / took_s
+            elapsed_s = time.process_time() - started_s
+            speed = logs.size_bytes / 1e6 / elapsed_s
             print(f"{name:12} {speed:4.0f} MB/s, {peak_mb() - before_mb:3.0f} MB more memory")
     return 0
 
 
 def write(file: Path, line: str) -> Path:
-    """Write a log, 500 lines a second."""
+    """Write a log with 500 lines per second."""
     with file.open("w", encoding="utf-8") as out:
         number = 0
         while out.tell() < SIZE_BYTES:
-            at = BEGAN + timedelta(seconds=number // 500)
-            out.write("".join(f"{line.format(at, number + one)}\n" for one in range(500)))
+            at = START + timedelta(seconds=number // 500)
+            out.write("".join(f"{line.format(at, number + offset)}\n" for offset in range(500)))
             number += 500
     return file
 

@@ -1,8 +1,8 @@
-"""``python -m tests.benchmarks.memory``: the memory that the parent process of a study needs.
+"""``python -m tests.benchmarks.memory``: peak memory of a study's parent process.
 
-The workers' memory is that of one chunk. The parent sees all of them: it puts the chunk files
-together and sums them up. Both are measured here on a study whose chunks are all there, made of a
-few simulated years over and over, in a process of its own and through the very code of a study.
+A worker holds only one chunk, but the parent merges and summarises all of them. Both steps are
+measured in a separate process, with the production code, on a study whose chunks are already
+complete. The chunks repeat a few simulated years.
 """
 
 from __future__ import annotations
@@ -32,71 +32,72 @@ PROFILE: Final = "cloud-2015"
 RUNS: Final = 1_000_000
 GOAL_MB: Final = 1000.0
 TEMPLATE_RUNS: Final = 5
-INCIDENTS_KEPT: Final = 20
-"""Of each run, the first so many; a quieter profile has no more."""
+INCIDENTS_PER_RUN: Final = 20
+"""The incidents stored per run; typical of a quieter profile."""
 CHUNK_RUNS: Final = 1000
 
 
 def main(arguments: Sequence[str] | None = None) -> int:
-    """Measure and print; returns 1 if the goal is missed."""
+    """Run the benchmark and print the results. Returns 1 if the goal is missed."""
     parser = argparse.ArgumentParser(prog="memory", description="Peak memory of a study's parent.")
     parser.add_argument("--runs", type=int, default=RUNS)
     parser.add_argument("--finish", type=Path, help=argparse.SUPPRESS)
-    given = parser.parse_args(arguments)
-    if given.finish is not None:
-        print(json.dumps(finished(given.finish)))
+    options = parser.parse_args(arguments)
+    if options.finish is not None:
+        print(json.dumps(finish_study(options.finish)))
         return 0
-    found = measured(given.runs)
+    usage = measure(options.runs)
     print(
-        f"{given.runs:,} runs, {found['incidents']:,.0f} incidents: peak {found['peak_mb']:,.0f} MB"
-        f" (goal: under {GOAL_MB:,.0f}; {found['idle_mb']:,.0f} before the first chunk is read), "
-        f"{found['cpu_s']:.0f} s of CPU"
+        f"{options.runs:,} runs, {usage['incidents']:,.0f} incidents: peak "
+        f"{usage['peak_mb']:,.0f} MB"
+        f" (goal: under {GOAL_MB:,.0f}; {usage['idle_mb']:,.0f} before the first chunk is read), "
+        f"{usage['cpu_s']:.0f} s of CPU"
     )
-    return int(found["peak_mb"] >= GOAL_MB)
+    return int(usage["peak_mb"] >= GOAL_MB)
 
 
-def measured(runs: int) -> dict[str, float]:
-    """Peak memory in MB (`peak_mb`; `idle_mb` with all imported), `cpu_s` and `incidents`."""
-    with TemporaryDirectory(prefix="sengu-memory-") as place:
-        build(Path(place), runs)
-        command = [sys.executable, "-m", "tests.benchmarks.memory", "--finish", place]
-        told = subprocess.run(command, check=True, capture_output=True, text=True).stdout
-    return dict(json.loads(told))
+def measure(runs: int) -> dict[str, float]:
+    """Return `peak_mb`, `idle_mb` (after imports), `cpu_s` and `incidents` for a study."""
+    with TemporaryDirectory(prefix="sengu-memory-") as temporary:
+        build(Path(temporary), runs)
+        command = [sys.executable, "-m", "tests.benchmarks.memory", "--finish", temporary]
+        output = subprocess.run(command, check=True, capture_output=True, text=True).stdout
+    return dict(json.loads(output))
 
 
 def build(directory: Path, runs: int) -> None:
-    """Write a study whose chunks are all there and not yet put together."""
+    """Write a study whose chunks are complete but not yet merged."""
     point = StudyPoint(DESIGN, design_of(DESIGN), PROFILE, profile_of(PROFILE))
     study = Study((point,), runs)
     files = begin(directory, study)
     orders = tuple(study.order(0, number) for number in range(TEMPLATE_RUNS))
     tables = chunk_tables(run_chunk(orders))
     template = {name: to_arrow(name, getattr(tables, name)) for name in TABLES}
-    few = tables.incidents[tables.incidents["incident"] < INCIDENTS_KEPT]
-    template["incidents"] = to_arrow("incidents", few)
+    first_incidents = tables.incidents[tables.incidents["incident"] < INCIDENTS_PER_RUN]
+    template["incidents"] = to_arrow("incidents", first_incidents)
     for first in range(0, runs, CHUNK_RUNS):
         last = min(first + CHUNK_RUNS, runs) - 1
-        rows = {name: repeated(table, first, last) for name, table in template.items()}
+        rows = {name: repeat_runs(table, first, last) for name, table in template.items()}
         streams = tuple(as_stream(rows[name]) for name in TABLES)
         files.add(Chunk(0, first, last), PackedChunk(streams, 1.0))
 
 
-def repeated(template: Any, first: int, last: int) -> Any:
-    """The rows of the template's runs, over and over, as those of runs ``first`` to ``last``."""
+def repeat_runs(template: Any, first: int, last: int) -> Any:
+    """Repeat the template's rows, renumbered as the runs ``first`` to ``last``."""
     import numpy as np
     import pyarrow as pa
 
-    times = -(-(last - first + 1) // TEMPLATE_RUNS)
-    many = pa.concat_tables([template] * times)
-    shift = first + TEMPLATE_RUNS * np.repeat(np.arange(times), template.num_rows)
-    numbers = many["replication"].to_numpy() + shift
-    place = many.schema.get_field_index("replication")
-    many = many.set_column(place, many.schema.field(place), pa.array(numbers))
-    return many.filter(pa.array(numbers <= last)).combine_chunks()
+    copies = -(-(last - first + 1) // TEMPLATE_RUNS)
+    table = pa.concat_tables([template] * copies)
+    shift = first + TEMPLATE_RUNS * np.repeat(np.arange(copies), template.num_rows)
+    numbers = table["replication"].to_numpy() + shift
+    index = table.schema.get_field_index("replication")
+    table = table.set_column(index, table.schema.field(index), pa.array(numbers))
+    return table.filter(pa.array(numbers <= last)).combine_chunks()
 
 
-def finished(directory: Path) -> dict[str, float]:
-    """Put the chunks together and sum them up; what it took of this process."""
+def finish_study(directory: Path) -> dict[str, float]:
+    """Merge and summarise the chunks, and return this process's resource usage."""
     from pyarrow import parquet
 
     idle_mb = peak_mb()
@@ -108,10 +109,10 @@ def finished(directory: Path) -> dict[str, float]:
 
 
 def peak_mb() -> float:
-    """The most memory that this process has had, MB."""
+    """Return the peak resident memory of this process, in MB."""
     status = Path("/proc/self/status")
     if status.exists():
-        # Unlike the usage below, it does not begin with the memory of the parent.
+        # Unlike getrusage, VmHWM does not inherit the parent's peak.
         lines = dict(line.split(":", 1) for line in status.read_text().splitlines())
         if "VmHWM" in lines:
             return int(lines["VmHWM"].split()[0]) * 1024 / 1e6

@@ -1,7 +1,6 @@
-"""``python -m tests.benchmarks.reading``: what it takes to read a study of 10,000 years.
+"""``python -m tests.benchmarks.reading``: the cost of reading a study of 10,000 years.
 
-CPU time and peak memory of each command, start included; and of the page of a review, whose years
-are simulated before.
+Prints the CPU time and peak memory of each command, start-up included.
 """
 
 from __future__ import annotations
@@ -22,39 +21,41 @@ PLOTS: Final = ("nines", "ccdf", "waterfall", "convergence", "names", "timeline"
 
 
 def main() -> int:
-    """Measure and print; returns 0, as a machine's speed is no failure."""
-    with TemporaryDirectory(prefix="sengu-reading-") as place:
-        study = Path(place, "study")
-        # In a process of its own: the memory of a command begins with that of its parent.
+    """Run the benchmark and print the results. Always returns 0."""
+    with TemporaryDirectory(prefix="sengu-reading-") as temporary:
+        study = Path(temporary, "study")
+        # Build it in a separate process, since a command inherits its parent's peak memory.
         with process_pool(1) as pool:
-            pool.submit(finish, study).result()
+            pool.submit(write_study, study).result()
         print(f"{YEARS:,} years of {DESIGN} under {PROFILE}:")
-        tell("incidents", "incidents", str(study))
+        measure_command("incidents", "incidents", str(study))
         for kind in PLOTS:
-            tell(f"plot {kind}", "plot", kind, str(study), "--out", str(Path(place, "plot.png")))
+            measure_command(
+                f"plot {kind}", "plot", kind, str(study), "--out", str(Path(temporary, "plot.png"))
+            )
     return 0
 
 
-def finish(directory: Path) -> None:
-    """Write a whole study."""
+def write_study(directory: Path) -> None:
+    """Write a complete study."""
     build(directory, YEARS)
     resume_study(directory, Execution())
 
 
-def tell(name: str, *words: str) -> None:
-    """Run a command of ``sengu`` and print what it took."""
-    command = [sys.executable, "-m", "sengu", *words]
+def measure_command(name: str, *arguments: str) -> None:
+    """Run a ``sengu`` command and print its resource usage."""
+    command = [sys.executable, "-m", "sengu", *arguments]
     process = subprocess.Popen(command, stdout=subprocess.DEVNULL)
-    _, status, used = os.wait4(process.pid, 0)
+    _, status, usage = os.wait4(process.pid, 0)
     process.returncode = os.waitstatus_to_exitcode(status)
     if process.returncode:
         raise subprocess.CalledProcessError(process.returncode, command)
-    told(name, used.ru_utime + used.ru_stime, used.ru_maxrss * 1024 / 1e6)
+    print_usage(name, usage.ru_utime + usage.ru_stime, usage.ru_maxrss * 1024 / 1e6)
 
 
-def told(name: str, cpu_s: float, most_mb: float) -> None:
-    """Print a line."""
-    print(f"  {name:<20}{cpu_s:>6.1f} s of CPU {most_mb:>6,.0f} MB")
+def print_usage(name: str, cpu_s: float, peak_mb: float) -> None:
+    """Print one row of results."""
+    print(f"  {name:<20}{cpu_s:>6.1f} s of CPU {peak_mb:>6,.0f} MB")
 
 
 if __name__ == "__main__":

@@ -37,13 +37,13 @@ KINDS: Final = tuple(
     and (variant.kind, variant.sort) not in (("down", "process"), ("loss", "pair"))
     and variant.options in ("", "one-way", "p 40%")
 )
-"""Without partitions, with which a single fault does most of these harms."""
+"""The fault kinds to search. Partitions are excluded: one alone causes most of these harms."""
 
 LAB: Final = "tests/fidelity/data/chains"
 
 
 class Case(NamedTuple):
-    """A design and a harm that few random chains do to it."""
+    """A design, and a harm that few random chains cause in it."""
 
     design: str
     harm: str
@@ -65,7 +65,7 @@ CASES: Final = (
 
 
 class Cost(NamedTuple):
-    """What some searches have spent in all, and how many harmful chains they ended with."""
+    """The total cost of several searches, and the number of harmful chains that they found."""
 
     trials: int
     cpu_s: float
@@ -77,7 +77,7 @@ class Cost(NamedTuple):
 
 
 def blind(experiment: Experiment, space: FaultSpace) -> Cost:
-    """Try random chains."""
+    """Try random chains until there are enough hits or the budget is spent."""
     random, began_s = Streams(0, 0).stream("blind"), time.process_time()
     trials = hits = 0
     while trials < BLIND_TRIALS and hits < ENOUGH_HITS:
@@ -104,19 +104,19 @@ def guided(experiment: Experiment, space: FaultSpace) -> Cost:
 
 
 def main() -> int:
-    """Measure and print; returns the exit code 0, as a machine's speed is no failure."""
+    """Run the benchmark and print the results. Always returns 0."""
     freeze_modules()
     print(f"{'to the first chain':<44}{'blind: trials, CPU s, hits':<28}{'guided':<22}CPU ratio")
     ratios = []
     for name, harm, threshold in CASES:
         design = Design.of(name).spec
         goal = GOALS[harm] if threshold is None else GOALS[harm].with_threshold(threshold)
-        given = Experiment(design, goal), FaultSpace(design, KINDS)
-        random, ours = blind(*given), guided(*given)
-        ratio = random.cpu_s / max(random.hits, 1) / (ours.cpu_s / max(ours.hits, 1))
-        ratios += [ratio] if random.hits or ours.hits else []
+        problem = Experiment(design, goal), FaultSpace(design, KINDS)
+        baseline, result = blind(*problem), guided(*problem)
+        ratio = baseline.cpu_s / max(baseline.hits, 1) / (result.cpu_s / max(result.hits, 1))
+        ratios += [ratio] if baseline.hits or result.hits else []
         label = f"{name.rpartition('/')[2]} {harm} > {goal.limit:g}"
-        print(f"{label:<44}{random!s:<28}{ours!s:<22}{ratio:6.1f}", flush=True)
+        print(f"{label:<44}{baseline!s:<28}{result!s:<22}{ratio:6.1f}", flush=True)
     print(f"geometric mean of the {len(ratios)} cases with a chain: {geometric_mean(ratios):.1f}")
     return 0
 

@@ -1,10 +1,10 @@
-"""``python -m tests.benchmarks.size``: what hosts cost that have nothing to do with a fault.
+"""``python -m tests.benchmarks.size``: how cost scales with hosts that a fault does not affect.
 
-For each size a process of its own builds the world and says how long that took, how much memory it
-needs, and how many events follow from one fault. A system has Redis, Sentinel and an application on
-every host, and knows nothing of the others. Beside one of 5 hosts there are ``idle`` hosts that run
-nothing, or others of its size (``fives``); or there are 20 systems of equal size (``twenty``). The
-counts of events do not depend on the machine.
+For each size, a separate process builds the world and reports the build time, the memory, and the
+events caused by one fault. A system has Redis, Sentinel and an application on every host, and is
+independent of the others. There are three layouts: one 5-host system plus ``idle`` hosts, many
+5-host systems (``fives``), and 20 systems of equal size (``twenty``). Event counts do not depend on
+the machine.
 """
 
 from __future__ import annotations
@@ -26,33 +26,35 @@ from sengu.sim.clock import NS_PER_S
 
 SIZES: Final = (5, 50, 500, 1000)
 SMALL: Final = 5
-"""The hosts of a system, unless there are twenty."""
+"""The hosts per system, except in the ``twenty`` layout."""
 KINDS: Final = ("idle", "fives", "twenty")
 UNTIL_NS: Final = 600 * NS_PER_S
 FAULT: Final = "kill redis@h0 at 60s"
 
 
 def main(arguments: Sequence[str] | None = None) -> int:
-    """Measure and print; returns the exit code 0, as a machine's speed is no failure."""
+    """Run the benchmark and print the results. Always returns 0."""
     parser = argparse.ArgumentParser(prog="size", description="Build time, memory and events.")
     parser.add_argument("--hosts", type=int, nargs="+", default=SIZES)
     parser.add_argument("--one", choices=KINDS, help=argparse.SUPPRESS)
-    given = parser.parse_args(arguments)
-    if given.one:
-        print(json.dumps(measured(given.one, given.hosts[0])))
+    options = parser.parse_args(arguments)
+    if options.one:
+        print(json.dumps(measured(options.one, options.hosts[0])))
         return 0
     print(f"{'hosts':>6}  {'':6}  {'build, s':>8}  {'memory, MB':>10}  {'events a fault':>14}")
     for kind in KINDS:
-        for hosts in given.hosts:
-            words = [sys.executable, "-m", "tests.benchmarks.size", "--one", kind, "--hosts"]
-            done = subprocess.run([*words, str(hosts)], check=True, capture_output=True, text=True)
-            build_s, memory_mb, events = json.loads(done.stdout)
+        for hosts in options.hosts:
+            command = [sys.executable, "-m", "tests.benchmarks.size", "--one", kind, "--hosts"]
+            process = subprocess.run(
+                [*command, str(hosts)], check=True, capture_output=True, text=True
+            )
+            build_s, memory_mb, events = json.loads(process.stdout)
             print(f"{hosts:>6}  {kind:6}  {build_s:>8.2f}  {memory_mb:>10.0f}  {events:>14}")
     return 0
 
 
 def measured(kind: str, hosts: int) -> tuple[float, float, int]:
-    """CPU seconds to build the world, the most memory so far in MB, and the events of a fault."""
+    """Return the CPU seconds to build the world, the peak memory in MB, and a fault's events."""
     design = parse_spec(design_text(kind, hosts), "size.yaml", DesignSpec)
     started_s = time.process_time()
     names = names_of(design)
@@ -66,23 +68,23 @@ def measured(kind: str, hosts: int) -> tuple[float, float, int]:
 
 
 def design_text(kind: str, hosts: int) -> str:
-    """A design of so many hosts; with few of them, twenty systems are as many as there can be."""
+    """Return a design with ``hosts`` hosts; a small ``twenty`` layout has fewer than 20 systems."""
     size = max(SMALL, hosts // 20) if kind == "twenty" else SMALL
     number_of_systems = 1 if kind == "idle" else hosts // size
     systems = {
-        f"g{number}": [f"h{number * size + place}" for place in range(size)]
+        f"g{number}": [f"h{number * size + index}" for index in range(size)]
         for number in range(number_of_systems)
     }
     stores = {
-        name: {"master": here[0], "replicas": here[1:3], "restart": "30s"}
-        for name, here in systems.items()
+        name: {"master": members[0], "replicas": members[1:3], "restart": "30s"}
+        for name, members in systems.items()
     }
     sentinels = {
         name: {
             "quorum": 2,
-            "processes": {f"{name}s{place}": host for place, host in enumerate(here[:3])},
+            "processes": {f"{name}s{index}": host for index, host in enumerate(members[:3])},
         }
-        for name, here in systems.items()
+        for name, members in systems.items()
     }
     pool = {
         "resolver": "sentinel",
@@ -93,10 +95,10 @@ def design_text(kind: str, hosts: int) -> str:
     }
     applications = {
         f"{name}-app": {
-            "instances": {f"{name}a{place}": host for place, host in enumerate(here)},
+            "instances": {f"{name}a{index}": host for index, host in enumerate(members)},
             "stores": {name: pool},
         }
-        for name, here in systems.items()
+        for name, members in systems.items()
     }
     design = {
         "title": f"{hosts} hosts",

@@ -1,9 +1,9 @@
-"""``make bench``: how fast the engine is on this machine, as ratios measured in one run.
+"""``make bench``: engine speed on this machine, as ratios measured in one run.
 
-Seconds differ from machine to machine and with what else runs on it; ratios of CPU times that were
-taken in turn, in one process, hardly do. Medians over the rounds. A naive year would take hours,
-so a few minutes of it are timed and extrapolated: the naive engine simulates every tick, faults or
-no faults, so its cost per simulated second does not depend on what happens.
+Absolute times vary with the machine and its load; ratios of CPU times taken alternately in one
+process hardly do. Results are medians over the rounds. A year under the naive engine would take
+hours, so a few minutes are timed and extrapolated. That is valid because the naive engine simulates
+every tick, so its cost does not depend on faults.
 """
 
 from __future__ import annotations
@@ -49,12 +49,12 @@ ROUNDS: Final = 5
 WARM_UP_RUNS: Final = 10
 MEMORY_RUNS: Final = 100
 MEMORY_CPU_S: Final = 30.0
-"""The runs for memory stop here."""
+"""The CPU budget of the memory benchmark."""
 
 
 @dataclass(frozen=True)
 class Figure:
-    """A measured ratio, the goal beside it (empty if there is none) and whether it is met."""
+    """A measured ratio, its goal (empty if none), and whether the goal is met."""
 
     name: str
     ratio: float
@@ -62,38 +62,38 @@ class Figure:
     met: bool | None = None
 
 
-class Other(NamedTuple):
-    """A design that is told beside the Redis design, and its goals.
+class Variant(NamedTuple):
+    """A design to compare with the Redis design, and its goals.
 
     Attributes:
         design: its name.
-        dearest: how many times as much CPU one of its faults may cost.
-        fastest: how many times faster than the naive engine it should be; None: no goal.
+        max_cost: the allowed CPU time per fault, relative to the Redis design.
+        min_speed_up: the required speed-up over the naive engine; None for no goal.
     """
 
     design: str
-    dearest: float
-    fastest: float | None = None
+    max_cost: float
+    min_speed_up: float | None = None
 
 
-OTHERS: Final = (Other("deck-full", 3, fastest=100_000), Other("patroni-3-hosts", 2))
+VARIANTS: Final = (Variant("deck-full", 3, min_speed_up=100_000), Variant("patroni-3-hosts", 2))
 
 
 def main(arguments: list[str] | None = None) -> int:
-    """Measure and print; returns the exit code 0, as a machine's speed is no failure."""
+    """Run the benchmark and print the results. Always returns 0."""
     parser = argparse.ArgumentParser(prog="bench", description="Ratios measured in one run.")
     parser.add_argument("--json", action="store_true", help="print JSON instead of a table")
     parser.add_argument("--rounds", type=int, default=ROUNDS)
     parser.add_argument("--memory-runs", type=int, default=MEMORY_RUNS)
-    given = parser.parse_args(arguments)
-    # As a study's workers do.
+    options = parser.parse_args(arguments)
+    # Use the garbage collection settings of a study's workers.
     freeze_modules()
     collect_between_runs()
-    figures = speed_figures(given.rounds) + memory_figures(given.memory_runs)
-    for other in OTHERS:
-        figures += figures_beside(other, given.rounds)
-    if given.json:
-        print(json.dumps({one.name: one.ratio for one in figures}, indent=2))
+    figures = speed_figures(options.rounds) + memory_figures(options.memory_runs)
+    for variant in VARIANTS:
+        figures += variant_figures(variant, options.rounds)
+    if options.json:
+        print(json.dumps({figure.name: figure.ratio for figure in figures}, indent=2))
     else:
         Console().print(_table(figures))
     return 0
@@ -104,9 +104,9 @@ def _table(figures: list[Figure]) -> Table:
     table.add_column("")
     for name in ("measured", "goal", ""):
         table.add_column(name, justify="right")
-    for one in figures:
-        verdict = "" if one.met is None else "met" if one.met else "missed"
-        table.add_row(one.name, f"{one.ratio:,.4g}", one.goal, verdict)
+    for figure in figures:
+        verdict = "" if figure.met is None else "met" if figure.met else "missed"
+        table.add_row(figure.name, f"{figure.ratio:,.4g}", figure.goal, verdict)
     return table
 
 
@@ -115,7 +115,7 @@ def _table(figures: list[Figure]) -> Table:
 
 @dataclass(frozen=True)
 class Round:
-    """CPU times of one round, taken in turn, and what the simulated year contained."""
+    """The CPU times of one round, and the faults and events in its simulated year."""
 
     timeout_s: float
     naive_year_s: float
@@ -127,42 +127,45 @@ class Round:
 
 
 def speed_figures(rounds: int) -> list[Figure]:
-    """Return the ratios of speed; medians of the rounds' own ratios."""
+    """Return the speed ratios, as medians over the rounds."""
     measured = [_round(_order(number)) for number in range(rounds)]
-    faster = median(one.naive_year_s / one.fast_year_s for one in measured)
-    events = median(one.events / one.faults for one in measured)
-    cost = median(one.fast_year_s / one.faults / one.timeout_s for one in measured)
-    drawing = median(one.drawing_s / one.drawn / one.timeout_s for one in measured)
+    speed_up = median(timing.naive_year_s / timing.fast_year_s for timing in measured)
+    events = median(timing.events / timing.faults for timing in measured)
+    cost = median(timing.fast_year_s / timing.faults / timing.timeout_s for timing in measured)
+    drawing = median(timing.drawing_s / timing.drawn / timing.timeout_s for timing in measured)
     return [
-        Figure("fast / naive (naive extrapolated)", faster, ">= 100,000", faster >= 100_000),
+        Figure("fast / naive (naive extrapolated)", speed_up, ">= 100,000", speed_up >= 100_000),
         Figure("kernel events per fault", events),
         Figure("cost of a fault, in bare SimPy timeouts", cost, "<= 500", cost <= 500),
         Figure("of which drawing the fault", drawing),
-        Figure("bare SimPy timeout, us", 1e6 * median(one.timeout_s for one in measured)),
-        Figure("a year, CPU s", median(one.fast_year_s for one in measured)),
-        Figure("the slowest year, CPU s", max(one.fast_year_s for one in measured)),
-        Figure("faults in a year", median(one.faults for one in measured)),
+        Figure("bare SimPy timeout, us", 1e6 * median(timing.timeout_s for timing in measured)),
+        Figure("a year, CPU s", median(timing.fast_year_s for timing in measured)),
+        Figure("the slowest year, CPU s", max(timing.fast_year_s for timing in measured)),
+        Figure("faults in a year", median(timing.faults for timing in measured)),
     ]
 
 
-def figures_beside(other: Other, rounds: int) -> list[Figure]:
-    """Return the ratios of another design, each round beside a year of the Redis design."""
-    design, dearest, fastest = other
+def variant_figures(variant: Variant, rounds: int) -> list[Figure]:
+    """Return the ratios of another design; each round also times a year of the Redis design."""
+    design, max_cost, min_speed_up = variant
     measured = [(_round(_order(n, design)), _round(_order(n))) for n in range(rounds)]
-    faster = median(one.naive_year_s / one.fast_year_s for one, _ in measured)
-    events = median(one.events / one.faults for one, _ in measured)
-    dearer = median(
-        (one.fast_year_s / one.faults) / (redis.fast_year_s / redis.faults)
-        for one, redis in measured
+    speed_up = median(timing.naive_year_s / timing.fast_year_s for timing, _ in measured)
+    events = median(timing.events / timing.faults for timing, _ in measured)
+    relative_cost = median(
+        (timing.fast_year_s / timing.faults) / (redis.fast_year_s / redis.faults)
+        for timing, redis in measured
     )
-    goal = (f">= {fastest:,.0f}", faster >= fastest) if fastest else ()
+    goal = (f">= {min_speed_up:,.0f}", speed_up >= min_speed_up) if min_speed_up else ()
     return [
-        Figure(f"{design}: fast / naive (extrapolated)", faster, *goal),
+        Figure(f"{design}: fast / naive (extrapolated)", speed_up, *goal),
         Figure(f"{design}: kernel events per fault", events),
         Figure(
-            f"{design}: cost of a fault / {DESIGN}'s", dearer, f"<= {dearest}", dearer <= dearest
+            f"{design}: cost of a fault / {DESIGN}'s",
+            relative_cost,
+            f"<= {max_cost}",
+            relative_cost <= max_cost,
         ),
-        Figure(f"{design}: a year, CPU s", median(one.fast_year_s for one, _ in measured)),
+        Figure(f"{design}: a year, CPU s", median(timing.fast_year_s for timing, _ in measured)),
     ]
 
 
@@ -175,7 +178,7 @@ def _round(order: RunOrder) -> Round:
     timeout_s = time_timeouts()
     naive = replace(order, engine="naive", horizon_ns=from_seconds(NAIVE_S))
     naive_s, _, _ = time_run(naive)
-    # What a few minutes leave behind is not to be extrapolated to a year.
+    # Collect the naive run's garbage now, so that it is not charged to the fast run.
     time_collecting()
     fast_s, faults, events = time_run(order)
     fast_s += time_collecting()
@@ -185,7 +188,7 @@ def _round(order: RunOrder) -> Round:
 
 
 def time_timeouts() -> float:
-    """Return the CPU time of one timeout in a SimPy process that does nothing else, s."""
+    """Return the CPU seconds of one timeout in an otherwise empty SimPy process."""
     environment = simpy.Environment()
 
     def loop() -> simpy.events.ProcessGenerator:
@@ -199,7 +202,7 @@ def time_timeouts() -> float:
 
 
 def time_run(order: RunOrder) -> tuple[float, int, int]:
-    """Return the CPU time of a run, s, its faults and its kernel events; building is left out."""
+    """Return a run's CPU seconds (without building), its faults, and its kernel events."""
     kernel = Kernel(engine=order.engine, seed=order.seed, replication=order.replication)
     world = build_world(order.design, order.profile, kernel, traced=False)
     Recorder(world)
@@ -209,14 +212,14 @@ def time_run(order: RunOrder) -> tuple[float, int, int]:
 
 
 def time_collecting() -> float:
-    """Return the CPU time, s, of giving back the memory of the runs so far, as after each run."""
+    """Return the CPU seconds of the garbage collection that follows each run."""
     started_s = time.process_time()
     collect_after_run()
     return time.process_time() - started_s
 
 
 def time_drawing(order: RunOrder) -> tuple[float, int]:
-    """Return the CPU time, s, of a year of the same faults that do nothing, and their number."""
+    """Return the CPU seconds and the fault count of a year whose faults have no effect."""
     kernel = Kernel(seed=order.seed, replication=order.replication)
     trace = Trace(enabled=False)
     board, people = FaultBoard(kernel, trace), order.profile.people
@@ -241,34 +244,34 @@ def time_drawing(order: RunOrder) -> tuple[float, int]:
 
 
 def memory_figures(runs: int) -> list[Figure]:
-    """Return the growth of a worker's peak memory over at most ``runs`` years, rows kept.
+    """Return the growth of a worker's peak memory over at most ``runs`` years.
 
-    What a study keeps of each chunk is kept; 10,000 years are extrapolated from the growth.
+    Each chunk is retained as in a study. The figure for 10,000 years is extrapolated.
     """
-    kept: list[tuple[bytes, ...]] = []
+    chunks: list[tuple[bytes, ...]] = []
     rows = 0
     for number in range(WARM_UP_RUNS):
-        _keep(number, kept)
+        _run_and_retain(number, chunks)
     before_mb = _peak_mb()
     end_s = time.process_time() + MEMORY_CPU_S
-    done = 0
-    while done < runs and time.process_time() < end_s:
-        rows += _keep(WARM_UP_RUNS + done, kept)
-        done += 1
-    kept_mb_per_year = sum(map(len, chain(*kept))) / len(kept) / 1e6
-    per_1000_years_mb = (_peak_mb() - before_mb) / done * 1000
+    years = 0
+    while years < runs and time.process_time() < end_s:
+        rows += _run_and_retain(WARM_UP_RUNS + years, chunks)
+        years += 1
+    retained_mb_per_year = sum(map(len, chain(*chunks))) / len(chunks) / 1e6
+    per_1000_years_mb = (_peak_mb() - before_mb) / years * 1000
     return [
-        Figure("rows kept per year", rows / done),
-        Figure("of which memory, MB per 1,000 years", 1000 * kept_mb_per_year),
-        Figure(f"growth of the peak, MB per 1,000 years (from {done})", per_1000_years_mb),
+        Figure("rows kept per year", rows / years),
+        Figure("of which memory, MB per 1,000 years", 1000 * retained_mb_per_year),
+        Figure(f"growth of the peak, MB per 1,000 years (from {years})", per_1000_years_mb),
         Figure("10,000 years, MB (extrapolated)", before_mb + 10 * per_1000_years_mb),
     ]
 
 
-def _keep(replication: int, kept: list[tuple[bytes, ...]]) -> int:
-    """Run a year, keep it as a study does, and return its number of rows."""
+def _run_and_retain(replication: int, chunks: list[tuple[bytes, ...]]) -> int:
+    """Simulate a year, retain its tables as a study does, and return the number of rows."""
     tables = chunk_tables(run_chunk((_order(replication),)))
-    kept.append(packed(tables))
+    chunks.append(packed(tables))
     return sum(map(len, tables))
 
 

@@ -1,4 +1,4 @@
-"""AvailSim4: the system and the simulation as its two spreadsheets, its results from a third."""
+"""The problem in AvailSim4, which reads two spreadsheets and writes its results to a third."""
 
 from __future__ import annotations
 
@@ -9,7 +9,7 @@ from pathlib import Path
 from tempfile import TemporaryDirectory
 from typing import Final
 
-from tests.benchmarks.peers.question import MTBF_H, MTTR_H, NEEDED, NODES, YEAR_H, Found
+from tests.benchmarks.peers.question import MTBF_H, MTTR_H, NEEDED, NODES, YEAR_H, Estimate
 
 _ARCHITECTURE: Final = (
     *("COMPONENT_NAME", "COMPONENT_TYPE", "COMPONENT_NUMBER", "CHILDREN_NAME", "CHILDREN_LOGIC"),
@@ -33,17 +33,19 @@ _EMPTY: Final = {
 }  # fmt: skip
 
 
-def ask(replications: int, seed: int) -> Found:
-    """Simulate so many years; AvailSim4 gives no error (NaN)."""
+def ask(replications: int, seed: int) -> Estimate:
+    """Simulate ``replications`` years. AvailSim4 reports no standard error, so that is NaN."""
     from availsim4core.main import start
 
-    with TemporaryDirectory(prefix="availsim4-") as place:
-        folder = Path(place)
-        _write(folder / "system.xlsx", _system())
-        _write(folder / "simulation.xlsx", _simulation(replications, seed))
+    with TemporaryDirectory(prefix="availsim4-") as temporary:
+        directory = Path(temporary)
+        _write(directory / "system.xlsx", _system())
+        _write(directory / "simulation.xlsx", _simulation(replications, seed))
         with contextlib.redirect_stdout(io.StringIO()):
-            start(str(folder / "simulation.xlsx"), str(folder / "system.xlsx"), str(folder))
-        return _read(folder)
+            start(
+                str(directory / "simulation.xlsx"), str(directory / "system.xlsx"), str(directory)
+            )
+        return _read(directory)
 
 
 def _system() -> dict[str, list[Sequence[object]]]:
@@ -52,8 +54,16 @@ def _system() -> dict[str, list[Sequence[object]]]:
     tree: list[Sequence[object]] = [_ARCHITECTURE]
     tree.append(("ROOT", "compound", 1, ",".join(nodes), logic, "none", "none"))
     tree += [(node, "basic", 1, "none", "none", "none", "none") for node in nodes]
-    laws: tuple[object, ...] = ("wear", "exp", MTBF_H, "exp", MTTR_H, "detectable", "NEVER_HELD")
-    mode = (*laws, "none", "none", "none", "after_repair", "never_held")
+    distributions: tuple[object, ...] = (
+        "wear",
+        "exp",
+        MTBF_H,
+        "exp",
+        MTTR_H,
+        "detectable",
+        "NEVER_HELD",
+    )
+    mode = (*distributions, "none", "none", "none", "after_repair", "never_held")
     return {
         "ARCHITECTURE": tree,
         "FAILURE_MODE_ASSIGNMENTS": [
@@ -61,18 +71,18 @@ def _system() -> dict[str, list[Sequence[object]]]:
             *((node, "wear") for node in nodes),
         ],
         "FAILURE_MODES": [_MODES, mode],
-        **{name: [heads] for name, heads in _EMPTY.items()},
+        **{name: [headers] for name, headers in _EMPTY.items()},
     }
 
 
 def _simulation(replications: int, seed: int) -> dict[str, list[Sequence[object]]]:
-    heads = (
+    headers = (
         *("SIMULATION_TYPE", "MIN_NUMBER_OF_SIMULATION", "MAX_NUMBER_OF_SIMULATION"),
         *("CONVERGENCE_MARGIN", "MAX_EXECUTION_TIME", "SEED", "DIAGNOSTICS"),
         "SIMULATION_DURATION",
     )
     values = ("MONTE_CARLO", replications, replications, 0, 100_000, seed, '["SUMMARY"]', YEAR_H)
-    return {"SIMULATION": [heads, values]}
+    return {"SIMULATION": [headers, values]}
 
 
 def _write(path: Path, sheets: dict[str, list[Sequence[object]]]) -> None:
@@ -87,9 +97,11 @@ def _write(path: Path, sheets: dict[str, list[Sequence[object]]]) -> None:
     book.save(path)
 
 
-def _read(folder: Path) -> Found:
+def _read(directory: Path) -> Estimate:
     import pandas as pd
 
-    (file,) = (one for one in folder.glob("*.xlsx") if one.stem not in ("system", "simulation"))
+    (file,) = (
+        path for path in directory.glob("*.xlsx") if path.stem not in ("system", "simulation")
+    )
     summary = pd.read_excel(file, sheet_name="RESULTS_ROOT_SUMMARY").iloc[0]
-    return Found(1 - float(summary["availability"]), float("nan"))
+    return Estimate(1 - float(summary["availability"]), float("nan"))

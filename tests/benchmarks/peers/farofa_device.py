@@ -1,14 +1,14 @@
-"""farofa knows no k of n: it is asked for the years of three single devices, which is less."""
+"""The problem in farofa, which has no k-out-of-n: it simulates three separate devices instead."""
 
 from __future__ import annotations
 
 import numpy as np
 
-from tests.benchmarks.peers.question import MTBF_H, MTTR_H, NODES, YEAR_H, Found, found_of
+from tests.benchmarks.peers.question import MTBF_H, MTTR_H, NODES, YEAR_H, Estimate, estimate_from
 
 
-def ask(replications: int, seed: int) -> Found:
-    """Simulate so many years of three devices; the share is that of one of them."""
+def ask(replications: int, seed: int) -> Estimate:
+    """Simulate ``replications`` years of three devices; return one device's unavailability."""
     import farofa
 
     shares = []
@@ -19,4 +19,4 @@ def ask(replications: int, seed: int) -> Found:
         device.set_mission_time(YEAR_H)
         result = device.simulate(reps=replications, seed=seed + number)
         shares.append(1 - np.asarray(result.availability_per_rep, dtype=np.float64))
-    return found_of(np.concatenate(shares))
+    return estimate_from(np.concatenate(shares))

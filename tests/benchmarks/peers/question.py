@@ -1,7 +1,7 @@
-"""Two of three nodes must be up: what share of a year is the system not available?
+"""The benchmark problem: the unavailability of a 2-out-of-3 system over one year.
 
-Nodes live 1000 h and are repaired in 10 h on average, both exponential, each by its own crew; a
-year is 8760 h and begins with all up.
+Nodes have an exponential MTBF of 1000 h and MTTR of 10 h, and each has its own repair crew. A year
+has 8760 h and starts with all nodes up.
 """
 
 from __future__ import annotations
@@ -20,20 +20,20 @@ YEAR_H: Final = 8760.0
 
 DOWN_SHARE: Final = MTTR_H / (MTBF_H + MTTR_H)
 EXACT: Final = 3 * DOWN_SHARE**2 * (1 - DOWN_SHARE) + DOWN_SHARE**3
-"""Two or three of three down, in the long run: 2.921476e-4."""
+"""The stationary probability that at least two nodes are down: 2.921476e-4."""
 
 
-class Found(NamedTuple):
-    """The share of the year that is down: an estimate and its standard error."""
+class Estimate(NamedTuple):
+    """An estimate of the unavailability, and its standard error."""
 
     share: float
     error_share: float
 
 
-Ask = Callable[[int, int], Found]
-"""``ask(replications, seed)``: simulate so many years in this process."""
+Ask = Callable[[int, int], Estimate]
+"""``ask(replications, seed)`` simulates that many years in this process."""
 
 
-def found_of(shares: NDArray[np.float64]) -> Found:
-    """The mean of independent years, shape (n,), and its standard error."""
-    return Found(float(shares.mean()), float(shares.std(ddof=1) / np.sqrt(shares.size)))
+def estimate_from(shares: NDArray[np.float64]) -> Estimate:
+    """Return the mean of independent years, shape (n,), and its standard error."""
+    return Estimate(float(shares.mean()), float(shares.std(ddof=1) / np.sqrt(shares.size)))

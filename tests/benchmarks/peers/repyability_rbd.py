@@ -1,28 +1,36 @@
-"""RePyability: a repairable block diagram, simulated.
+"""The problem in RePyability, as a simulated repairable block diagram.
 
-Its mean is exact where parts are independent, as here; what is timed are the simulated years behind
-its other results.
+RePyability computes the mean exactly for independent components, as here. The benchmark times the
+simulation on which its other results rest.
 """
 
 from __future__ import annotations
 
 import numpy as np
 
-from tests.benchmarks.peers.question import MTBF_H, MTTR_H, NEEDED, NODES, YEAR_H, Found, found_of
+from tests.benchmarks.peers.question import (
+    MTBF_H,
+    MTTR_H,
+    NEEDED,
+    NODES,
+    YEAR_H,
+    Estimate,
+    estimate_from,
+)
 
 
-def ask(replications: int, seed: int) -> Found:
-    """Simulate so many years."""
+def ask(replications: int, seed: int) -> Estimate:
+    """Simulate ``replications`` years."""
     import surpyval
     from repyability.rbd.repairable_rbd import RepairableRBD
 
-    law = surpyval.Exponential.from_params
+    exponential = surpyval.Exponential.from_params
     names = [f"node-{number}" for number in range(NODES)]
     edges = [("in", name) for name in names] + [(name, "out") for name in names]
     parts = {
-        name: {"reliability": law([1 / MTBF_H]), "repairability": law([1 / MTTR_H])}
+        name: {"reliability": exponential([1 / MTBF_H]), "repairability": exponential([1 / MTTR_H])}
         for name in names
     }
     diagram = RepairableRBD(edges, parts, k={"out": NEEDED})
     result = diagram.availability(YEAR_H, mc_samples=replications, seed=seed, n_jobs=1)
-    return found_of(1 - np.asarray(result.uptimes, dtype=np.float64) / YEAR_H)
+    return estimate_from(1 - np.asarray(result.uptimes, dtype=np.float64) / YEAR_H)

@@ -1,18 +1,26 @@
-"""sengu's own kernel: fault sources, a board of faults, a meter; a world a year."""
+"""The problem on sengu's kernel, with fault sources, a fault board and a meter for each year."""
 
 from __future__ import annotations
 
 import numpy as np
 
 from sengu.sim.engine import Kernel
-from tests.benchmarks.peers.question import MTBF_H, MTTR_H, NEEDED, NODES, YEAR_H, Found, found_of
+from tests.benchmarks.peers.question import (
+    MTBF_H,
+    MTTR_H,
+    NEEDED,
+    NODES,
+    YEAR_H,
+    Estimate,
+    estimate_from,
+)
 from tests.validation.exact.parts import Outages, Unit, board_of, exponential_h, hours, wear
 
 
-def ask(replications: int, seed: int) -> Found:
-    """Simulate so many years."""
+def ask(replications: int, seed: int) -> Estimate:
+    """Simulate ``replications`` years."""
     shares = [_down_h(seed, number) / YEAR_H for number in range(replications)]
-    return found_of(np.array(shares))
+    return estimate_from(np.array(shares))
 
 
 def _down_h(seed: int, replication: int) -> float:

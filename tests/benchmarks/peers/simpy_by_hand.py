@@ -1,4 +1,4 @@
-"""SimPy as one writes it in twenty lines: a process a node, the system's downtime by hand."""
+"""The problem in twenty lines of plain SimPy, with one process per node."""
 
 from __future__ import annotations
 
@@ -8,7 +8,15 @@ import numpy as np
 import simpy
 
 from sengu.sim.streams import Stream, Streams
-from tests.benchmarks.peers.question import MTBF_H, MTTR_H, NEEDED, NODES, YEAR_H, Found, found_of
+from tests.benchmarks.peers.question import (
+    MTBF_H,
+    MTTR_H,
+    NEEDED,
+    NODES,
+    YEAR_H,
+    Estimate,
+    estimate_from,
+)
 
 
 class _System:
@@ -30,10 +38,10 @@ class _System:
                 self.down_h += self.env.now - self.since_h
 
 
-def ask(replications: int, seed: int) -> Found:
-    """Simulate so many years."""
+def ask(replications: int, seed: int) -> Estimate:
+    """Simulate ``replications`` years."""
     shares = [_down_h(Streams(seed, number)) / YEAR_H for number in range(replications)]
-    return found_of(np.array(shares))
+    return estimate_from(np.array(shares))
 
 
 def _down_h(streams: Streams) -> float:

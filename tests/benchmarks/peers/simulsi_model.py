@@ -1,4 +1,4 @@
-"""SimulSI: a process a node on its engine, with its own streams and laws."""
+"""The problem in SimulSI, with one process per node and its own streams and distributions."""
 
 from __future__ import annotations
 
@@ -7,13 +7,21 @@ from typing import Any
 
 import numpy as np
 
-from tests.benchmarks.peers.question import MTBF_H, MTTR_H, NEEDED, NODES, YEAR_H, Found, found_of
+from tests.benchmarks.peers.question import (
+    MTBF_H,
+    MTTR_H,
+    NEEDED,
+    NODES,
+    YEAR_H,
+    Estimate,
+    estimate_from,
+)
 
 
-def ask(replications: int, seed: int) -> Found:
-    """Simulate so many years."""
+def ask(replications: int, seed: int) -> Estimate:
+    """Simulate ``replications`` years."""
     shares = [_down_h(seed + number) / YEAR_H for number in range(replications)]
-    return found_of(np.array(shares))
+    return estimate_from(np.array(shares))
 
 
 def _down_h(seed: int) -> float:

@@ -1,4 +1,4 @@
-"""Storm: the exact share in the long run, from a chain of four states."""
+"""The exact stationary solution by the Storm model checker, from a four-state Markov chain."""
 
 from __future__ import annotations
 
@@ -18,14 +18,14 @@ label "failed" = down >= 2;
 
 
 def exact() -> float:
-    """The share of time that the system is not available."""
+    """Return the stationary unavailability."""
     import stormpy
 
-    with TemporaryDirectory(prefix="storm-") as place:
-        path = Path(place) / "nodes.sm"
+    with TemporaryDirectory(prefix="storm-") as directory:
+        path = Path(directory) / "nodes.sm"
         path.write_text(_CHAIN)
         program = stormpy.parse_prism_program(str(path), prism_compatibility=True)
     properties = stormpy.parse_properties('LRA=? ["failed"]', program)
     model = stormpy.build_model(program, properties)
-    found = stormpy.model_checking(model, properties[0])
-    return float(found.get_value(model.initial_states[0]))
+    result = stormpy.model_checking(model, properties[0])
+    return float(result.get_value(model.initial_states[0]))
