@@ -19,9 +19,9 @@ signal.signal(signal.SIGINT, signal.default_int_handler)
 # With any of these, typer and rich write colour codes into captured output.
 for variable in ("GITHUB_ACTIONS", "FORCE_COLOR", "PY_COLORS"):
     os.environ.pop(variable, None)
-# A model that breaks a rule of observable state raises.
+# Make models raise if they violate a rule of observable state.
 enforce_rules()
-# The same examples on a laptop as in CI, and none that fails because the machine is busy.
+# Hypothesis uses the same examples everywhere, and has no deadline that a busy machine could miss.
 settings.register_profile("seeded", derandomize=True, database=None, deadline=None)
 settings.load_profile("seeded")
 
@@ -29,8 +29,8 @@ settings.load_profile("seeded")
 def pytest_configure(config: pytest.Config) -> None:
     """Give each xdist worker its own share of the processors.
 
-    A study starts a process for each processor that it may use; they would only compete with the
-    other workers, after seconds of imports. Tests of parallel work name their number of workers.
+    A study starts one process per available processor; these would spend seconds on imports and
+    then compete with the other workers. Tests of parallelism set their worker count explicitly.
     """
     worker = getattr(config, "workerinput", None)
     if worker and hasattr(os, "sched_setaffinity"):
@@ -47,7 +47,7 @@ def pytest_collection_finish() -> None:
 
 @pytest.fixture
 def few_trials() -> Iterator[None]:
-    """Commands that a test runs try each fault once."""
+    """Limit the commands in a test to one trial per fault."""
     with one_trial_each():
         yield
 
@@ -59,24 +59,24 @@ def in_terminal() -> Iterator[Callable[..., subprocess.Popen[str]]]:
     SIGHUP has its default effect, even if the tests run under `nohup`.
     """
     hangup = getattr(signal, "SIGHUP", signal.SIGINT)
-    begun: list[subprocess.Popen[str]] = []
+    processes: list[subprocess.Popen[str]] = []
     with ExitStack() as stack:
 
-        def start(*words: str, **options: object) -> subprocess.Popen[str]:
-            before = signal.signal(hangup, signal.SIG_DFL)
+        def start(*arguments: str, **options: object) -> subprocess.Popen[str]:
+            previous_handler = signal.signal(hangup, signal.SIG_DFL)
             process = subprocess.Popen(
-                [sys.executable, "-m", "sengu", *words],
+                [sys.executable, "-m", "sengu", *arguments],
                 stdout=subprocess.PIPE,
                 stderr=subprocess.PIPE,
                 text=True,
                 start_new_session=True,
                 **options,
             )
-            signal.signal(hangup, before)
-            begun.append(stack.enter_context(process))
+            signal.signal(hangup, previous_handler)
+            processes.append(stack.enter_context(process))
             return process
 
         yield start
-        for process in begun:
+        for process in processes:
             with suppress(ProcessLookupError):
                 os.killpg(process.pid, signal.SIGKILL)

@@ -1,4 +1,4 @@
-"""The documentation against the program: examples run, links lead somewhere, tables are current."""
+"""Check the documentation against the program: examples run, links resolve, tables are current."""
 
 from __future__ import annotations
 
@@ -48,7 +48,7 @@ CODE = re.compile(r"`(?P<text>[^`\n]+)`")
 
 
 class Example(NamedTuple):
-    """A block of a page that is to be run, and what stands below it as its output."""
+    """A runnable code block of a page, and the output shown below it."""
 
     page: Path
     line: int
@@ -75,18 +75,20 @@ def name_of(page: Path) -> str:
     return str(page.relative_to(ROOT))
 
 
-@pytest.mark.parametrize("one", EXAMPLES, ids=[f"{name_of(e.page)}:{e.line}" for e in EXAMPLES])
-def test_a_runnable_example_prints_what_the_page_shows(one: Example) -> None:
-    """A reader would copy an example that does something else than the page claims."""
+@pytest.mark.parametrize("example", EXAMPLES, ids=[f"{name_of(e.page)}:{e.line}" for e in EXAMPLES])
+def test_a_runnable_example_prints_what_the_page_shows(example: Example) -> None:
+    """A reader would copy an example that behaves differently from what the page says."""
     printed = io.StringIO()
     with redirect_stdout(printed):
-        exec(compile(one.code, f"{one.page}:{one.line}", "exec"), {"__name__": "example"})
-    assert printed.getvalue() == one.output
+        exec(
+            compile(example.code, f"{example.page}:{example.line}", "exec"), {"__name__": "example"}
+        )
+    assert printed.getvalue() == example.output
 
 
 def test_there_are_examples() -> None:
-    """The test above would pass on pages whose examples it no longer finds."""
-    assert {one.page for one in EXAMPLES} >= {DOCS / "kernel.md"}
+    """The test above would pass without finding any example."""
+    assert {example.page for example in EXAMPLES} >= {DOCS / "kernel.md"}
 
 
 def anchor(heading: str) -> str:
@@ -96,31 +98,31 @@ def anchor(heading: str) -> str:
 
 def anchors(page: Path) -> set[str]:
     text = BLOCK.sub("", page.read_text(encoding="utf-8"))
-    return {anchor(found) for found in re.findall(r"^#+ (.+)$", text, re.MULTILINE)}
+    return {anchor(heading) for heading in re.findall(r"^#+ (.+)$", text, re.MULTILINE)}
 
 
-def test_links_lead_somewhere() -> None:
-    """A reader would follow a link to a page or a heading that is not there."""
+def test_links_resolve() -> None:
+    """A reader would follow a link to a missing page or heading."""
     broken = []
     for page in PAGES:
         for link in LINK.finditer(BLOCK.sub("", page.read_text(encoding="utf-8"))):
             if re.match(r"[a-z]+:", link["target"]):
                 continue
             path, _, heading = link["target"].partition("#")
-            place = page.parent / path if path else page
-            if not place.exists() or (heading and heading not in anchors(place)):
+            target = page.parent / path if path else page
+            if not target.exists() or (heading and heading not in anchors(target)):
                 broken.append(f"{name_of(page)}: {link['target']}")
     assert broken == []
 
 
-def test_no_path_of_one_machine() -> None:
-    """A reader would be sent to a folder that exists on nobody else's machine."""
+def test_no_machine_specific_paths() -> None:
+    """The docs would name a directory that exists on only one machine."""
     for page in PAGES:
         assert not re.search("/(work|tmp|home|root)/", page.read_text(encoding="utf-8")), page
 
 
 @pytest.mark.parametrize(
-    ("pattern", "most"),
+    ("pattern", "max_words"),
     [
         ("README.md", 700),
         ("CHANGELOG.md", 2500),
@@ -128,27 +130,30 @@ def test_no_path_of_one_machine() -> None:
         ("docs/*.md", 18_000),
     ],
 )
-def test_the_manual_stays_short(pattern: str, most: int) -> None:
-    """The manual would grow into one that nobody reads. Words are counted as by ``wc -w``."""
-    assert sum(len(page.read_text(encoding="utf-8").split()) for page in ROOT.glob(pattern)) <= most
+def test_the_manual_stays_short(pattern: str, max_words: int) -> None:
+    """The manual would grow too long to read. Words are counted as by ``wc -w``."""
+    assert (
+        sum(len(page.read_text(encoding="utf-8").split()) for page in ROOT.glob(pattern))
+        <= max_words
+    )
 
 
 def test_the_index_lists_every_page() -> None:
-    """A page would be there, and nobody would find it."""
+    """A page would be unreachable from the index."""
     index = DOCS / "index.md"
     linked = {DOCS / link["target"] for link in LINK.finditer(index.read_text(encoding="utf-8"))}
     assert {*DOCS.glob("*.md"), *REFERENCE.glob("*.md")} - linked == {index}
 
 
 def commands(page: Path) -> Iterator[list[str]]:
-    """The arguments of each `sengu` command in the shell blocks of a page."""
+    """Yield the arguments of each `sengu` command in the shell blocks of a page."""
     for block in BLOCK.finditer(page.read_text(encoding="utf-8")):
         if block["info"] in ("sh", "sh skip"):
             yield from (command.arguments for command in parse_commands(block["text"]))
 
 
-def test_commands_in_the_docs_are_understood() -> None:
-    """A reader's first command would be answered with an error."""
+def test_commands_in_the_docs_parse() -> None:
+    """A command copied from the docs would fail with a usage error."""
     known = getattr(typer.main.get_command(application()), "commands", {})
     shown = [(page, words) for page in PAGES for words in commands(page)]
     assert len(shown) >= 50
@@ -158,8 +163,8 @@ def test_commands_in_the_docs_are_understood() -> None:
         known[name].make_context(name, options)
 
 
-def test_the_reference_is_what_the_code_says() -> None:
-    """A key, a column, an option or a fault would be described as it no longer is."""
+def test_the_reference_is_current() -> None:
+    """The reference would be out of date for a key, column, option or fault."""
     current = reference.pages()
     assert set(reference.SYSTEM_PAGES.iterdir()) <= set(current), "run: make docs"
     for page, text in current.items():
@@ -169,50 +174,52 @@ def test_the_reference_is_what_the_code_says() -> None:
 @pytest.mark.slow
 @pytest.mark.parametrize("name", ["readme", "tutorial"])
 def test_examples_print_what_the_page_shows(name: str, tmp_path: Path) -> None:
-    """A reader would get other numbers than those that the page explains."""
+    """A reader would get different numbers from those on the page."""
     text = GENERATED[name].read_text(encoding="utf-8")
     assert run_examples(text, tmp_path) == text, f"run: make docs PAGES={name}"
 
 
 @pytest.mark.slow
 def test_the_table_of_clients_is_current() -> None:
-    """The page would be about other clients than those that are simulated."""
+    """The page would not match the simulated clients."""
     assert clients.page() == clients.PAGE.read_text(encoding="utf-8"), "make docs PAGES=clients"
 
 
 @pytest.mark.parametrize("spec", [DesignSpec, ProfileSpec])
 def test_every_key_of_a_file_is_described(spec: type[StrictModel]) -> None:
-    """An editor would complete a key and say nothing about it, or two blocks have one heading."""
+    """An editor would show no help for a key, or two blocks would share a heading."""
     schema = json_schema(spec)
     blocks = [schema, *schema["$defs"].values()]
     assert len({block["title"] for block in blocks}) == len(blocks) > 2
     for block in blocks:
-        for key, found in block["properties"].items():
-            assert found.get("description"), f"{block['title']}: {key}"
+        for key, field in block["properties"].items():
+            assert field.get("description"), f"{block['title']}: {key}"
 
 
-def test_every_class_of_seconds_is_explained() -> None:
-    """A class would have no definition, or the name of another column."""
+def test_every_service_class_is_documented() -> None:
+    """A service class would be undefined, or documented with the wrong column."""
     text = (REFERENCE / "metrics.md").read_text(encoding="utf-8")
     for name, column in CLASS_COLUMNS.items():
         assert re.search(rf"^\| {name} \| .* \| `{column}` \|$", text, re.MULTILINE), name
 
 
 def models() -> list[Path]:
-    """Each file that models something; a base class is none."""
+    """Return the files that define entities."""
     files = sorted((ROOT / "models").rglob("*.py"))
     return [file for file in files if "(Entity)" in file.read_text(encoding="utf-8")]
 
 
 @pytest.mark.parametrize("model", models(), ids=lambda model: model.stem)
 def test_every_model_has_a_card(model: Path) -> None:
-    """A model would be used without a word on its sources and on what it leaves out."""
+    """A model's sources and omissions would be undocumented."""
     index = (CARDS / "README.md").read_text(encoding="utf-8")
-    places = rf"{re.escape(model.relative_to(ROOT).as_posix())}|{model.parent.relative_to(ROOT)}/"
-    row = rf"^\|.* `(?:{places})`.* \| .+ \| \[.+\]\((?P<card>[\w-]+\.md)\) \|$"
-    found = re.search(row, index, re.MULTILINE)
-    assert found, f"docs/models/README.md has no card for {model}"
-    text = (CARDS / found["card"]).read_text(encoding="utf-8")
+    locations = (
+        rf"{re.escape(model.relative_to(ROOT).as_posix())}|{model.parent.relative_to(ROOT)}/"
+    )
+    row = rf"^\|.* `(?:{locations})`.* \| .+ \| \[.+\]\((?P<card>[\w-]+\.md)\) \|$"
+    match = re.search(row, index, re.MULTILINE)
+    assert match, f"docs/models/README.md has no card for {model}"
+    text = (CARDS / match["card"]).read_text(encoding="utf-8")
     assert re.search(r"source", text, re.IGNORECASE)
     assert re.search(r"^## Left out$", text, re.MULTILINE)
 
@@ -230,9 +237,9 @@ def test_files_that_the_docs_name_exist() -> None:
 
 
 def yaml_of(page: Path, kind: str) -> str:
-    """The file that a page shows, perhaps in parts: its YAML blocks that are marked so."""
+    """Return the file that a page shows, by joining the YAML blocks with this tag."""
     blocks = BLOCK.finditer(page.read_text(encoding="utf-8"))
-    return "".join(one["text"] for one in blocks if one["info"].split() == ["yaml", kind])
+    return "".join(block["text"] for block in blocks if block["info"].split() == ["yaml", kind])
 
 
 SHOP = (REFERENCE / "shop.yaml").read_text(encoding="utf-8")
@@ -258,23 +265,23 @@ PROFILES = {
     ],
 )
 def test_designs_and_profiles_of_the_docs_run(name: str, profile: str) -> None:
-    """A writer would begin with a copy that is refused."""
+    """A design or profile copied from the docs would be rejected."""
     design = parse_spec(DESIGNS[name], name, DesignSpec)
-    against = parse_spec(PROFILES[profile], profile, ProfileSpec)
-    order = RunOrder(name, design, profile, against, horizon_ns=86_400 * NS_PER_S)
+    profile_spec = parse_spec(PROFILES[profile], profile, ProfileSpec)
+    order = RunOrder(name, design, profile, profile_spec, horizon_ns=86_400 * NS_PER_S)
     assert simulate(order).run["status"] == "ok"
 
 
 def test_the_example_of_the_reference_has_every_block() -> None:
     """A block would be explained without an example."""
     design = parse_spec(SHOP, "shop.yaml", DesignSpec)
-    # A script would need code beside the file.
+    # A script would need a separate code file.
     left_out = {"description", "provenance", "scripts"}
     assert design.model_fields_set == set(DesignSpec.model_fields) - left_out
 
 
 def sessions() -> Iterator[tuple[str, str]]:
-    """Each command that is shown with the error it gets, and that error."""
+    """Yield each command that the docs show with an error, and that error."""
     for page in (OWN_SYSTEM, REFERENCE / "design.md"):
         for text in (b["text"] for b in BLOCK.finditer(page.read_text(encoding="utf-8"))):
             if text.startswith("$ sengu "):
@@ -285,7 +292,7 @@ def sessions() -> Iterator[tuple[str, str]]:
 
 @pytest.fixture
 def files(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    """The files that the docs' commands name, in the current directory."""
+    """Write the files that the docs' commands use to the current directory."""
     monkeypatch.chdir(tmp_path)
     for name, text in {**DESIGNS, **PROFILES}.items():
         Path(name).write_text(text, encoding="utf-8")
@@ -298,13 +305,13 @@ def files(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
 def test_errors_are_as_the_docs_show_them(
     command: str, answer: str, capsys: pytest.CaptureFixture[str]
 ) -> None:
-    """A writer would look for a message that the command no longer gives."""
+    """The docs would show an error message that the command no longer prints."""
     assert main(shlex.split(command)) == 2
     assert capsys.readouterr().err.strip() == answer
 
 
 def test_there_are_errors_in_the_docs() -> None:
-    """The test above would pass on pages whose errors it no longer finds."""
+    """The test above would pass without finding any error."""
     assert len([*sessions()]) >= 6
 
 
@@ -312,7 +319,7 @@ def test_there_are_errors_in_the_docs() -> None:
 def test_the_tutorial_runs(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
 ) -> None:
-    """A reader would stop at the first command that fails. Days are quicker than years."""
+    """A tutorial command would fail. Simulates days instead of years, for speed."""
     monkeypatch.chdir(tmp_path)
     text = GENERATED["tutorial"].read_text(encoding="utf-8")
     save_files(text, tmp_path)
@@ -320,7 +327,7 @@ def test_the_tutorial_runs(
     for words, target in parse_commands(script):
         quick = ["--horizon", "1d", "--workers", "1"] * ("--profile" in words)
         quick += ["--years", "30", "--max-years", "30"] * ("--decide" in words)
-        # Days decide nothing, which is exit code 1.
+        # A few days cannot decide, which gives exit code 1.
         assert main([*words, *quick]) == ("--decide" in words), words
         printed = capsys.readouterr().out
         if target is not None:

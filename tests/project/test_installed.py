@@ -1,8 +1,8 @@
-"""Installed as any other package, sengu does its main job, away from the checkout.
+"""Install sengu as a package, and run its main commands outside the checkout.
 
-`pyproject.toml` says what goes into the package: if that has changed, the wheel is tried at once,
-and otherwise with the slow tests. These take what sengu needs from the package registry: the newest
-versions on each Python that is on the path, and together the lowest that `pyproject.toml` admits.
+The wheel test is quick-tier if `pyproject.toml` has changed, and slow otherwise. The slow tests
+install dependencies from the package registry: the newest versions on each Python on the path, and
+the lowest versions that `pyproject.toml` allows.
 """
 
 from __future__ import annotations
@@ -26,31 +26,35 @@ PYTHONS: Final = ("python3.11", "python3.12", "python3.13", "python3.14")
 
 @pytest.fixture(scope="module")
 def wheel(tmp_path_factory: pytest.TempPathFactory) -> Path:
-    """The wheel that pip makes of the checkout."""
+    """The wheel that pip builds from the checkout."""
     return built(ROOT, tmp_path_factory.mktemp("wheel"))
 
 
 @pytest.fixture(scope="module")
 def repository(tmp_path_factory: pytest.TempPathFactory) -> Path:
-    """A git repository of the checkout's files as they are now, committed or not."""
-    place = tmp_path_factory.mktemp("repository") / "sengu.git"
-    git = ("git", f"--git-dir={place}", f"--work-tree={ROOT}")
+    """A git repository with the current files of the checkout, committed or not."""
+    git_dir = tmp_path_factory.mktemp("repository") / "sengu.git"
+    git = ("git", f"--git-dir={git_dir}", f"--work-tree={ROOT}")
     run(*git, "init", "--quiet")
     run(*git, "add", "--all")
     author = ("-c", "user.name=sengu", "-c", "user.email=sengu@localhost")
     run(*git, *author, "commit", "--quiet", "--message", "The checkout as it is")
-    return place
+    return git_dir
 
 
 def contents(wheel: Path) -> dict[str, int]:
-    """Names and checksums of a wheel's files, but for the list that has the same in it."""
+    """Return the names and checksums of a wheel's files, except RECORD, which repeats them."""
     with zipfile.ZipFile(wheel) as files:
-        return {one.filename: one.CRC for one in files.infolist() if "RECORD" not in one.filename}
+        return {
+            entry.filename: entry.CRC
+            for entry in files.infolist()
+            if "RECORD" not in entry.filename
+        }
 
 
 @slow_if("pyproject.toml" not in changed_files())
-def test_the_wheel_works_beside_folders_of_a_users_own(wheel: Path, tmp_path: Path) -> None:
-    """Who installs sengu would find a command that fails, or `models` in place of their own."""
+def test_the_wheel_works_next_to_user_packages(wheel: Path, tmp_path: Path) -> None:
+    """An installed command would fail, or sengu's `models` would shadow the user's own."""
     environment = Environment(tmp_path / "environment")
     environment.link_needs()
     before = set(environment.packages.iterdir())
@@ -62,7 +66,7 @@ def test_the_wheel_works_beside_folders_of_a_users_own(wheel: Path, tmp_path: Pa
 
 @pytest.mark.slow
 def test_an_sdist_makes_the_same_wheel(wheel: Path, tmp_path: Path) -> None:
-    """Who builds from source would get a package without some of its parts."""
+    """A build from source would lack some files."""
     builder = Environment(tmp_path / "builder")
     builder.install("hatchling")
     run(builder.python, "-m", "hatchling", "build", "-t", "sdist", "-d", tmp_path, folder=ROOT)
@@ -72,13 +76,13 @@ def test_an_sdist_makes_the_same_wheel(wheel: Path, tmp_path: Path) -> None:
 
 @pytest.mark.slow
 def test_a_git_url_makes_the_same_wheel(wheel: Path, repository: Path, tmp_path: Path) -> None:
-    """`pip install git+https://...` would install something else than a checkout does."""
+    """`pip install git+https://...` would install different files from a checkout."""
     assert contents(built(f"git+file://{repository}", tmp_path)) == contents(wheel)
 
 
 @pytest.mark.slow
 def test_a_checkout_needs_no_symbolic_links(wheel: Path, repository: Path, tmp_path: Path) -> None:
-    """On Windows git writes files in place of links: nothing could be imported or installed."""
+    """On Windows, where git writes files instead of links, import and installation would fail."""
     clone = tmp_path / "clone"
     run("git", "clone", "--quiet", "--config", "core.symlinks=false", repository, clone)
     assert (clone / "sengu" / "sim").is_file()
@@ -90,7 +94,7 @@ def test_a_checkout_needs_no_symbolic_links(wheel: Path, repository: Path, tmp_p
 
 
 def can_run(python: str) -> bool:
-    """Whether the interpreter is there; a version manager may have names that lead nowhere."""
+    """Return whether the interpreter runs; a version manager may have shims for missing ones."""
     try:
         return (
             subprocess.run([python, "--version"], capture_output=True, check=False).returncode == 0
@@ -102,7 +106,7 @@ def can_run(python: str) -> bool:
 @pytest.mark.slow
 @pytest.mark.parametrize("python", PYTHONS)
 def test_the_newest_versions_work(python: str, wheel: Path, tmp_path: Path) -> None:
-    """Who installs sengu today, with what was released since the pins were written, is stuck."""
+    """Commands would fail with dependencies released after the pins were written."""
     if not can_run(python):
         pytest.skip(f"there is no {python}")
     environment = Environment(tmp_path / "environment", python)
@@ -112,14 +116,14 @@ def test_the_newest_versions_work(python: str, wheel: Path, tmp_path: Path) -> N
 
 @pytest.mark.slow
 def test_the_lowest_versions_work_together(wheel: Path, tmp_path: Path) -> None:
-    """An old version that sengu calls new enough would stay installed, and commands would fail."""
+    """Commands would fail with a dependency version that is declared as supported."""
     project = tomllib.loads((ROOT / "pyproject.toml").read_text(encoding="utf-8"))["project"]
     environment = Environment(tmp_path / "environment")
     extras = project["optional-dependencies"]
-    needs = [*project["dependencies"], *extras["dask"], *extras["sensitivity"]]
-    environment.install(wheel, *(need.replace(">=", "==") for need in needs))
+    requirements = [*project["dependencies"], *extras["dask"], *extras["sensitivity"]]
+    environment.install(wheel, *(requirement.replace(">=", "==") for requirement in requirements))
     do_main_job(environment, tmp_path / "user")
-    # Jinja's sandbox, the YAML loaders and tree-sitter, which 0.26.0 crashes on a long script.
+    # Exercise Jinja's sandbox, the YAML loaders and tree-sitter (0.26.0 crashes on long scripts).
     script = (
         "".join(f"X{n}={n}\n" for n in range(400))
         + "echo 'appendonly yes' >> /etc/redis/redis.conf"

@@ -20,12 +20,12 @@ from tests.support.nearest import nearest
     ],
 )
 def test_a_changed_module_selects_its_tests(changed: str, wanted: str) -> None:
-    """Whoever changes a module would hear of its broken tests only in CI."""
+    """The tests of a changed module would run only in CI."""
     assert wanted in nearest([changed])
 
 
 def test_other_changes_select_nothing_more() -> None:
-    """`make check` would take minutes for a word in a page, or run a test twice."""
+    """`make check` would take minutes after a docs change, or run a test twice."""
     test = "tests/sim/test_clock.py"
     assert nearest(["README.md", "tests/sim/test_deleted.py"]) == []
     assert nearest([test]) == [test]

@@ -1,4 +1,4 @@
-"""The notebooks run, say what they said when they were kept, and use the public interface only."""
+"""The notebooks run, reproduce their saved output, and use only the public interface."""
 
 from __future__ import annotations
 
@@ -22,9 +22,9 @@ NAMES = [
     "08-your-own-script",
     "09-clean-lab-against-cloud",
 ]
-LARGEST_BYTES = 200_000
+MAX_BYTES = 200_000
 
-# What Jupyter's own parts warn of when a kernel starts and ends is not ours.
+# Ignore Jupyter's own warnings from kernel start-up and shutdown.
 pytestmark = [
     pytest.mark.filterwarnings("ignore:Proactor event loop:RuntimeWarning"),
     pytest.mark.filterwarnings("ignore::DeprecationWarning"),
@@ -34,11 +34,11 @@ pytestmark = [
 ]
 
 
-def said(notebook: Any) -> list[list[dict[str, str]]]:
-    """What each code cell puts out, but for pictures, whose letters differ with the fonts."""
+def cell_outputs(notebook: Any) -> list[list[dict[str, str]]]:
+    """Return each code cell's output, except images, which depend on the installed fonts."""
     return [
         [
-            {kind: text for kind, text in shown(output).items() if kind != "image/png"}
+            {kind: text for kind, text in output_data(output).items() if kind != "image/png"}
             for output in cell["outputs"]
         ]
         for cell in notebook.cells
@@ -46,45 +46,45 @@ def said(notebook: Any) -> list[list[dict[str, str]]]:
     ]
 
 
-def shown(output: Any) -> dict[str, str]:
+def output_data(output: Any) -> dict[str, str]:
     if output["output_type"] == "stream":
         return {output["name"]: output["text"]}
     return dict(output.get("data", {}))
 
 
-def test_all_notebooks_are_there() -> None:
-    """A notebook that the documentation promises would be missing."""
+def test_no_notebook_is_missing() -> None:
+    """A notebook that the documentation refers to would be missing."""
     assert [path.stem for path in NOTEBOOKS] == NAMES
 
 
 @pytest.mark.slow
 @pytest.mark.parametrize("path", NOTEBOOKS, ids=NAMES)
-def test_a_notebook_runs_and_says_what_it_said(path: Path) -> None:
-    """Its numbers would be those of another program, or its cells would fail."""
-    kept = nbformat.read(path, as_version=4)
-    assert said(executed(path)) == said(kept)
-    assert any(part for part in said(kept))
+def test_a_notebook_reproduces_its_output(path: Path) -> None:
+    """The saved output would be out of date, or a cell would fail."""
+    saved = nbformat.read(path, as_version=4)
+    assert cell_outputs(executed(path)) == cell_outputs(saved)
+    assert any(part for part in cell_outputs(saved))
 
 
 @pytest.mark.parametrize("path", NOTEBOOKS, ids=NAMES)
 def test_a_notebook_is_small_and_names_no_machine(path: Path) -> None:
-    """A repository would swell with every run, and show whose computer it was."""
+    """Each run would bloat the repository, or leak paths of the author's machine."""
     text = path.read_text(encoding="utf-8")
-    assert len(text) < LARGEST_BYTES
+    assert len(text) < MAX_BYTES
     for word in ("/home/", "/root/", "/tmp/", "site-packages", "ipykernel_"):
         assert word not in text
 
 
 @pytest.mark.parametrize("path", NOTEBOOKS, ids=NAMES)
 def test_each_picture_has_an_alternative_text(path: Path) -> None:
-    """Who cannot see a picture would hear that there is one, and not what it shows."""
+    """Screen readers would announce an image without describing it."""
     for cell in nbformat.read(path, as_version=4).cells:
         for output in cell.get("outputs", []):
-            said = output.get("data", {}).get("text/plain", "")
-            # matplotlib's own have none.
-            if said.startswith("<picture of "):
-                about = said.removeprefix("<picture of ").removesuffix(">")
-                assert output["metadata"]["image/png"]["alt"] == f"Picture of {about}"
+            text = output.get("data", {}).get("text/plain", "")
+            # Plain matplotlib figures have no alternative text.
+            if text.startswith("<picture of "):
+                subject = text.removeprefix("<picture of ").removesuffix(">")
+                assert output["metadata"]["image/png"]["alt"] == f"Picture of {subject}"
 
 
 @pytest.mark.parametrize("path", NOTEBOOKS, ids=NAMES)
@@ -109,8 +109,8 @@ def test_a_notebook_uses_public_names_only(path: Path) -> None:
 
 
 @pytest.mark.parametrize("path", NOTEBOOKS, ids=NAMES)
-def test_a_notebook_says_what_it_asks_and_where_to_go_on(path: Path) -> None:
-    """A page of numbers would be left without a question and without an end."""
+def test_a_notebook_has_a_question_and_a_next_step(path: Path) -> None:
+    """A notebook would lack its opening question or its pointer to the next one."""
     cells = nbformat.read(path, as_version=4).cells
     assert "**Question:**" in cells[0]["source"]
     assert "**Next:**" in cells[-1]["source"]

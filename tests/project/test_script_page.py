@@ -1,4 +1,4 @@
-"""The page on custom scripts: its design, its code and its commands, as a reader copies them."""
+"""Run the design, code and commands of the page on custom scripts, as a reader would."""
 
 from __future__ import annotations
 
@@ -21,8 +21,8 @@ NAMED = {info.split()[-1]: text for info, text in BLOCKS}
 PROMOTER = NAMED["promoter.py"]
 
 
-def cured() -> str:
-    """The promoter with the line that the page puts into it."""
+def fixed_promoter() -> str:
+    """Return the promoter script with the page's fix applied."""
     (line,) = (line for line in PROMOTER.splitlines(keepends=True) if '"PING"' in line)
     return PROMOTER.replace(line, NAMED["cure"]) + "\n" + NAMED["helper"]
 
@@ -32,20 +32,20 @@ def files(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.chdir(tmp_path)
     for name in ("watched.yaml", "promoter.py"):
         Path(name).write_text(NAMED[name], encoding="utf-8")
-    Path("cured.py").write_text(cured(), encoding="utf-8")
+    Path("cured.py").write_text(fixed_promoter(), encoding="utf-8")
 
 
 def test_the_failure_is_as_shown(capsys: pytest.CaptureFixture[str]) -> None:
-    """A reader would look for events that do not come."""
-    (at,) = (number for number, (info, _) in enumerate(BLOCKS) if info == "sh")
-    assert main(shlex.split(BLOCKS[at][1])[1:]) == 0
+    """The page would show events that do not occur."""
+    (index,) = (number for number, (info, _) in enumerate(BLOCKS) if info == "sh")
+    assert main(shlex.split(BLOCKS[index][1])[1:]) == 0
     printed = capsys.readouterr().out.splitlines()
-    shown = BLOCKS[at + 1][1].splitlines()
+    shown = BLOCKS[index + 1][1].splitlines()
     assert [line for line in printed if line in shown] == shown
 
 
-def test_the_line_cures_it() -> None:
-    """The page would recommend what does not help."""
+def test_the_fix_prevents_the_split_brain() -> None:
+    """The page would recommend a fix that does not work."""
     fault = "cut east-middle at 60s for 2min"
     rows = {
         code: sengu.inject(sengu.design("watched.yaml", scripts=code), fault).rows[0]
@@ -53,7 +53,7 @@ def test_the_line_cures_it() -> None:
     }
     assert rows["promoter.py"]["split_brain_s"] > 100
     assert "split_brain_s" not in rows["cured.py"]
-    # And it still does its work.
+    # The fixed script must still fail over.
     down = sengu.inject(sengu.design("watched.yaml", scripts="cured.py"), "down a at 60s").rows[0]
     assert 5 < down["down_s"] < 20
 
@@ -67,20 +67,20 @@ faults:
 
 
 @pytest.mark.slow
-def test_every_way_to_simulate_gives_the_same(tmp_path: Path) -> None:
-    """Results would depend on the engine, or on the number of workers."""
+def test_engines_and_workers_agree(tmp_path: Path) -> None:
+    """Results would depend on the engine or on the number of workers."""
     Path("bad.yaml").write_text(PROFILE, encoding="utf-8")
     tables = []
-    for number, how in enumerate(("--workers 1", "--workers 2", "--workers 1 --engine naive")):
+    for number, options in enumerate(("--workers 1", "--workers 2", "--workers 1 --engine naive")):
         words = "run watched.yaml --script promoter.py --profile bad.yaml --years 4 --horizon 1h"
-        assert main([*words.split(), "--out", str(number), *how.split()]) == 0
+        assert main([*words.split(), "--out", str(number), *options.split()]) == 0
         tables.append(sengu.open_study(str(number)).tables)
-    one, two, naive = tables
-    assert one.runs["split_brain_s"].sum() > 0
-    assert one.runs.equals(two.runs)
-    assert one.incidents.equals(two.incidents)
-    assert one.incidents.equals(naive.incidents)
-    differing = one.runs.compare(naive.runs).columns.get_level_values(0)
+    serial, parallel, naive = tables
+    assert serial.runs["split_brain_s"].sum() > 0
+    assert serial.runs.equals(parallel.runs)
+    assert serial.incidents.equals(parallel.incidents)
+    assert serial.incidents.equals(naive.incidents)
+    differing = serial.runs.compare(naive.runs).columns.get_level_values(0)
     assert set(differing) == {"kernel_events"}
 
 
@@ -121,10 +121,10 @@ BY_HOSTS_FILE = {"instances": ["b"], "stores": {"shop": {"resolver": "fixed"}}}
         ),
     ],
 )
-def test_the_other_scripts_do_their_work(
+def test_the_other_scripts_work(
     name: str, on: str | list[str], stores: dict[str, object], fault: str, follows: str
 ) -> None:
-    """A reader would begin with a copy that does nothing."""
+    """A script copied from the page would have no effect."""
     Path("own.py").write_text(NAMED[name], encoding="utf-8")
     design = {
         "hosts": {"a": "east", "b": "west", "c": "middle"},

@@ -1,8 +1,8 @@
-"""Project rules that no linter has, checked by reading our own source (after TigerBeetle's tidy).
+"""Project rules that no linter provides, checked on our own source (after TigerBeetle's tidy).
 
-A rule is a function from parsed source files to complaints. Every rule runs twice: over the
-repository, where it must have nothing to say, and over small bad and good snippets at the end of
-this file, so that a rule which has stopped biting is noticed.
+A rule is a function from parsed source files to complaints. Every rule runs twice: on the
+repository, where it must report nothing, and on the bad and good snippets at the end of this file,
+so that a rule that no longer detects anything is noticed.
 """
 
 import ast
@@ -19,16 +19,16 @@ from tests.support.paths import ROOT
 
 PACKAGES = ("sim", "models", "experiments")
 TOOLS = ("tests/validation", "tests/benchmarks", "docs/writers")
-"""Not installed, and otherwise source like any other."""
-TEXT_FOLDERS = (*PACKAGES, "tests", "docs", "notebooks")
+"""Directories that are not installed, but follow the same rules as the packages."""
+TEXT_DIRECTORIES = (*PACKAGES, "tests", "docs", "notebooks")
 TEXT_SUFFIXES = {".py", ".md", ".yaml", ".toml", ".ipynb"}
 
-LONGEST_FUNCTION = 60
-LONGEST_MODULE = 1000
-FEWEST_DOCSTRING_WORDS = 4
+MAX_FUNCTION_LINES = 60
+MAX_MODULE_LINES = 1000
+MIN_DOCSTRING_WORDS = 4
 BANNED_NAMES = {"util", "utils", "helper", "helpers", "common", "misc", "manager", "managers"}
 NO_EFFECT = {"VrrpInstanceSpec": {"state"}, "VipManagerSpec": {"retry_num", "retry_after"}}
-"""Options of which the real program, too, makes nothing; the reference says so."""
+"""Options that the real program ignores too; the reference says so."""
 RANDOM_MODULE = "sim/streams.py"
 SIMULATED_TIME_PACKAGES = ("sim/", "models/")
 
@@ -112,26 +112,26 @@ def _text_of(file: Path) -> str:
 
 @cache
 def repository(*, text: bool = False) -> tuple[Source, ...]:
-    """All modules but tests, or everything that people read, without this very file."""
-    folders = TEXT_FOLDERS if text else (*PACKAGES, *TOOLS)
+    """Return all modules except tests or, with ``text``, all text files except this one."""
+    directories = TEXT_DIRECTORIES if text else (*PACKAGES, *TOOLS)
     suffixes = TEXT_SUFFIXES if text else {".py"}
-    files = [file for folder in folders for file in (ROOT / folder).rglob("*")]
+    files = [file for directory in directories for file in (ROOT / directory).rglob("*")]
     files += [*ROOT.glob("*.md"), *ROOT.glob("*.toml"), ROOT / "Makefile"] if text else []
-    kept = (
+    selected = (
         file
         for file in sorted(files)
         if (file.suffix in suffixes or file.name == "Makefile")
         and file != Path(__file__)
         and ".ipynb_checkpoints" not in file.parts
     )
-    return tuple(Source(file.relative_to(ROOT).as_posix(), _text_of(file)) for file in kept)
+    return tuple(Source(file.relative_to(ROOT).as_posix(), _text_of(file)) for file in selected)
 
 
 # ------------------------------------------------------------------ reading classes
 
 
 def _last_name(node: ast.expr) -> str:
-    """`b` of `b`, `a.b`, `b(...)` and `b[...]`; empty for anything else."""
+    """Return `b` for `b`, `a.b`, `b(...)` and `b[...]`, and an empty string otherwise."""
     match node:
         case ast.Name(id=name) | ast.Attribute(attr=name):
             return name
@@ -148,24 +148,24 @@ def _classes(sources: Sequence[Source]) -> Iterator[tuple[Source, ast.ClassDef]]
 
 
 def _ancestors(sources: Sequence[Source]) -> dict[str, set[str]]:
-    """Names of all the bases of each class, near and far, as far as our own source tells.
+    """Return the names of each class's direct and indirect bases, within our own source.
 
-    Classes of the same name count as one.
+    Classes of the same name are treated as one.
     """
-    near: dict[str, set[str]] = {}
+    direct: dict[str, set[str]] = {}
     for _, cls in _classes(sources):
-        near.setdefault(cls.name, set()).update(_last_name(base) for base in cls.bases)
-    far: dict[str, set[str]] = {}
-    for name, bases in near.items():
-        found: set[str] = set()
-        todo = set(bases)
-        while todo:
-            base = todo.pop()
-            if base not in found:
-                found.add(base)
-                todo |= near.get(base, set())
-        far[name] = found
-    return far
+        direct.setdefault(cls.name, set()).update(_last_name(base) for base in cls.bases)
+    transitive: dict[str, set[str]] = {}
+    for name, bases in direct.items():
+        visited: set[str] = set()
+        pending = set(bases)
+        while pending:
+            base = pending.pop()
+            if base not in visited:
+                visited.add(base)
+                pending |= direct.get(base, set())
+        transitive[name] = visited
+    return transitive
 
 
 def _decorators(node: Function | ast.ClassDef) -> set[str]:
@@ -188,19 +188,19 @@ def long_functions(sources: Sequence[Source]) -> Iterator[str]:
         for node in source.nodes:
             if isinstance(node, FUNCTION):
                 lines = (node.end_lineno or node.lineno) - node.lineno + 1
-                if lines > LONGEST_FUNCTION:
+                if lines > MAX_FUNCTION_LINES:
                     yield source.at(node, f"{node.name} has {lines} lines")
 
 
 def long_modules(sources: Sequence[Source]) -> Iterator[str]:
     for source in sources:
         lines = len(source.text.splitlines())
-        if lines > LONGEST_MODULE:
+        if lines > MAX_MODULE_LINES:
             yield f"{source.path}:{lines} the module has {lines} lines"
 
 
 def _imported(node: ast.AST) -> set[str]:
-    """Dotted names that an import statement brings in, `from a import b` giving `a` and `a.b`."""
+    """Return the dotted names that a node imports; `from a import b` gives `a` and `a.b`."""
     match node:
         case ast.Import(names=names):
             return {alias.name for alias in names}
@@ -218,12 +218,12 @@ def stray_randomness(sources: Sequence[Source]) -> Iterator[str]:
             continue
         for node in source.nodes:
             if isinstance(node, ast.Attribute):
-                found = {ast.unparse(node)} if node.attr == "random" else set()
-                found &= {"np.random", "numpy.random"}
+                uses = {ast.unparse(node)} if node.attr == "random" else set()
+                uses &= {"np.random", "numpy.random"}
             else:
-                found = {name for name in _imported(node) if banned.match(name)}
-            if found:
-                yield source.at(node, f"{min(found)} outside {RANDOM_MODULE}")
+                uses = {name for name in _imported(node) if banned.match(name)}
+            if uses:
+                yield source.at(node, f"{min(uses)} outside {RANDOM_MODULE}")
 
 
 def wall_clock(sources: Sequence[Source]) -> Iterator[str]:
@@ -246,7 +246,7 @@ def _documented(node: ast.Module | ast.ClassDef | Function) -> bool:
 
 def missing_docstrings(sources: Sequence[Source]) -> Iterator[str]:
     for source in sources:
-        if len((ast.get_docstring(source.tree) or "").split()) < FEWEST_DOCSTRING_WORDS:
+        if len((ast.get_docstring(source.tree) or "").split()) < MIN_DOCSTRING_WORDS:
             yield source.at(source.tree, "the module does not say why it exists")
         for node in source.tree.body:
             if not isinstance(node, (*FUNCTION, ast.ClassDef)) or node.name.startswith("_"):
@@ -257,14 +257,14 @@ def missing_docstrings(sources: Sequence[Source]) -> Iterator[str]:
 
 
 def _missing_in_methods(sources: Sequence[Source]) -> Iterator[str]:
-    """Public methods without docstring, but for overrides: what these do, the base has said."""
+    """Yield public methods without a docstring, except overrides of documented methods."""
     ancestors = _ancestors(sources)
-    said: dict[str, set[str]] = {}
+    documented: dict[str, set[str]] = {}
     for _, cls in _classes(sources):
         methods = (node for node in cls.body if isinstance(node, FUNCTION))
-        said.setdefault(cls.name, set()).update(m.name for m in methods if _documented(m))
+        documented.setdefault(cls.name, set()).update(m.name for m in methods if _documented(m))
     for source, cls in _classes(sources):
-        inherited = set().union(*(said.get(base, set()) for base in ancestors[cls.name]))
+        inherited = set().union(*(documented.get(base, set()) for base in ancestors[cls.name]))
         for node in cls.body if not cls.name.startswith("_") else ():
             if not isinstance(node, FUNCTION) or node.name.startswith("_") or _documented(node):
                 continue
@@ -293,16 +293,16 @@ def imported_tests(sources: Sequence[Source]) -> Iterator[str]:
 
 
 def _real_programs() -> re.Pattern[str]:
-    """Names of simulated programs, which may be called what they like."""
-    return re.compile("|".join(one.parent.name for one in ROOT.glob("models/*/system.py")))
+    """Return a pattern for the names of simulated programs, which are exempt from the rule."""
+    return re.compile("|".join(path.parent.name for path in ROOT.glob("models/*/system.py")))
 
 
 def banned_names(sources: Sequence[Source]) -> Iterator[str]:
     programs = _real_programs()
     for source in sources:
-        ours = programs.sub("", source.path.removesuffix(".py"))
-        for word in sorted({*re.split("[/_]", ours)} & BANNED_NAMES):
-            yield f"{source.path}:1 '{word}' says nothing about what is in it"
+        own_name = programs.sub("", source.path.removesuffix(".py"))
+        for word in sorted({*re.split("[/_]", own_name)} & BANNED_NAMES):
+            yield f"{source.path}:1 '{word}' does not describe the module's contents"
 
 
 def _is_float(annotation: ast.expr) -> bool:
@@ -330,7 +330,7 @@ def floats_without_unit(sources: Sequence[Source]) -> Iterator[str]:
 
 
 def _is_tag(node: ast.AnnAssign) -> bool:
-    """A field with one possible value, which tells pydantic the kinds of a union apart."""
+    """Return whether a field is the single-valued discriminator of a pydantic union."""
     match node.annotation:
         case ast.Subscript(value=outer, slice=ast.Constant()):
             return _last_name(outer) == "Literal"
@@ -338,7 +338,7 @@ def _is_tag(node: ast.AnnAssign) -> bool:
 
 
 def _names_read(node: ast.AST) -> Iterator[str]:
-    """Attribute names read under `node`, leaving validators out: to check is not to use."""
+    """Yield the attribute names read under `node`; validation does not count as use."""
     if isinstance(node, FUNCTION) and _decorators(node) & {"field_validator", "model_validator"}:
         return
     if isinstance(node, ast.Attribute) and isinstance(node.ctx, ast.Load):
@@ -350,7 +350,7 @@ def _names_read(node: ast.AST) -> Iterator[str]:
 
 
 def unread_options(sources: Sequence[Source]) -> Iterator[str]:
-    """An option is read where its spec is known, and not wherever something has the same name."""
+    """Yield options that nothing reads; only modules with access to the spec are searched."""
     ancestors = _ancestors(sources)
     specs = [
         (source, cls) for source, cls in _classes(sources) if "StrictModel" in ancestors[cls.name]
@@ -365,28 +365,32 @@ def unread_options(sources: Sequence[Source]) -> Iterator[str]:
         for target in node.targets
         if isinstance(target, ast.Name)
     }
-    # Models have the design from their `Infrastructure`, and need not name its type.
+    # Models get the design from their `Infrastructure`, without naming its type.
     holders: dict[str, set[str]] = {"DesignSpec": {"design"}}
     for _, cls in specs:
         for name, node in _fields(cls):
-            held = ast.unparse(node.annotation)
-            for word in re.findall(r"\w+", aliases.get(held, held)):
+            annotation = ast.unparse(node.annotation)
+            for word in re.findall(r"\w+", aliases.get(annotation, annotation)):
                 holders.setdefault(word, set()).add(name)
     for source, cls in specs:
-        family = {cls.name, *(name for name, above in ancestors.items() if cls.name in above)}
-        ways = {way for name in family for way in holders.get(name, ())}
-        folder = source.path.rpartition("/")[0]
-        known = [p for p in read if p.startswith(folder) or words[p] & family or read[p] & ways]
-        found = {name for path in known for name in read[path]} | NO_EFFECT.get(cls.name, set())
+        family = {cls.name, *(name for name, bases in ancestors.items() if cls.name in bases)}
+        accessors = {accessor for name in family for accessor in holders.get(name, ())}
+        directory = source.path.rpartition("/")[0]
+        in_scope = [
+            p for p in read if p.startswith(directory) or words[p] & family or read[p] & accessors
+        ]
+        used_names = {name for path in in_scope for name in read[path]} | NO_EFFECT.get(
+            cls.name, set()
+        )
         for name, node in _fields(cls):
-            if name not in found and not _is_tag(node) and not source.path.startswith("sim/"):
+            if name not in used_names and not _is_tag(node) and not source.path.startswith("sim/"):
                 yield source.at(node, f"nothing reads the option {cls.name}.{name}")
 
 
 def left_overs(sources: Sequence[Source]) -> Iterator[str]:
     for source in sources:
         for line, match in source.matches(LEFT_OVER):
-            yield f"{source.path}:{line} {match[0]}: do it, or write it down as a limit"
+            yield f"{source.path}:{line} {match[0]}: finish it, or document the limitation"
 
 
 def issue_numbers(sources: Sequence[Source]) -> Iterator[str]:
@@ -405,14 +409,14 @@ def assert_clean(rule: Rule, sources: Sequence[Source]) -> None:
     assert not complaints, "\n" + "\n".join(complaints)
 
 
-@pytest.mark.parametrize("folder", [*PACKAGES, *TOOLS])
-def test_every_folder_is_read(folder: str) -> None:
-    """If this fails, the rules below look at nothing and pass for that reason."""
-    assert any(source.path.startswith(f"{folder}/") for source in repository())
+@pytest.mark.parametrize("directory", [*PACKAGES, *TOOLS])
+def test_every_directory_is_read(directory: str) -> None:
+    """If this fails, the rules below check no files and pass vacuously."""
+    assert any(source.path.startswith(f"{directory}/") for source in repository())
 
 
 def test_functions_fit_on_a_screen() -> None:
-    """If this fails, a function has grown beyond what can be read and tested as one thing."""
+    """If this fails, a function is too long to read and test as one unit."""
     assert_clean(long_functions, repository())
 
 
@@ -437,7 +441,7 @@ def test_public_things_are_documented() -> None:
 
 
 def test_tests_say_what_they_guard() -> None:
-    """If this fails, whoever breaks a test cannot tell what they broke, and may change the test."""
+    """If this fails, a test does not say which behaviour it protects."""
     assert_clean(unexplained_tests, repository(text=True))
 
 
@@ -447,11 +451,11 @@ def test_no_test_module_is_imported() -> None:
 
 
 def test_modules_are_named_after_what_is_in_them() -> None:
-    """If this fails, there is a drawer into which anything fits, and soon everything will be."""
+    """If this fails, a module has a catch-all name and will collect unrelated code."""
     assert_clean(banned_names, repository())
 
 
-def test_floats_bear_their_unit() -> None:
+def test_float_names_have_a_unit() -> None:
     """If this fails, seconds can be mistaken for milliseconds, or a rate for a probability."""
     assert_clean(floats_without_unit, repository())
 
@@ -477,9 +481,9 @@ DOC = '"""Why this module is here."""\n'
 SPEC = "class A(StrictModel):\n    quorum: int\n"
 
 BAD: list[tuple[Rule, str, str]] = [
-    (long_functions, "sim/a.py", "def f():\n" + "    x = 1\n" * LONGEST_FUNCTION),
-    (long_functions, "sim/a.py", "class A:\n  async def f():\n" + "    1\n" * LONGEST_FUNCTION),
-    (long_modules, "sim/a.py", "x = 1\n" * (LONGEST_MODULE + 1)),
+    (long_functions, "sim/a.py", "def f():\n" + "    x = 1\n" * MAX_FUNCTION_LINES),
+    (long_functions, "sim/a.py", "class A:\n  async def f():\n" + "    1\n" * MAX_FUNCTION_LINES),
+    (long_modules, "sim/a.py", "x = 1\n" * (MAX_MODULE_LINES + 1)),
     (stray_randomness, "sim/a.py", "import random"),
     (stray_randomness, "models/a.py", "from random import choice"),
     (stray_randomness, "models/a.py", "def f():\n    import numpy.random as r"),
@@ -527,8 +531,8 @@ OVERRIDE = (
 )
 
 GOOD: list[tuple[Rule, str, str]] = [
-    (long_functions, "sim/a.py", "def f():\n" + "    x = 1\n" * (LONGEST_FUNCTION - 1)),
-    (long_modules, "sim/a.py", "x = 1\n" * LONGEST_MODULE),
+    (long_functions, "sim/a.py", "def f():\n" + "    x = 1\n" * (MAX_FUNCTION_LINES - 1)),
+    (long_modules, "sim/a.py", "x = 1\n" * MAX_MODULE_LINES),
     (stray_randomness, RANDOM_MODULE, "import random\nx = np.random.Philox(1)"),
     (stray_randomness, "models/a.py", "from sengu.sim import x\nx = self.random.draw()"),
     (wall_clock, "experiments/a.py", "now = time.time()"),
@@ -553,27 +557,27 @@ GOOD: list[tuple[Rule, str, str]] = [
 
 
 @pytest.mark.parametrize(("rule", "path", "text"), BAD)
-def test_a_rule_bites_on_bad_source(rule: Rule, path: str, text: str) -> None:
-    """If this fails, a rule has stopped seeing what it was written to see."""
+def test_a_rule_rejects_bad_source(rule: Rule, path: str, text: str) -> None:
+    """If this fails, a rule no longer detects the violation that it was written for."""
     assert list(rule([Source(path, text)]))
 
 
 @pytest.mark.parametrize(("rule", "path", "text"), GOOD)
-def test_a_rule_leaves_good_source_alone(rule: Rule, path: str, text: str) -> None:
-    """If this fails, a rule forbids what the project allows, and people will work around it."""
+def test_a_rule_accepts_good_source(rule: Rule, path: str, text: str) -> None:
+    """If this fails, a rule rejects valid code, and contributors will work around it."""
     assert not list(rule([Source(path, text)]))
 
 
 def test_an_option_is_not_read_by_its_namesake() -> None:
-    """If this fails, an `interval` that nothing reads passes, as other systems have one too."""
+    """If this fails, an unread `interval` passes because another system has the same option."""
     spec, other = Source("models/a/spec.py", SPEC), Source("models/b/b.py", "b.quorum")
     assert list(unread_options([spec, other]))
     user = Source("experiments/simulation/world/a.py", "def f(a: A): return a.quorum")
     assert not list(unread_options([spec, other, user]))
 
 
-def test_every_rule_is_tried() -> None:
-    """If this fails, a rule was added whose bite nobody has seen."""
+def test_every_rule_is_tested() -> None:
+    """If this fails, a rule was added without a bad and a good snippet."""
     in_file = {
         rule
         for rule in globals().values()

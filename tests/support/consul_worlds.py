@@ -22,7 +22,7 @@ Role = Literal["master", "slave", "down", "hung"]
 
 
 class FakeRedis(Entity):
-    """A role that a test turns by hand."""
+    """A stand-in for Redis whose role the test sets."""
 
     role: Role = state("slave")
 
@@ -79,7 +79,7 @@ class ConsulWorld:
         self.cluster.bootstrap()
         self.history: list[tuple[int, tuple[str, ...]]] = [(0, self.listed())]
         if redis:
-            Watch(self.kernel, "test/listed", self.listed, self._note, initial=self.listed())
+            Watch(self.kernel, "test/listed", self.listed, self._record, initial=self.listed())
         self.kernel.settle()
 
     def _check(self, host: str, spec: CheckSpec | None) -> Check:
@@ -88,11 +88,11 @@ class ConsulWorld:
             host, "foo-redis", ("master",), spec or CheckSpec(name="redis"), lambda: redis.role
         )
 
-    def _note(self, listed: tuple[str, ...]) -> None:
+    def _record(self, listed: tuple[str, ...]) -> None:
         self.history.append((self.kernel.now, listed))
 
     def run(self, seconds: float) -> None:
-        """Go on for that long."""
+        """Advance the simulation by ``seconds``."""
         self.kernel.run_until(self.kernel.now + from_seconds(seconds))
 
     def isolate(self, host: str, by: int = 1) -> None:
@@ -106,18 +106,18 @@ class ConsulWorld:
             path.refusing += by
 
     def listed(self) -> tuple[str, ...]:
-        """Who is listed under the Redis name."""
+        """Return the hosts that are listed under the Redis service name."""
         return self.cluster.listed("foo-redis")
 
     def listed_s(self, since_ns: int) -> dict[tuple[str, ...], float]:
-        """Return for how many seconds each set of hosts has been listed since then."""
+        """Return the seconds for which each set of hosts has been listed since ``since_ns``."""
         seconds: dict[tuple[str, ...], float] = {}
         ends = [at for at, _ in self.history[1:]] + [self.kernel.now]
         for (start, listed), end in zip(self.history, ends, strict=True):
-            held_ns = max(0, end - max(start, since_ns))
-            seconds[listed] = seconds.get(listed, 0.0) + to_seconds(held_ns)
+            listed_ns = max(0, end - max(start, since_ns))
+            seconds[listed] = seconds.get(listed, 0.0) + to_seconds(listed_ns)
         return seconds
 
     def events(self, event: str) -> list[Record]:
-        """The trace's records of one kind, in order."""
+        """Return the trace records of one event, in order."""
         return [record for record in self.trace.records if record.event == event]

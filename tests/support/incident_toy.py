@@ -1,8 +1,8 @@
-"""A toy for incident mode: three faults, two states at rest, and a mean that is known.
+"""A toy model for incident mode, with three faults, two resting states and a known mean.
 
-The first two faults are repaired after an exponential time, the third after an hour. The third
-leaves the toy *worn*, the second makes it *whole* again. A second fault that strikes meanwhile does
-harm, and more the longer the repair still takes.
+The first two faults have exponential repair times, and the third takes an hour. The third leaves
+the toy *worn*, and the second makes it *whole* again. A second fault during a repair causes harm,
+which grows with the remaining repair time.
 """
 
 from __future__ import annotations
@@ -48,7 +48,7 @@ HARM_PER_S: Final = 0.1
 
 
 def value_of(state: str, start: Start, left_s: float) -> float:
-    """What an incident brings: ``left_s`` is how long the repair takes after the second fault."""
+    """Return an incident's harm; ``left_s`` is the repair time left at the second fault."""
     if start.second_fault == NO_FAULT:
         return 1.0 if state == "whole" else 4.0 * start.first_fault
     if start.first_fault == start.second_fault:
@@ -57,19 +57,18 @@ def value_of(state: str, start: Start, left_s: float) -> float:
 
 
 def state_after(state: str, first: int) -> str:
-    """The state in which an incident leaves the toy, by its first fault."""
+    """Return the state after an incident, given its first fault."""
     return {0: state, 1: "whole", 2: "worn"}[first]
 
 
 def toy_stream(
     number: int, mixture: Mixture, size: int = STREAM_SIZE, *, per_s: float = 0.0
 ) -> list[Cycle]:
-    """Incidents one after the other, chosen as a real stream's are.
+    """Return a sequence of incidents, sampled as in a real stream.
 
-    ``per_s``: what each second of a repair brings for which all users wait, and which takes FIX_S
-    on average.
+    ``per_s`` is the harm per second of a repair that blocks all users, whose mean is ``FIX_S``.
     """
-    found, before = [], "whole"
+    cycles, before = [], "whole"
     fixes = Kernel(seed=20261130, replication=number).stream("fix")
     for point in even_points(20261130, number)[:size]:
         start = mixture.in_state(before).sample(point)
@@ -80,16 +79,16 @@ def toy_stream(
         fix_s = -FIX_S * math.log(fixes.uniform())
         value = value_of(before, start, left_s) + per_s * fix_s
         after, awaited = state_after(before, start.first_fault), per_s * (fix_s - FIX_S)
-        found.append(Cycle(before, after, start, lasted_s, value, awaited, 20))
+        cycles.append(Cycle(before, after, start, lasted_s, value, awaited, 20))
         before = after
-    return found
+    return cycles
 
 
 def toy_study(number: int, per_s: float = 0.0) -> Estimate:
-    """What 32 streams say, in parts that learn from each other."""
+    """Return the estimate from 32 streams, sampled in adaptive batches."""
 
     def simulated(numbers: range, mixture: Mixture) -> list[list[Cycle]]:
-        return [toy_stream(32 * number + one, mixture, per_s=per_s) for one in numbers]
+        return [toy_stream(32 * number + index, mixture, per_s=per_s) for index in numbers]
 
     parts = Parts(TOY)
     parts.begin(32, simulated)
@@ -97,36 +96,41 @@ def toy_study(number: int, per_s: float = 0.0) -> Estimate:
 
 
 def toy_truth() -> float:
-    """The mean of a year, by following the chain fault by fault through small steps."""
+    """Return the exact annual mean, by stepping the Markov chain in small increments."""
     steps = 4000
     share = {"whole": 1.0, "worn": 0.0}
     total, per_step = 0.0, incidents_a_year() / steps
     for _ in range(steps):
         moved = {"whole": 0.0, "worn": 0.0}
-        for state, held in share.items():
-            for first, chance in enumerate(held * RATES_PER_S / RATE_PER_S):
-                total += per_step * chance * _mean_of(state, first)
-                moved[state_after(state, first)] += chance
+        for state, p_state in share.items():
+            for first, probability in enumerate(p_state * RATES_PER_S / RATE_PER_S):
+                total += per_step * probability * _mean_of(state, first)
+                moved[state_after(state, first)] += probability
         share = {
-            state: held * (1 - per_step) + moved[state] * per_step for state, held in share.items()
+            state: p_state * (1 - per_step) + moved[state] * per_step
+            for state, p_state in share.items()
         }
     return total
 
 
 def incidents_a_year() -> float:
-    """How many begin in a year, on average."""
+    """Return the expected number of incidents per year."""
     return YEAR_S / (1 / RATE_PER_S + REPAIR_S)
 
 
 def _mean_of(state: str, first: int) -> float:
-    """What an incident of this fault brings on average."""
+    """Return the mean harm of an incident that starts with this fault."""
     if first == 2:
-        joined = -math.expm1(-RATE_PER_S * REPAIR_S)
-        left_s = (REPAIR_S - joined / RATE_PER_S) / joined
+        p_overlap = -math.expm1(-RATE_PER_S * REPAIR_S)
+        left_s = (REPAIR_S - p_overlap / RATE_PER_S) / p_overlap
     else:
-        joined = RATE_PER_S / (RATE_PER_S + 1 / REPAIR_S)
-        # A repair that is still under way takes as long as ever, and so does the sooner of two.
+        p_overlap = RATE_PER_S / (RATE_PER_S + 1 / REPAIR_S)
+        # The exponential distribution is memoryless, so the remaining time has the same mean.
         left_s = REPAIR_S
-    alone = value_of(state, Start(first, 1.0, 0.0, NO_FAULT, 0.0), 0.0)
-    several = [value_of(state, Start(first, 1.0, 0.0, one, 0.0), left_s) for one in range(3)]
-    return (1 - joined) * alone + joined * float(RATES_PER_S / RATE_PER_S @ np.array(several))
+    single_harm = value_of(state, Start(first, 1.0, 0.0, NO_FAULT, 0.0), 0.0)
+    overlap_harms = [
+        value_of(state, Start(first, 1.0, 0.0, second, 0.0), left_s) for second in range(3)
+    ]
+    return (1 - p_overlap) * single_harm + p_overlap * float(
+        RATES_PER_S / RATE_PER_S @ np.array(overlap_harms)
+    )

@@ -1,4 +1,4 @@
-"""Small worlds with names: Consul, consul-template, dnsmasq and the resolver on hosts."""
+"""Small worlds for service discovery: Consul, consul-template, dnsmasq and the resolver."""
 
 from __future__ import annotations
 
@@ -28,23 +28,23 @@ EXTERNAL = {"foo-db-master": "db01", "foo-db-slave": "db02"}
 
 
 class FakeApplication(Entity):
-    """What a test has an application answer."""
+    """A stand-in for an application whose health the test sets."""
 
     health: Health = state("passing")
 
 
 class FakeRedis(Entity):
-    """A role that a test turns by hand."""
+    """A stand-in for Redis whose role the test sets."""
 
     role: Role = state("slave")
 
 
 class NamesWorld:
-    """Hosts with an agent each, the first ``servers`` of them servers, db01 and db02 beside them.
+    """Hosts with a Consul agent each, the first ``servers`` of them servers, plus db01 and db02.
 
-    ``services`` gives the hosts of each HTTP-checked service, ``redis`` those with a Redis under
-    the check of three conditions, the first of them the master. The hosts a, b, c... have the
-    addresses 192.0.2.11, .12, .13... in one /24; ``addresses`` overrides them.
+    ``services`` gives the hosts of each HTTP-checked service. ``redis`` gives the hosts that run
+    Redis under the three-condition check; the first is the master. The hosts a, b, c... have the
+    addresses 192.0.2.11, .12, .13... in one /24, unless ``addresses`` overrides them.
     """
 
     def __init__(
@@ -65,21 +65,21 @@ class NamesWorld:
     ) -> None:
         self.kernel = Kernel(engine=engine, seed=seed)
         self.trace = Trace()
-        everyone = (*hosts, "db01", "db02")
-        self.hosts = {name: Host(self.kernel, name, self.trace, fsync_ns) for name in everyone}
+        all_hosts = (*hosts, "db01", "db02")
+        self.hosts = {name: Host(self.kernel, name, self.trace, fsync_ns) for name in all_hosts}
         self.network = Network(
-            self.kernel, dict.fromkeys(everyone, "dc"), lambda *_: 250_000, lambda *_: Fixed(0.2)
+            self.kernel, dict.fromkeys(all_hosts, "dc"), lambda *_: 250_000, lambda *_: Fixed(0.2)
         )
         design = SimpleNamespace(
-            hosts={name: SimpleNamespace(boot=Fixed(boot_s)) for name in everyone}
+            hosts={name: SimpleNamespace(boot=Fixed(boot_s)) for name in all_hosts}
         )
         self.table = ProcessTable(self.kernel, design, self.hosts)  # type: ignore[arg-type]
         agents = {host: self.table.make("consul", host, Fixed(supervisor_s)) for host in hosts}
         self.spec = ConsulSpec(era=era, servers=tuple(hosts[:servers]), external_nodes=EXTERNAL)
         self.consul = ConsulCluster(self.kernel, self.trace, self.network, self.spec, agents)
         self.applications: dict[tuple[str, str], FakeApplication] = {}
-        for service, places in (services or {}).items():
-            for host in places:
+        for service, service_hosts in (services or {}).items():
+            for host in service_hosts:
                 self._register(service, host)
         self.redis = {host: self._check_redis(host) for host in redis}
         if redis:
@@ -87,16 +87,16 @@ class NamesWorld:
         for process in agents.values():
             process.start()
         self.consul.bootstrap()
-        given = dict(addresses or {})
-        for place, name in enumerate(hosts):
-            given.setdefault(name, f"192.0.2.{11 + place}/24")
+        host_addresses = dict(addresses or {})
+        for index, name in enumerate(hosts):
+            host_addresses.setdefault(name, f"192.0.2.{11 + index}/24")
         self.names: Names = build_names(
             self.kernel,
             spec_of(hosts, names or {}),
             self.hosts,
             self.table,
             self.consul,
-            lambda host: IPv4Interface(given[host]) if host in given else None,
+            lambda host: IPv4Interface(host_addresses[host]) if host in host_addresses else None,
         )
         self.kernel.settle()
         self.trace.records.clear()
@@ -114,7 +114,7 @@ class NamesWorld:
         return redis
 
     def run(self, seconds: float) -> None:
-        """Go on for that long."""
+        """Advance the simulation by ``seconds``."""
         self.kernel.run_until(self.kernel.now + from_seconds(seconds))
 
     def isolate(self, host: str, by: int = 1) -> None:
@@ -131,7 +131,7 @@ class NamesWorld:
         return {name for _, names in self.names.files[host].lines for name in names}
 
     def events(self, event: str, entity: str = "") -> list[Record]:
-        """The trace's records of one kind, in order."""
+        """Return the trace records of one event, in order."""
         return [
             record
             for record in self.trace.records
@@ -151,8 +151,8 @@ class NamesWorld:
         return history
 
 
-def spec_of(hosts: Sequence[str], given: Mapping[str, object]) -> NamesSpec:
-    """Return a spec as a file would give it, by default with bare programs of the talk's time."""
+def spec_of(hosts: Sequence[str], overrides: Mapping[str, object]) -> NamesSpec:
+    """Return a spec as if parsed from a file; by default, unsupervised programs as in the talk."""
     programs = {"dnsmasq": {"init": "bare"}, "consul-template": {"version": "0.10"}}
-    blocks = {"hosts": list(hosts), **programs, **given}
+    blocks = {"hosts": list(hosts), **programs, **overrides}
     return NamesSpec.model_validate_json(json.dumps(blocks))

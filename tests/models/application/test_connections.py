@@ -1,4 +1,4 @@
-"""Connections are read where people write them down: whose they are, and what is set."""
+"""Reading database connections from application configuration: the client and its options."""
 
 from __future__ import annotations
 
@@ -182,17 +182,17 @@ def read(text: str, name: str) -> list[Connection]:
 
 
 @pytest.mark.parametrize("case", CASES)
-def test_who_connects_and_what_is_set(case: str) -> None:
+def test_the_client_and_its_options_are_recognised(case: str) -> None:
     """An application would be judged by the defaults of another client, or by none."""
-    name, text, who, hosts, values = CASES[case]
-    (one,) = read(text, name)
-    assert (one.name, one.hosts) == (who, hosts)
-    assert {key: value for key, (value, _) in one.values.items()} == values
+    name, text, client, hosts, values = CASES[case]
+    (connection,) = read(text, name)
+    assert (connection.name, connection.hosts) == (client, hosts)
+    assert {key: value for key, (value, _) in connection.values.items()} == values
 
 
 @pytest.mark.parametrize("case", CASES)
-def test_no_password_is_kept(case: str) -> None:
-    """It would be in a finding or in a design, which people send around."""
+def test_no_password_is_stored(case: str) -> None:
+    """The password would appear in a finding or a design, which users share."""
     name, text, *_ = CASES[case]
     assert SECRET not in repr(read(text, name))
 
@@ -207,8 +207,8 @@ def test_no_password_is_kept(case: str) -> None:
         "jdbc:mysql://db1/shop?user=a&password=a@hunter2",
     ],
 )
-def test_a_password_with_signs_is_no_host(url: str) -> None:
-    """People paste passwords into URLs without escaping them."""
+def test_an_unescaped_password_is_not_read_as_a_host(url: str) -> None:
+    """Passwords that are pasted into URLs unescaped would leak as host names."""
     assert SECRET not in repr(parse_configs(f"DATABASE_URL={url}", "x.env"))
 
 
@@ -220,28 +220,28 @@ def test_a_password_with_signs_is_no_host(url: str) -> None:
         "primary_conninfo = 'host=db1 port=5432 user=replicator'",
     ],
 )
-def test_some_urls_serve_no_user(line: str) -> None:
+def test_monitoring_and_replication_urls_are_ignored(line: str) -> None:
     """A monitor that hangs would be reported as an outage."""
     assert not read(f"OTHER=redis://r1/0\n{line}", "x.env")[1:]
 
 
 def stores(**files: str) -> dict[str, StoreUseSpec]:
-    """What the design of these files says of the application's stores."""
+    """Return the application's stores in the design drafted from these files."""
     configs = [config for name, text in files.items() for config in parse_configs(text, name)]
     return sengu.parse_design(drafted(Deployment(configs))).spec.applications["app"].stores
 
 
 def test_a_design_has_the_client_and_its_values() -> None:
-    """`sengu faults` would show an application that comes back at once."""
-    found = stores(settings=DJANGO)["postgresql"]
-    assert (found.client, found.resolver) == ("django", "hosts")
-    assert (found.connect_timeout, found.max_lifetime) == (5_000_000_000, 300_000_000_000)
+    """`sengu faults` would show an application that reconnects immediately."""
+    store = stores(settings=DJANGO)["postgresql"]
+    assert (store.client, store.resolver) == ("django", "hosts")
+    assert (store.connect_timeout, store.max_lifetime) == (5_000_000_000, 300_000_000_000)
     forever = stores(db='create_engine("postgresql://a,b/shop", pool_recycle=-1)')["postgresql"]
     assert (forever.client, forever.resolver, forever.max_lifetime) == ("sqlalchemy", "fixed", None)
 
 
 def test_a_pooler_is_the_client_if_it_may_lose_the_server() -> None:
-    """A pooler beside each server would be taken for the one that applications wait for."""
+    """A pooler on each database host would be taken for the client that waits for the server."""
     pooler = "[databases]\n* = host={}\n[pgbouncer]\nserver_lifetime = 60\n"
     url = "URL=postgresql+psycopg://pooler/shop"
     assert stores(pooler=pooler.format("db1"), url=url)["postgresql"].client == "pgbouncer"
@@ -250,12 +250,12 @@ def test_a_pooler_is_the_client_if_it_may_lose_the_server() -> None:
 
 @pytest.mark.parametrize("client", ["psycopg", "sqlalchemy", "node-postgres", "pgx", "npgsql"])
 def test_the_time_is_that_of_the_simulated_client(client: str) -> None:
-    """A finding would tell another time than `sengu faults` and the page about clients."""
+    """A finding would report a different time from `sengu faults` and the page on clients."""
     (config,) = read_by(parse_configs("URL=postgres://db1/shop", "x.env"), [client])
-    (one,) = connections(Deployment([config]))
+    (connection,) = connections(Deployment([config]))
     one_worker = Case("", "", "silent", "one", 0.5).request_options
     simulated_s = back_s("silent", {"client": client, **one_worker}, 3 * 3600.0)
-    assert one.hangs_s == pytest.approx(simulated_s, rel=0.1)
+    assert connection.hangs_s == pytest.approx(simulated_s, rel=0.1)
 
 
 @pytest.mark.parametrize(
@@ -271,15 +271,15 @@ def test_the_time_is_that_of_the_simulated_client(client: str) -> None:
     ],
 )
 def test_an_option_counts_only_for_its_client(url: str, client: str, waits: bool) -> None:
-    """Nothing would be found, and the application would hang for 15 min."""
+    """No problem would be reported, although the application would hang for 15 min."""
     (config,) = read_by(parse_configs(f"URL={url}", "x.env"), [client])
-    (one,) = connections(Deployment([config]))
-    assert one.waits is waits
+    (connection,) = connections(Deployment([config]))
+    assert connection.waits is waits
 
 
 @pytest.mark.parametrize("word", ["host=", "postgres://", "a@", "${a:", "maxLifetime=1 "])
-def test_a_long_line_takes_no_long_time(word: str) -> None:
-    """A file with packed data in one line would never be answered."""
-    begun_s = time.perf_counter()
+def test_a_long_line_is_parsed_quickly(word: str) -> None:
+    """Parsing would hang on a file with packed data in one line."""
+    started_s = time.perf_counter()
     parse_configs(f"URL=postgres://db1/shop {word * 20_000}", "x.env")
-    assert time.perf_counter() - begun_s < 4
+    assert time.perf_counter() - started_s < 4
