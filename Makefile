@@ -54,7 +54,7 @@ test: lint ## lint, and all tests but the slow ones; CI runs it on every merge (
 slow: .venv/.dev ## the slow tests; CI runs them every night (under an hour)
 	$(BIN)/pytest -m slow --durations=25
 
-coverage: .venv/.dev ## branch coverage, written to htmlcov/; of a part: TESTS=tests/sim
+coverage: .venv/.dev ## branch coverage, written to htmlcov/; for a subset: TESTS=tests/sim
 	$(BIN)/coverage erase
 	$(BIN)/coverage run -m pytest -m "not slow" $(TESTS)
 	$(BIN)/coverage combine -q
@@ -72,7 +72,7 @@ BENCHMARKS := speed scaling size memory reading decisions answers
 bench: .venv/.dev ## speed on this machine (an hour); one benchmark: BENCHMARKS=speed
 	@for name in $(BENCHMARKS); do $(BIN)/python -m tests.benchmarks.$$name || exit; done
 
-bench-peers: .venv-peers/.installed ## the same question to sengu and to other simulators
+bench-peers: .venv-peers/.installed ## the same problem in sengu and in other simulators
 	@.venv-peers/bin/python -m tests.benchmarks.peers.table
 
 docs: .venv/.dev ## regenerate the reference; pages with simulated results: PAGES="readme tutorial"
@@ -99,7 +99,7 @@ clean: ## remove .venv, caches and output
 	@$(BIN)/pip install -q --no-compile -c constraints.txt -e ".[dev]"
 	@touch $@
 
-# The other simulators have their own dependencies, and so their own environment.
+# The other simulators have their own dependencies, so they get a separate environment.
 .venv-peers/.installed: pyproject.toml tests/benchmarks/peers/requirements.txt
 	$(PYTHON) -m venv .venv-peers
 	.venv-peers/bin/pip install -q -e . -r tests/benchmarks/peers/requirements.txt

@@ -3,7 +3,7 @@ description: >-
   The system of the talk with one of each part: Redis with Sentinel, MySQL with mysqlfailover,
   Consul, and three API servers that the web servers find in their hosts files.
 # It is deck-full without its second Redis, and with the three backends of slide 87. That design
-# says which values the talk states, and which are assumed.
+# documents which values come from the talk and which are assumed.
 hosts:
   web01: {site: east, boot: 2min}
   web02: {site: west, boot: 2min}
@@ -84,7 +84,7 @@ applications:
       api: {resolver: system, request-rate: 40/s}
     restart: 30s
   api:
-    # Not in the order of their names, so that `order: as-listed` differs from `by-name`.
+    # Not in alphabetical order, so that `order: as-listed` differs from `by-name`.
     instances: {api3: api03, api2: api02, api1: api01}
     traffic: internal
     capacity: 100/s

@@ -1,30 +1,30 @@
-"""sengu from Python: designs, studies, trials and incidents, as objects that show themselves.
+"""The Python API of sengu: designs, studies, trials and incidents, with rich display in Jupyter.
 
 This is the whole public interface; `docs/python.md` explains it. Everything else may change.
 
-design, profile         load a shipped one by name, or a YAML file
+design, profile         load a built-in one by name, or a YAML file
 parse_design, parse_profile   the same from text
-designs, profiles       the names of the shipped ones
+designs, profiles       list the built-in names
 run, compare, sweep     simulate years of designs; return Results or a Comparison
-incident_mode           the mean of a rare metric, one incident at a time; returns IncidentMeans
+incident_mode           a rare metric's mean, by importance sampling; returns IncidentMeans
 splitting               the same by multilevel splitting; returns SplitMeans
 review                  write a page for a design review
 open_study              the Results of a study saved on disk
 resume                  continue an interrupted study
-sensitivity             which value matters most; returns Sensitivity
-inject                  faults at stated times; returns Trials
-faults                  what happens when each part of a design fails; returns Faults
-improve                 what to change in a design, and what is worth it; returns Improvements
-tune                    which timeouts to set; returns Tuning
+sensitivity             rank parameters by their effect; returns Sensitivity
+inject                  inject faults at given times; returns Trials
+faults                  the effect of each single fault on a design; returns Faults
+improve                 propose and rank changes to a design; returns Improvements
+tune                    recommend timeouts; returns Tuning
 learn                   fit a Profile to your outage history: exports, lists, logs
 explain                 root cause of a real outage, from its logs; returns Explanation
 board                   an interactive web page for a design, until Ctrl-C; returns Board
-plan                    reboots and upgrades, in the order that costs users least; returns Plan
-check                   what is wrong with configuration files, such as sentinel.conf; Findings
-draft                   a design from such files, as YAML to edit
-replay, shrink          an incident of a study, second by second; the fewest faults that it needs
+plan                    order reboots and upgrades for the least downtime; returns Plan
+check                   lint configuration files, such as sentinel.conf; returns Findings
+draft                   build an editable YAML design from such files
+replay, shrink          replay an incident of a study; reduce it to a minimal set of faults
 
-Names are looked up when they are first used, so that importing sengu costs nothing.
+Names are imported on first use, so `import sengu` is fast.
 """
 
 from __future__ import annotations
@@ -44,7 +44,7 @@ _MODULES: Final = {
     if isinstance(statement, ast.ImportFrom) and statement.module
     for alias in statement.names
 }
-"""The module of each public name. The stub is the one list, for type checkers and at run time."""
+"""The module of each public name. The stub lists them for type checkers and for run time."""
 
 __all__ = sorted([*_MODULES, "__version__"])  # noqa: PLE0605
 
