@@ -89,7 +89,7 @@ VALIDATIONS: Final[dict[str, Validation]] = {
     ),
     "consul": Validation(
         "Consul, consul-template and dnsmasq against a measured cluster",
-        lambda given: validate_consul(given.trials or CONSUL_TRIALS),
+        lambda settings: validate_consul(settings.trials or CONSUL_TRIALS),
         reads=("trials",),
     ),
     "clients": Validation(

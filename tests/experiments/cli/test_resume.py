@@ -164,7 +164,10 @@ def test_ctrl_c_reaches_no_worker_of_dask(tmp_path: Path, in_terminal: Start) ->
     os.killpg(process.pid, signal.SIGINT)
     _, errors = process.communicate(timeout=TIMEOUT_S)
     saved = count_saved_runs(out)
-    expected = f"sengu: interrupted; {saved} runs are saved, and `sengu resume {out}` continues the study\n"
+    expected = (
+        f"sengu: interrupted; {saved} runs are saved, "
+        f"and `sengu resume {out}` continues the study\n"
+    )
     # On a slow disk, Dask may print a warning first.
     assert process.returncode == 130 and errors.endswith(expected) and saved > 0
     assert "Traceback" not in errors
