@@ -108,8 +108,7 @@ def plot_timeline(
         grow: enlarge the figure if the lanes need it.
         shorten: shorten long intervals without events if they would hide the first outage.
 
-    Raises:
-        NotDrawable: if there are no intervals, or a mark is on a lane without any.
+    Raises NotDrawable if there are no intervals, or a mark is on a lane without any.
     """
     if intervals.empty:
         raise NotDrawable("no intervals to draw")
@@ -137,17 +136,10 @@ def plot_timeline(
         set_heading(ax, title, subtitle)
         left_out = intervals["lane"].nunique() - len(lanes)
         omitted = f"{pluralise(left_out, 'more row')} not shown. " * (left_out > 0)
-        set_footnote(
-            ax, omitted + "Log events are labelled where there is room." * (not marks.empty)
-        )
+        crowded = "Log events are labelled where there is room." * (not marks.empty)
+        set_footnote(ax, omitted + crowded)
         if grow:
-            ensure_height(
-                ax,
-                _LINE_EMS
-                * (
-                    _count_harm_lanes(lanes) + sum(_LANE_LINES + bool(lane.marks) for lane in lanes)
-                ),
-            )
+            ensure_height(ax, _height_ems(lanes))
         apply_layout(ax)
         ax.set_yticks(_draw_lanes(ax, lanes, unit_s), names)
     return ax
@@ -211,6 +203,11 @@ def _draw_lanes(ax: Axes, lanes: Sequence[_Lane], unit_s: float) -> list[float]:
         _draw_marks(ax, own, middles[-1] - thickness / 2)
         y += above + lane_lines + (lane.kind in HARM_KINDS)
     return middles
+
+
+def _height_ems(lanes: Sequence[_Lane]) -> float:
+    lines = sum(_LANE_LINES + bool(lane.marks) for lane in lanes)
+    return _LINE_EMS * (_count_harm_lanes(lanes) + lines)
 
 
 def _count_harm_lanes(lanes: Sequence[_Lane]) -> int:

@@ -224,6 +224,18 @@ def _describe_unclassified(users: _ClassifiedOutages) -> Iterator[str]:
         )
 
 
+def _describe_unexplained(
+    users: _ClassifiedOutages, expected: Mapping[str, float], design: str
+) -> Iterator[str]:
+    """Yield a warning if recorded outages have causes that the design survives."""
+    unexplained = (group for cause, group in users.known.items() if cause not in expected)
+    if descriptions := [outage.what for group in unexplained for outage in group]:
+        yield (
+            f"In {design}, {quote_some(descriptions)} alone would cause no outage: "
+            "does the design match your system?"
+        )
+
+
 def _calibrate_to_design(
     users: _ClassifiedOutages,
     causes: CauseClassifier,
@@ -245,14 +257,7 @@ def _calibrate_to_design(
     base_rate = sum(expected.values()) / time.years
     summary = [f"Outages of {known.design} with the rates of {known.base}: {base_rate:.2g} a year."]
     observed = {cause: len(group) for cause, group in users.known.items()}
-    if unexplained := [cause for cause in observed if cause not in expected]:
-        examples = quote_some(
-            [outage.what for cause in unexplained for outage in users.known[cause]]
-        )
-        summary.append(
-            f"In {known.design}, {examples} alone would cause no outage: "
-            "does the design match your system?"
-        )
+    summary += _describe_unexplained(users, expected, known.design)
     summary += _describe_missed_failovers(users, effects, known.design)
     share = apportion_unclassified(observed, expected, len(users.unclassified))
     lasts = {
@@ -273,18 +278,12 @@ def _calibrate_to_design(
                 effect, outages_per_round.get(cause, 0.0), time, known.design
             )
             if cause in observed:
-                yield (
-                    cause,
-                    estimate_observed(fault, observed[cause], exposure, lasts[cause], share.known),
-                )
+                count = observed[cause]
+                yield cause, estimate_observed(fault, count, exposure, lasts[cause], share.known)
             else:
                 factor = share.never * initial[cause] / outages_per_round[cause]
-                yield (
-                    cause,
-                    estimate_unobserved(
-                        fault, exposure, factor, len(users.unclassified), known.base
-                    ),
-                )
+                count = len(users.unclassified)
+                yield cause, estimate_unobserved(fault, exposure, factor, count, known.base)
 
     profile = known.profile.model_copy(
         update={"faults": causes.faults | dict(estimate_rates(initial))}

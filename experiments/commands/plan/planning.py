@@ -71,11 +71,9 @@ def build_plan(
     work = _define_work(design, upgrade, targets)
     work = work._replace(leader=_assume_consul_leader(design, work, leader))
     number, first = read_integer("trials", trials, 1, 10_000), read_integer("seed", seed)
-    with show_progress(number * (1 + len(WITH_CARE))) as progress:
-        finished = progress.make_counter(number * (1 + len(WITH_CARE)))
-        careless, best = search_strategies(
-            design, work, trials=number, seed=first, finished=finished
-        )
+    with show_progress(0) as progress:
+        counter = progress.make_counter(number * (1 + len(WITH_CARE)))
+        naive, best = search_strategies(design, work, trials=number, seed=first, finished=counter)
     away = dict.fromkeys(target.partition("@")[2] or target for target in work.targets)
     plan_notes = PlanNotes(
         title=paths[0].resolve().name if len(paths) == 1 and paths[0].is_dir() else current.name,
@@ -98,9 +96,7 @@ def build_plan(
             *(design.provenance.doubts if design.provenance else ()),
         ),
     )
-    return Plan(
-        current, careless, best, dict(find_second_failures(design, away)), names, plan_notes
-    )
+    return Plan(current, naive, best, dict(find_second_failures(design, away)), names, plan_notes)
 
 
 def _place_current_masters(

@@ -62,8 +62,7 @@ def plot(
     * `waterfall`: downtime by stage or by cause
     * `timeline`: one incident, second by second; by default the worst
     * `tornado`: the effect of each parameter; needs a sensitivity study
-    * `curve`: a metric against a parameter of a sweep, with intervals
-    * `heat`: a metric over two parameters of a sweep
+    * `curve`, `heat`: a metric against one or two parameters of a sweep
     * `pareto`: downtime against split brain, with the number of hosts
     * `paired`: one design against another, year by year
     * `convergence`: the running mean as years are added
@@ -80,13 +79,11 @@ def plot(
         size: slide, document (160 mm wide, with a small font), or a size such as 120x80mm.
         designs: draw only this design.
         profile: draw only this profile.
-        by: for waterfall, stage or cause. For curve, the parameter on the x-axis; by default the
-            first, with a line for each value of the others.
-        metric: downtime, split-brain or writes-lost. For heat also worst-year,
-            false-failovers, missed-failovers, needless-failovers and pages; for convergence also
-            availability and recovery-debt. For curve those of heat, split-brain-risk,
-            true-failovers, detection-time, busiest-share, peak-load, overload, or any number of
-            the sweep's JSON; two, separated by a comma, are drawn in two panels.
+        by: for waterfall, stage or cause. For curve, the parameter on the x-axis.
+        metric: downtime, split-brain or writes-lost. For heat also worst-year, false-failovers,
+            missed-failovers, needless-failovers, pages; for convergence also availability,
+            recovery-debt. For curve those of heat, split-brain-risk, true-failovers,
+            detection-time, busiest-share, peak-load, overload, or a JSON number; A,B draws two.
         rows: for timeline, the maximum number of rows. Default: 8.
         title: replace the generated title.
         xlabel: replace the label of the x-axis.
@@ -96,8 +93,7 @@ def plot(
     from sengu.experiments.commands.plot.answer import plot_study
     from sengu.experiments.figures.stored_study import Choice
 
-    threshold_s = read_long_split_brain(long_split_brain)
     rows = None if rows is None else read_integer("rows", rows, 1, 1000)
-    labels = title, xlabel, tuple(ylabel)
-    choice = Choice(tuple(designs), profile, by, metric, incident, threshold_s, rows, *labels)
+    display = read_long_split_brain(long_split_brain), rows, title, xlabel, tuple(ylabel)
+    choice = Choice(tuple(designs), profile, by, metric, incident, *display)
     return plot_study(kind, directory, choice, size, [*map(Path, out or [f"{kind}.png"])])

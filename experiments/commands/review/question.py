@@ -89,7 +89,6 @@ def review(
         host_costs: the cost of a host a year, such as ``1200`` or ``1200 EUR``.
         minute_costs: the cost of a minute of downtime.
     """
-    from sengu.experiments.api.arguments import ArgumentError
     from sengu.experiments.api.design_input import choose_profile_name
     from sengu.experiments.api.prices import read_prices
     from sengu.experiments.api.studies import build_execution
@@ -98,9 +97,7 @@ def review(
     from sengu.experiments.commands.review.review import run_review
     from sengu.experiments.commands.run.promises import asked_of
 
-    if (suffix := Path(out).suffix.lower()) in _OTHER_FORMATS:
-        hint = ", and print it from a browser" * (suffix == ".pdf")
-        raise ArgumentError("out", f"{out}: the review is a web page; name an .html file{hint}")
+    _require_html(Path(out))
     if profile is None:
         profile = choose_profile_name(designs, settings)
     slo, execution = asked_of(promise, at_most), build_execution(workers, dask, max_time)
@@ -110,3 +107,12 @@ def review(
     options["long_split_brain"] = long_split_brain
     plan = page_plan(designs, profile, incidents=incidents, varied=sensitivity, **options)
     return write_page(run_review(plan, execution, study, force=force), Path(out))
+
+
+def _require_html(out: Path) -> None:
+    """Raise ArgumentError if the suffix promises another format."""
+    from sengu.experiments.api.arguments import ArgumentError
+
+    if (suffix := out.suffix.lower()) in _OTHER_FORMATS:
+        hint = ", and print it from a browser" * (suffix == ".pdf")
+        raise ArgumentError("out", f"{out}: the review is a web page; name an .html file{hint}")
