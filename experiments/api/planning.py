@@ -41,23 +41,23 @@ if TYPE_CHECKING:
 USUAL_YEARS: Final = 100
 MOST_YEARS: Final = 10_000_000
 MOST_YEARS_OF_PRECISION: Final = 100_000
-"""Where a study gives up that ends by precision, unless said otherwise."""
+"""The default limit for a study with a precision target."""
 
 MOST_YEARS_TO_DECIDE: Final = 10_000
-"""Where a comparison gives up that is to decide something."""
+"""The default limit for a study with ``decide``."""
 
 Note = Callable[[str], object]
-"""Called with a remark: something that can be run and is perhaps not meant."""
+"""Called with each warning about input that is valid but probably unintended."""
 
 
 class AdvancedOptions(NamedTuple):
     """Advanced options of a study, hidden from ``--help``.
 
     Attributes:
-        engine: naive and audit give the same numbers slowly, to check sengu itself.
-        on_error: if a run fails: record it and go on, or end the study.
-        chunk_runs: how many runs a process does at a time; None: about a second's work.
-        only_years: single incidents never take the place of more years.
+        engine: "naive" and "audit" give the same results slowly, to check sengu itself.
+        on_error: whether a failed run is recorded or aborts the study.
+        chunk_runs: the runs per unit of work; by default about a second of CPU time.
+        only_years: never switch to incident mode instead of simulating more years.
     """
 
     engine: Engine = "fast"
@@ -66,8 +66,8 @@ class AdvancedOptions(NamedTuple):
     only_years: bool = False
 
 
-_USUAL: Final = AdvancedOptions()
-ADVANCED_OPTIONS: Final = ContextVar("ways", default=_USUAL)
+_DEFAULT_OPTIONS: Final = AdvancedOptions()
+ADVANCED_OPTIONS: Final = ContextVar("ways", default=_DEFAULT_OPTIONS)
 
 
 class FaultRefused(SpecError, ValueError):
@@ -92,47 +92,49 @@ def build_study(
 ) -> Study:
     """Build the study of every design under every profile.
 
-    ``settings`` are values changed in all of them, as after ``--set``; ``note`` is told what may
-    not be meant. The other arguments are those of :func:`sengu.run` and :func:`sengu.compare`;
-    without ``years`` and ``max_years`` there are as many as are usual.
+    ``settings`` are ``--set`` overrides for all of them, and ``note`` is called with warnings. The
+    other arguments are those of :func:`sengu.run` and :func:`sengu.compare`; ``years`` and
+    ``max_years`` take their defaults if None.
 
-    Raises SpecError for a design or a profile that does not exist or is not sound, ArgumentError
-    for any other argument that cannot be used.
+    Raises SpecError for a missing or invalid design or profile, and ArgumentError for any other
+    invalid argument.
     """
     if years is None:
         years = USUAL_YEARS if decide is None else LEAST_YEARS
     if max_years is None:
         max_years = MOST_YEARS_OF_PRECISION if decide is None else MOST_YEARS_TO_DECIDE
-    most, ways = read_integer("years", years, 1, MOST_YEARS), ADVANCED_OPTIONS.get()
-    asked: Goal | None = None
+    replications, options = read_integer("years", years, 1, MOST_YEARS), ADVANCED_OPTIONS.get()
+    goal: Goal | None = None
     if precision is not None:
-        asked = _read_precision(precision, metrics, years)
+        goal = _read_precision(precision, metrics, years)
     if decide is not None:
         if precision is not None:
             raise make_conflict_error("precision", "decide")
-        asked = _read_decision(decide, worth, years)
+        goal = _read_decision(decide, worth, years)
         if len(as_list(designs)) < 2:
-            raise ArgumentError("decide", "needs two designs or more: it says which one is better")
-    if asked is not None:
-        most = read_integer("max_years", max_years, years, MOST_YEARS)
-    first, horizon_ns = read_integer("seed", seed), read_duration("horizon", horizon)
+            raise ArgumentError("decide", "needs at least two designs to compare")
+    if goal is not None:
+        replications = read_integer("max_years", max_years, years, MOST_YEARS)
+    root_seed, horizon_ns = read_integer("seed", seed), read_duration("horizon", horizon)
     for_design, for_profile = split_overrides(settings)
     loaded = [Design.of(design, for_design).require_service() for design in as_list(designs)]
-    under = [_load_profile(profile, for_profile) for profile in as_list(profiles)]
+    loaded_profiles = [_load_profile(profile, for_profile) for profile in as_list(profiles)]
     _require_names("designs", [design.name for design in loaded])
-    _require_names("profiles", [profile.name for profile in under])
+    _require_names("profiles", [profile.name for profile in loaded_profiles])
     specs = [design.spec for design in loaded]
     points = tuple(
-        _build_point(design, profile, specs, note) for profile in under for design in loaded
+        _build_point(design, profile, specs, note)
+        for profile in loaded_profiles
+        for design in loaded
     )
-    if asked is not None:
-        # An incident begins at rest, as a year does; what months bring is another question. Nobody
-        # knows when a user's script is at rest.
-        known = not any(design.spec.scripts for design in loaded)
-        by_year = horizon_ns == YEAR_NS and ways.engine == "fast"
-        asked = replace(asked, incidents=known and by_year and not ways.only_years)
+    if goal is not None:
+        # Incident mode estimates annual means from states at rest. It does not apply to other
+        # horizons, or to user scripts, for which rest cannot be detected.
+        can_detect_rest = not any(design.spec.scripts for design in loaded)
+        by_year = horizon_ns == YEAR_NS and options.engine == "fast"
+        goal = replace(goal, incidents=can_detect_rest and by_year and not options.only_years)
     life_runs = 1 if fresh_start or horizon_ns != YEAR_NS else SERVICE_LIFE_YEARS
-    return Study(points, most, first, horizon_ns, ways.engine, asked, life_runs)
+    return Study(points, replications, root_seed, horizon_ns, options.engine, goal, life_runs)
 
 
 def build_varied_study(
@@ -182,7 +184,9 @@ def read_variations(vary: Varied, name: str = "vary") -> list[Variation]:
             raise ArgumentError(name, str(error)) from None
     for path in vary:
         if "=" in path:
-            raise ArgumentError(name, f"'{path[:60]}': a path has no '='; its values stand apart")
+            raise ArgumentError(
+                name, f"'{path[:60]}': a path cannot contain '='; pass values separately"
+            )
     return [
         Variation(path, tuple(format_yaml_value(value) for value in as_list(values)))
         for path, values in vary.items()
@@ -202,8 +206,8 @@ def _read_precision(error_share: float, metrics: Sequence[str], years: int) -> P
 
 def _read_decision(metric: str, worth: float, years: int) -> Decision:
     if metric not in DECIDABLE:
-        known = ", ".join(DECIDABLE)
-        raise ArgumentError("decide", f"expected one of {known}; got '{str(metric)[:60]}'")
+        choices = ", ".join(DECIDABLE)
+        raise ArgumentError("decide", f"expected one of {choices}; got '{str(metric)[:60]}'")
     try:
         return Decision(metric, worth, max(years, LEAST_YEARS))
     except ValueError as error:
@@ -220,26 +224,26 @@ def _load_profile(source: ProfileLike, settings: Sequence[str]) -> Profile:
 def _require_names(kind: str, names: Sequence[str]) -> None:
     """Raise ArgumentError if there is no name, or a duplicate."""
     if not names:
-        raise ArgumentError(kind, "there are none")
+        raise ArgumentError(kind, "at least one is required")
     for name in names:
         if names.count(name) > 1:
-            told = f"two {kind} are called '{name}'; results could not distinguish them"
-            raise ArgumentError("", told)
+            message = f"two {kind} are called '{name}'; results could not distinguish them"
+            raise ArgumentError("", message)
 
 
 def _build_point(
     design: Design, profile: Profile, all_designs: Sequence[DesignSpec], note: Note
 ) -> StudyPoint:
-    """Build a study point, and its world once, so that errors show before a thousand runs."""
+    """Build a study point, and build its world once so that errors surface early."""
     fitted = fit_profile(profile.spec, design.spec, all_designs)
     point = StudyPoint(design.name, design.spec, profile.name, fitted, design.written)
     try:
         world = build_world(design.spec, fitted, Kernel(), traced=False)
     except ValueError as error:
         for cause in sorted(fitted.faults):
-            if _cannot_strike(point, cause):
-                told = f"fault '{cause}': {error} (in the design {design.name})"
-                place = with_profile_prefix(profile.error_at(("faults", cause, "on"), told))
+            if _is_inapplicable(point, cause):
+                message = f"fault '{cause}': {error} (in the design {design.name})"
+                place = with_profile_prefix(profile.error_at(("faults", cause, "on"), message))
                 raise FaultRefused(place.file, place.line, place.column, place.message) from None
         raise ArgumentError("", f"{design.name} under {profile.name}: {error}") from None
     for text in design.spec.stated:
@@ -247,12 +251,12 @@ def _build_point(
     operator, people = design.spec.operator, profile.spec.people
     if operator is not None and operator.promote_by_hand and people is None:
         note(
-            f"{profile.name} has no people: nobody promotes a replica of "
+            f"{profile.name} has no people block, so no operator promotes a replica of "
             f"{', '.join(operator.promote_by_hand)} in {design.name}"
         )
     for cause, names in killed_for_good(design.spec, fitted, world.processes).items():
-        called = people is not None and (operator is None or operator.on_call)
-        ends = "its host boots" + " or users are down and somebody comes" * called
+        is_on_call = people is not None and (operator is None or operator.on_call)
+        ends = "its host boots" + " or an outage pages an operator" * is_on_call
         killed = f"in {design.name}, {cause} kills {', '.join(names)}"
         note(f"{killed}, and no restart is set: each stays dead until {ends}")
     for system in never_killed(design.spec, fitted):
@@ -262,8 +266,8 @@ def _build_point(
     return point
 
 
-def _cannot_strike(point: StudyPoint, cause: str) -> bool:
-    """Whether the design cannot be built under this fault alone, though it can without any."""
+def _is_inapplicable(point: StudyPoint, cause: str) -> bool:
+    """Return whether this fault alone prevents the design's world from being built."""
     alone = point.profile.model_copy(update={"faults": {cause: point.profile.faults[cause]}})
     without = point.profile.model_copy(update={"faults": {}})
     try:

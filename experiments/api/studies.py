@@ -37,18 +37,18 @@ from sengu.models.base.spec.remarks import user_stacklevel, warn_once
 from sengu.sim.clock import to_seconds
 
 _INTERRUPTED: Final[list[Scratch]] = []
-"""Where the study is that was interrupted last, if nobody had named a directory for it."""
+"""The temporary directory of the last interrupted study that had no ``out``."""
 
 
 def build_execution(
     workers: int, dask: str | None = None, max_time: str | None = None
 ) -> Execution:
     """Build the execution settings from the arguments of the same names; raises ArgumentError."""
-    ways = ADVANCED_OPTIONS.get()
+    options = ADVANCED_OPTIONS.get()
     return Execution(
         read_workers(workers),
-        ways.chunk_runs,
-        ways.on_error,
+        options.chunk_runs,
+        options.on_error,
         dask=dask,
         max_time_s=None if max_time is None else to_seconds(read_duration("max_time", max_time)),
     )
@@ -57,114 +57,116 @@ def build_execution(
 def simulate_designs(
     designs: DesignLike | Sequence[DesignLike],
     profile: ProfileLike | Sequence[ProfileLike],
-    how: Execution,
+    execution: Execution,
     out: Path | str | None = None,
     *,
     force: bool = False,
-    first: Callable[[Study, Execution], object] = lambda study, how: None,
-    **of: Any,
+    before_start: Callable[[Study, Execution], object] = lambda study, execution: None,
+    **options: Any,
 ) -> tuple[StudyResult, list[str]]:
     """Simulate designs under profiles; return the result and warnings about the input.
 
-    ``of`` are further arguments of `build_study`; ``first`` is done before the study has begun.
+    ``options`` are passed to `build_study`. ``before_start`` is called before the study runs.
     """
     notes = Notes()
-    study = build_study(designs, profile, note=notes.add, **of)
-    first(study, how)
-    result = simulate_study(study, how, out, force=force)
+    study = build_study(designs, profile, note=notes.add, **options)
+    before_start(study, execution)
+    result = simulate_study(study, execution, out, force=force)
     unattended = describe_missing_operators(study, result)
     return result, [*notes, *unattended]
 
 
 def simulate_study(
-    study: Study, how: Execution, out: Path | str | None = None, *, force: bool = False
+    study: Study, execution: Execution, out: Path | str | None = None, *, force: bool = False
 ) -> StudyResult:
     """Run a study as `finish_study` does, with progress; warn if runs have failed."""
-    place = None if out is None else Path(out)
-    if place is not None and not force:
-        study, difference = match_stored_study(adopt_fresh_start(study, place), place)
+    directory = None if out is None else Path(out)
+    if directory is not None and not force:
+        study, difference = match_stored_study(adopt_fresh_start(study, directory), directory)
         if difference:
             warn_once(
-                f"{place}: continues with the design and profile that it stores; the shipped ones "
-                f"have changed since ({difference}). For these, name another directory"
+                f"{directory}: continuing with the stored design and profile; the shipped ones "
+                f"have changed since ({difference}). To use those, choose another directory"
             )
-    with _track_progress(study, how, place) as (shown, begun):
-        result = finish_study(study, shown, place, force=force, begun=begun)
+    with _track_progress(study, execution, directory) as (tracked, begun):
+        result = finish_study(study, tracked, directory, force=force, begun=begun)
     failed = result.first_failure() if result.failed and not is_command_line() else None
     if failed is not None:
-        told = f"{result.failed} runs failed; the first, {failed.name}: {failed.reason}"
-        warnings.warn(told, UserWarning, stacklevel=user_stacklevel())
+        message = f"{result.failed} runs failed; the first, {failed.name}: {failed.reason}"
+        warnings.warn(message, UserWarning, stacklevel=user_stacklevel())
     return result
 
 
-def continue_study(place: Path, how: Execution) -> StudyResult:
+def continue_study(directory: Path, execution: Execution) -> StudyResult:
     """Resume the study in a directory, whether it is complete or not."""
-    is_complete = failed_in(place) is not None
-    study = study_from(read_document(place), place) if is_complete else reopen(place)[0]
-    with _track_progress(study, how, place) as (shown, begun):
+    is_complete = failed_in(directory) is not None
+    study = study_from(read_document(directory), directory) if is_complete else reopen(directory)[0]
+    with _track_progress(study, execution, directory) as (tracked, begun):
         if is_complete:
-            return extend_study(place, study.replications, shown, begun=begun)
-        return resume_study(place, shown, begun=begun)
+            return extend_study(directory, study.replications, tracked, begun=begun)
+        return resume_study(directory, tracked, begun=begun)
 
 
 @contextmanager
 def _track_progress(
-    study: Study, how: Execution, place: Path | None
+    study: Study, execution: Execution, directory: Path | None
 ) -> Iterator[tuple[Execution, Begun]]:
     """Show the study's progress; on an interruption, note how many runs are saved."""
     with show_progress(study.runs) as progress:
 
-        def begun(kept: int, damaged: int) -> None:
-            if place is not None:
-                again = f", {damaged} damaged files are run again" if damaged else ""
-                most = "at most " if study.precision is not None else ""
-                print_status_once(f"{place}: {kept} of {most}{study.runs} runs are there{again}")
-            progress.finished(kept)
+        def begun(saved: int, damaged: int) -> None:
+            if directory is not None:
+                rerun = f", {damaged} damaged files will be redone" if damaged else ""
+                at_most = "at most " if study.precision is not None else ""
+                print_status_once(
+                    f"{directory}: {saved} of {at_most}{study.runs} runs already done{rerun}"
+                )
+            progress.finished(saved)
 
         try:
-            yield progress.attach_to(how), begun
+            yield progress.attach_to(execution), begun
         except (KeyboardInterrupt, StudyError) as error:
-            vars(error)["place"] = place
-            # Without a directory, what is kept ends with the process.
-            if isinstance(error, KeyboardInterrupt) and (place or hasattr(sys, "ps1")):
-                error.add_note(f"{progress.done:,} runs are kept: the same call goes on with them")
+            vars(error)["place"] = directory
+            # Without a directory, the saved runs are lost when the process ends.
+            if isinstance(error, KeyboardInterrupt) and (directory or hasattr(sys, "ps1")):
+                error.add_note(f"{progress.done:,} runs are saved; repeat the call to resume")
             raise
 
 
 def finish_study(
     study: Study,
-    how: Execution,
+    execution: Execution,
     out: Path | None = None,
     *,
     force: bool = False,
-    begun: Begun = lambda kept, damaged: None,
+    begun: Begun = lambda saved, damaged: None,
 ) -> StudyResult:
-    """Run a study, or read it if ``out`` holds this very one complete.
+    """Run a study, or load it if ``out`` already contains it.
 
-    If ``out`` holds a part of it, it goes on from that; ``begun`` is called as by `resume_study`.
-    Without ``out``, this process knows where the study is that was interrupted last. Raises
-    StudyRefused if ``out`` holds anything else, unless ``force``; and as `run_study`.
+    A partial study in ``out`` is resumed, and ``begun`` is called as in `resume_study`. Without
+    ``out``, the last study that was interrupted in this process can be resumed. Raises StudyRefused
+    if ``out`` contains anything else and ``force`` is not set, and otherwise like `run_study`.
     """
     if out is None:
-        return _finish_in_scratch(study, how, begun)
+        return _finish_in_scratch(study, execution, begun)
     claim_directory(out, force=force, study=study)
     if not force:
-        if (kept := already_there(out, study)) is not None:
-            print_status_once(f"{out}: has this study already; --force runs it again")
-            return kept
+        if (stored := already_there(out, study)) is not None:
+            print_status_once(f"{out}: already contains this study; --force runs it again")
+            return stored
         if can_grow(out, study):
-            return extend_study(out, study.replications, how, begun=begun)
+            return extend_study(out, study.replications, execution, begun=begun)
         if is_unfinished(out):
-            return resume_study(out, how, begun=begun)
-    return run_study(study, how, directory=out)
+            return resume_study(out, execution, begun=begun)
+    return run_study(study, execution, directory=out)
 
 
-def _finish_in_scratch(study: Study, how: Execution, begun: Begun) -> StudyResult:
+def _finish_in_scratch(study: Study, execution: Execution, begun: Begun) -> StudyResult:
     scratch = Scratch()
     if _INTERRUPTED and holds_part_of(_INTERRUPTED[0].path, study):
         scratch = _INTERRUPTED.pop()
     try:
-        result = finish_study(study, how, scratch.path, begun=begun)
+        result = finish_study(study, execution, scratch.path, begun=begun)
     except KeyboardInterrupt:
         _INTERRUPTED[:] = [scratch]
         raise
@@ -177,10 +179,10 @@ def derive_exit_status(result: StudyResult) -> ExitStatus:
     if failed is None:
         return ExitStatus() if result.stopping is None else _exit_status_of_goal(result.stopping)
     runs = sum(summary.runs + summary.failed for summary in result.summaries())
-    place = result.directory / "runs.parquet"
-    more = f"; tracebacks: the column error of {place}" if result.scratch is None else ""
-    told = f"the first, {failed.name}: {failed.reason}{more}"
-    return ExitStatus(1, (f"{result.failed} of {runs} runs failed; {told}",))
+    path = result.directory / "runs.parquet"
+    hint = f"; tracebacks: column 'error' of {path}" if result.scratch is None else ""
+    details = f"the first, {failed.name}: {failed.reason}{hint}"
+    return ExitStatus(1, (f"{result.failed} of {runs} runs failed; {details}",))
 
 
 def _exit_status_of_goal(stopping: Stopping) -> ExitStatus:
@@ -189,22 +191,26 @@ def _exit_status_of_goal(stopping: Stopping) -> ExitStatus:
     if isinstance(goal, Decision):
         if stopping.reached:
             return ExitStatus()
-        wanted = look.needed(goal)
-        more = "too little happened to say how many would do"
-        if wanted is not None:
-            longer = f"--max-years {wanted}" if stopping.limit == "years" else "a longer --max-time"
-            more = f"about {wanted:,} may do: try {longer}, or a greater --worth"
-        return ExitStatus(1, (f"not decided {within}, after {look.years:,} years; {more}",))
-    asked = 100 * goal.error_share
+        needed = look.needed(goal)
+        advice = "too few events to estimate how many are needed"
+        if needed is not None:
+            longer = f"--max-years {needed}" if stopping.limit == "years" else "a longer --max-time"
+            advice = f"about {needed:,} are needed: try {longer}, or a greater --worth"
+        return ExitStatus(1, (f"not decided {within}, after {look.years:,} years; {advice}",))
+    target_percent = 100 * goal.error_share
     if stopping.reached:
-        singles = f" and {look.incidents:,} single incidents" if look.incidents else ""
-        return ExitStatus(0, (f"{asked:g} % reached after {look.years:,} years{singles}",))
+        incidents = f" and {look.incidents:,} single incidents" if look.incidents else ""
+        return ExitStatus(
+            0, (f"{target_percent:g} % reached after {look.years:,} years{incidents}",)
+        )
     worst = look.worst()
-    reach = worst.share / (1 - worst.share) if worst.share < 1 else math.inf
-    known = f"known to {100 * reach:.3g} %" if math.isfinite(reach) else "hardly known at all"
-    seen = "" if worst.events is None else f", {worst.events:,} seen"
-    told = (
-        f"{asked:g} % not reached {within}: after {look.years:,} years the {worst.metric} of "
-        f"{worst.design} under {worst.profile} is {known}{seen}"
+    error_share = worst.share / (1 - worst.share) if worst.share < 1 else math.inf
+    precision = (
+        f"known to {100 * error_share:.3g} %" if math.isfinite(error_share) else "still unknown"
     )
-    return ExitStatus(1, (told,))
+    seen = "" if worst.events is None else f", {worst.events:,} seen"
+    message = (
+        f"{target_percent:g} % not reached {within}: after {look.years:,} years the "
+        f"{worst.metric} of {worst.design} under {worst.profile} is {precision}{seen}"
+    )
+    return ExitStatus(1, (message,))

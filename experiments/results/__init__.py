@@ -1,14 +1,14 @@
-"""The tables of a study, and the numbers that are made from them.
+"""The tables of a study, and the estimates computed from them.
 
 schema                the columns of every table
 tables                the tables as data frames
 parquet               the tables on disk
-sample, outages       what a summary needs of the runs and incidents of one design
+sample, outages       per-run data of one design, reduced to what a summary needs
 metrics               names and units of the metrics
-estimates             how each number of a summary is made
-summary               all numbers of a design; summary_table: as `sengu run` prints them
+estimates             the estimator of each metric of a summary
+summary               all estimates for a design; summary_table formats them
 downtime_breakdown    downtime by stage of the outage and by cause
 formatting            durations, rates and rounded numbers
-wording               one word for a thing in all tables, in pictures and on the review page
-atomic_write          files that are whole or absent
+wording               labels shared by tables, figures and the review page
+atomic_write          atomic file replacement
 """

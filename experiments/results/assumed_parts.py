@@ -9,13 +9,14 @@ if TYPE_CHECKING:
 
 
 def assumed_targets(design: DesignSpec) -> set[str]:
-    """Return the hosts that no file names, the processes on them, and the application's.
+    """Return the assumed hosts, the processes on them, and the application's processes.
 
-    A design that was not drafted from files has none.
+    A host is assumed if no configuration file names it. The set is empty unless the design was
+    drafted from such files.
     """
     if design.provenance is None:
         return set()
     hosts = design.assumed_hosts
     programs = design.programs()
-    assumed = (each for each in programs if each.host in hosts or each.place[0] == "applications")
+    assumed = (item for item in programs if item.host in hosts or item.place[0] == "applications")
     return {*hosts, *(f"{program.process}@{program.host}" for program in assumed)}

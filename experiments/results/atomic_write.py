@@ -1,4 +1,4 @@
-"""Files that are whole or absent: written beside their place and renamed into it."""
+"""Atomic file writes: write a temporary file in the same directory, then rename it."""
 
 from __future__ import annotations
 
@@ -10,16 +10,16 @@ from pathlib import Path
 from typing import Final
 
 _TEMPORARY: Final = re.compile(r"\.(.+)\.\d+\.tmp")
-"""What `beside` makes of a name."""
+"""Pattern of the names that `temporary_path` returns."""
 
 
 @contextmanager
 def atomic_write(path: Path, *, synced: bool = False) -> Iterator[Path]:
-    """Yield the path to write to; what is there takes the place of ``path`` if the block succeeds.
+    """Yield a temporary path, which replaces ``path`` if the block succeeds.
 
-    ``synced``: only once it is on the disk, so that a power cut leaves the old or the new file.
-    What is no file, such as ``/dev/stdout``, cannot be replaced and is written to as it is.
-    Raises OSError as the file system does, and leaves nothing behind then.
+    With ``synced``, the file is flushed to disk first, so a power failure leaves either the old or
+    the new file. Special files such as ``/dev/stdout`` cannot be replaced and are written directly.
+    If an OSError is raised, the temporary file is removed.
     """
     if is_no_file(path):
         yield path
@@ -36,17 +36,17 @@ def atomic_write(path: Path, *, synced: bool = False) -> Iterator[Path]:
 
 
 def is_no_file(path: Path) -> bool:
-    """Whether something stands there that is not a regular file: a device, a pipe, a directory."""
+    """Return whether the path exists but is not a regular file (a device, pipe or directory)."""
     return path.exists() and not path.is_file()
 
 
 def beside(path: Path) -> Path:
-    """Return the temporary file for ``path``; two processes never share one."""
+    """Return the temporary file for ``path``, which is unique to this process."""
     return path.with_name(f".{path.name}.{os.getpid()}.tmp")
 
 
 def remove_unfinished(directory: Path, is_ours: Callable[[str], object]) -> None:
-    """Remove what a killed process had begun to write; only files whose names ``is_ours`` knows."""
-    for left in directory.glob(".*.tmp"):
-        if (found := _TEMPORARY.fullmatch(left.name)) and is_ours(found[1]):
-            left.unlink(missing_ok=True)
+    """Remove temporary files left by a killed process, if ``is_ours`` accepts the target name."""
+    for path in directory.glob(".*.tmp"):
+        if (match := _TEMPORARY.fullmatch(path.name)) and is_ours(match[1]):
+            path.unlink(missing_ok=True)

@@ -1,7 +1,7 @@
-"""Whether a stored table still is what its study has written.
+"""Checksums that detect damage to stored tables.
 
-``complete.json`` has the SHA-256 of each table, from the version on that has written them first.
-Parquet notices little of what happens to its bytes: one bit more is another number.
+``complete.json`` records the SHA-256 of each table, except in studies from early versions. Parquet
+itself misses most corruption: a flipped bit simply reads as a different number.
 """
 
 from __future__ import annotations
@@ -14,34 +14,34 @@ from pathlib import Path
 from typing import Final
 
 COMPLETE: Final = "complete.json"
-"""The last file of a study."""
+"""The file that a study writes last."""
 
 TABLES_KEY: Final = "tables"
-"""Where it has the checksums, by file name."""
+"""The key in `COMPLETE` that maps file names to checksums."""
 
 
 def digest(content: bytes) -> str:
-    """SHA-256, in hexadecimal digits."""
+    """Return the SHA-256 of the content in hexadecimal."""
     return hashlib.sha256(content).hexdigest()
 
 
 def checksum(path: Path) -> str:
-    """The digest of a file; raises OSError."""
+    """Return the SHA-256 of a file in hexadecimal; raises OSError."""
     with path.open("rb") as file:
         return hashlib.file_digest(file, "sha256").hexdigest()
 
 
 def is_as_written(path: Path) -> bool | None:
-    """Whether a table has its checksum; None: none is known. Raises OSError if it is not read."""
+    """Return whether a table matches its checksum, or None if it has none; raises OSError."""
     state, expected = path.stat(), _expected(path)
-    found = _checksum_once(path, state.st_ino, state.st_size, state.st_mtime_ns)
-    return None if expected is None else expected == found
+    actual = _checksum_once(path, state.st_ino, state.st_size, state.st_mtime_ns)
+    return None if expected is None else expected == actual
 
 
 def is_of_its_study(path: Path) -> bool:
-    """Whether the study beside a file has written it.
+    """Return whether a table belongs to the study in its directory.
 
-    An earlier sengu that runs a study anew leaves the tables that it does not know.
+    When an older sengu overwrites a study, tables that it does not know are left behind.
     """
     complete = path.with_name(COMPLETE)
     return path.is_file() and (_expected(path) is not None or not complete.exists())
@@ -49,12 +49,12 @@ def is_of_its_study(path: Path) -> bool:
 
 @lru_cache(maxsize=256)
 def _checksum_once(path: Path, inode: int, size_bytes: int, changed_ns: int) -> str:
-    """Read a file once, and not for each point of a study, as long as nobody writes to it."""
+    """Return a file's checksum, cached until the file changes."""
     return checksum(path)
 
 
 def _expected(path: Path) -> object:
-    # Whether complete.json itself is sound is told by who opens the study.
+    # The caller that opens the study reports a damaged complete.json.
     with suppress(OSError, ValueError, AttributeError):
         return json.loads((path.parent / COMPLETE).read_bytes()).get(TABLES_KEY, {}).get(path.name)
     return None

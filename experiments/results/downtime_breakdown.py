@@ -24,63 +24,68 @@ COLUMNS: Final = ("downtime_min_per_year", "thin", "leads", "said", "whole")
 
 
 def downtime_by_stage(directory: Path, summaries: Sequence[DesignSummary] = ()) -> pd.DataFrame:
-    """The headline downtime by stage, a row for each stage that a point has seen.
+    """Return the annual downtime by stage, with one row per point and observed stage.
 
-    Columns: design, profile, stage, downtime_min_per_year; thin: seen in too few years to quote a
-    mean; leads: it surely has more than each other stage; said: the mean with its interval, in
-    words; whole: that of all downtime of the point, from the ``summaries`` if they are given.
+    The columns are ``design``, ``profile``, ``stage``, ``downtime_min_per_year`` and:
 
-    Stages stand in the order of `STAGES`, points in that of their first run. The minutes add up to
-    the downtime of the point: unserved time of a split brain is the stage ``split-brain``. Failed
-    runs count nowhere. Reads a point at a time.
+    - ``thin``: the stage occurred in too few years to quote a mean.
+    - ``leads``: it has significantly more downtime than every other stage.
+    - ``said``: the formatted mean and confidence interval.
+    - ``whole``: the same for the point's total downtime, taken from ``summaries`` if given.
+
+    Stages follow the order of `STAGES`, and points the order of their first run. The rows of a
+    point add up to its downtime; unserved time during a split brain is the stage ``split-brain``.
+    Failed runs are ignored. Only one point is in memory at a time.
 
     Raises:
-        ResultsError: if the directory has no stages: it was made by a program that knew none.
+        ResultsError: if the study was written by a version that did not record stages.
     """
-    return _minutes(directory, "stages", "stage", summaries)
+    return _read_breakdown(directory, "stages", "stage", summaries)
 
 
 def downtime_by_cause(directory: Path, summaries: Sequence[DesignSummary] = ()) -> pd.DataFrame:
-    """The same by cause, the greatest of a point first, with the numbers of its summary."""
-    return _minutes(directory, "causes", "cause", summaries)
+    """Return the annual downtime by cause, largest first; see `downtime_by_stage`."""
+    return _read_breakdown(directory, "causes", "cause", summaries)
 
 
-def _minutes(
+def _read_breakdown(
     directory: Path, table: str, part: str, summaries: Sequence[DesignSummary]
 ) -> pd.DataFrame:
-    """The rows of a table that has seconds by ``part``."""
+    """Return the breakdown of a table that has seconds by ``part``."""
     import pandas as pd
 
-    told = {
-        (one.design, one.profile): one.told(DOWNTIME.number) for one in summaries if one.numbers
+    totals = {
+        (summary.design, summary.profile): summary.told(DOWNTIME.number)
+        for summary in summaries
+        if summary.numbers
     }
     places = {name: places_of(directory, name) for name in ("runs", "incidents", table)}
     # Stages cover class down alone; the sample charges the remainder to the split brain.
     unserved = "downtime_s" if part == "stage" else DOWNTIME.column
     rows: list[tuple[Any, ...]] = []
     for point in places["runs"]:
-        where = {name: found.get(point, Rows(0, 0)) for name, found in places.items()}
+        ranges = {name: by_point.get(point, Rows(0, 0)) for name, by_point in places.items()}
         runs, incidents, parts = (
-            batches(directory, name, columns, *where[name]) if where[name].number else ()
+            batches(directory, name, columns, *ranges[name]) if ranges[name].number else ()
             for name, columns in (
                 ("runs", NEEDED["runs"]),
                 ("incidents", NEEDED["incidents"]),
                 (table, [*dict.fromkeys(("replication", part, "downtime_s", unserved))]),
             )
         )
-        # A sample knows causes; stages are read in their place.
+        # `Sample` groups by cause, so the stage column is renamed to that.
         wanted = ["replication", part, "downtime_s", unserved]
-        named = (piece.select(wanted).rename_columns(NEEDED["causes"]) for piece in parts)
-        sample = read_sample(runs, incidents, named)
+        renamed = (batch.select(wanted).rename_columns(NEEDED["causes"]) for batch in parts)
+        sample = read_sample(runs, incidents, renamed)
         if sample.runs:
-            whole = told.get(point) or unserved_minutes(sample)
-            said = whole.text(format_minutes)
-            rows += [(*point, *of_part, said) for of_part in _parts(sample, part)]
+            total = totals.get(point) or unserved_minutes(sample)
+            total_text = total.text(format_minutes)
+            rows += [(*point, *row, total_text) for row in _breakdown_rows(sample, part)]
     return pd.DataFrame(rows, columns=["design", "profile", part, *COLUMNS])
 
 
-def _parts(sample: Sample, part: str) -> Iterator[tuple[str, float, bool, bool, str]]:
-    """Each part of the downtime that was seen: its name and `COLUMNS`, but for the last."""
+def _breakdown_rows(sample: Sample, part: str) -> Iterator[tuple[str, float, bool, bool, str]]:
+    """Yield the name and all `COLUMNS` but the last for each observed part of the downtime."""
     by_part = minutes_by_cause(sample, DOWNTIME.column)
     means = {name: mean for name, mean in by_part.items() if mean.estimate}
     first = next(iter(means), "")
@@ -93,8 +98,8 @@ def _parts(sample: Sample, part: str) -> Iterator[tuple[str, float, bool, bool, 
     order: list[str] = list(means)
     if part == "stage":
         order = [
-            *(one for one in STAGES if one in means),
-            *(one for one in means if one not in STAGES),
+            *(stage for stage in STAGES if stage in means),
+            *(stage for stage in means if stage not in STAGES),
         ]
     for name in order:
         mean = means[name]
@@ -102,5 +107,5 @@ def _parts(sample: Sample, part: str) -> Iterator[tuple[str, float, bool, bool, 
 
 
 def _format_mean(mean: Interval) -> str:
-    """The mean in words; nothing where all that could be said is that years are too few."""
+    """Format a mean, or return an empty string if there are too few years for it."""
     return mean.text(format_minutes) if mean.needed is None else ""

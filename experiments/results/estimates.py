@@ -1,7 +1,7 @@
-"""The numbers of a summary, each with its interval, by name.
+"""Estimators for the metrics of a summary; each returns a confidence interval.
 
-They are per Julian year of 365.25 days, in which 0.01 % are 52.6 minutes. Runs of another length
-are scaled to it; only percentiles and the probability of "any in a run" are those of a run.
+Values are per Julian year of 365.25 days, of which 0.01 % is 52.6 minutes. Runs of other lengths
+are scaled to a year, except for percentiles and probabilities, which are per run.
 """
 
 from __future__ import annotations
@@ -33,28 +33,31 @@ FAILOVERS: Final = ("true", "false", "missed", "needless")
 PERCENTILES: Final = (0.5, 0.95, 0.99)
 
 FEW_YEARS: Final = 30
-"""A smaller sample may lack the long outages that decide the mean: see `unserved_minutes`."""
+"""A smaller sample may miss the long outages that dominate the mean; see `unserved_minutes`."""
 
 HarmByCause = dict[str, dict[str, Interval]]
-"""What each cause adds to a number, by the name of that."""
+"""Contributions by metric name and cause."""
 
 
 def availability(sample: Sample) -> Interval:
-    """Averaged over runs, not over writes: with a steady load that is the same."""
-    return rest(unavailability(sample), 1.0)
+    """Estimate the share of requests that succeed.
+
+    The mean is over runs, which under a steady load equals the mean over requests.
+    """
+    return complement(unavailability(sample), 1.0)
 
 
 def unavailability(sample: Sample) -> Interval:
-    """The share of requests that failed."""
+    """Estimate the share of requests that fail."""
     failed = 1.0 - sample.columns["availability"]
-    # 1 - 0.9999... leaves dust of 1e-17 that would make "never seen" look like "seen".
+    # Rounding leaves about 1e-17, which would count as an observed outage.
     failed = np.where(np.abs(failed) < 1e-15, 0.0, failed)
     per_s = 1.0 / float(sample.columns["horizon_s"].min())
     return sample.mean_of_outages(failed, *CLASSES_THAT_FAIL, largest=1.0, per_s=per_s)
 
 
-def rest(missing: Interval, whole: float) -> Interval:
-    """`whole` less the interval of what is missing; lower and upper bound change places."""
+def complement(missing: Interval, whole: float) -> Interval:
+    """Return the interval of ``whole - missing``."""
     return Interval(
         estimate=whole - missing.estimate,
         low=None if missing.high is None else whole - missing.high,
@@ -69,12 +72,12 @@ def rest(missing: Interval, whole: float) -> Interval:
 
 
 def uptime(minutes: Interval) -> Interval:
-    """The share of the time in which users are served, from the downtime in minutes a year."""
-    return rest(minutes.scaled(1.0 / MINUTES_PER_YEAR), 1.0)
+    """Convert downtime in minutes a year to the share of time in which users are served."""
+    return complement(minutes.scaled(1.0 / MINUTES_PER_YEAR), 1.0)
 
 
 def nines_of(share: Interval) -> Interval:
-    """-log10(1 - share), bound by bound; infinite where nothing failed."""
+    """Convert a share to nines, -log10(1 - share); the result is infinite for a share of 1."""
 
     def count(value: float | None) -> float | None:
         if value is None:
@@ -86,7 +89,7 @@ def nines_of(share: Interval) -> Interval:
 
 
 def unserved_minutes(sample: Sample) -> Interval:
-    """The headline downtime: mean minutes a year in which users are not served.
+    """Estimate the headline downtime: mean minutes a year in which users are not served.
 
     Hundreds of short failovers do not reveal the rare one that fails and leaves users waiting for
     the repair. So with fewer than `FEW_YEARS`, the upper bound allows for one outage that lasts as
@@ -102,7 +105,7 @@ def unserved_minutes(sample: Sample) -> Interval:
 
 
 def downtime_minutes(sample: Sample) -> Interval:
-    """Mean minutes a year of class down."""
+    """Estimate the mean minutes a year in class down."""
     return _minutes(sample, "downtime_s")
 
 
@@ -115,42 +118,42 @@ def _minutes(sample: Sample, column: str, unseen_s: float = 0.0) -> Interval:
 
 
 def split_brain_s(sample: Sample) -> Interval:
-    """Mean seconds a year of class split-brain."""
+    """Estimate the mean seconds a year in class split-brain."""
     return sample.mean_of_outages(
         sample.per_year("split_brain_s"), "split_brain_s", largest=YEAR_S, per_s=sample.per_s
     )
 
 
 def split_brain_unserved_s(sample: Sample) -> Interval:
-    """Mean seconds a year of class split-brain in which requests are not served."""
-    return _within(_seconds("split_brain_unserved_s")(sample), split_brain_s(sample))
+    """Estimate the mean seconds a year of split brain in which requests are not served."""
+    return _cap_at_total(_seconds("split_brain_unserved_s")(sample), split_brain_s(sample))
 
 
-def _within(part: Interval, whole: Interval) -> Interval:
-    """The mean of a part, whose upper bound is not above that of the whole."""
+def _cap_at_total(part: Interval, whole: Interval) -> Interval:
+    """Limit the upper bound of a part to that of the whole."""
     if whole.high is None or (part.high is not None and part.high <= whole.high):
         return part
     return replace(part, high=whole.high, method=f"{part.method}; at most the whole")
 
 
 def p_split_brain(sample: Sample) -> Interval:
-    """The probability of any split brain in a run."""
+    """Estimate the probability of any split brain in a run."""
     return sample.probability(sample.columns["split_brain_s"] > 0)
 
 
 def p_long_split_brain(sample: Sample, longer_than_s: float) -> Interval:
-    """Split-brain risk: the probability that a run has an incident with a long split brain."""
+    """Estimate the split-brain risk: the probability of a long split brain in a run."""
     is_long = sample.outages.longest_s("split_brain_s") > longer_than_s
     return sample.probability(is_long)
 
 
 def writes_lost(sample: Sample) -> Interval:
-    """Acknowledged writes lost a year."""
+    """Estimate the acknowledged writes lost a year."""
     return sample.mean_of_runs(sample.per_year("writes_lost"))
 
 
 def recovery_debt_s(sample: Sample) -> Interval:
-    """Mean seconds a year from the end of an outage until a replica is ready again."""
+    """Estimate the mean seconds a year from the end of an outage until a replica is ready."""
     return _seconds("recovery_debt_s")(sample)
 
 
@@ -199,40 +202,43 @@ NUMBERS: Final[Mapping[str, Callable[[Sample], Interval]]] = {
 
 
 def uptime_numbers(minutes: Interval) -> dict[str, Interval]:
-    """``uptime`` and ``uptime_nines``: the headline downtime, as an SLO expresses it."""
+    """Return ``uptime`` and ``uptime_nines``: the headline downtime as an SLO expresses it."""
     return {"uptime": uptime(minutes), "uptime_nines": nines_of(uptime(minutes))}
 
 
 def seconds_by_class(sample: Sample) -> dict[str, Interval]:
-    """Mean seconds a year, by class, from good to split-brain."""
+    """Estimate the mean seconds a year in each class, from good to split-brain."""
     classes = {}
     for name, column in CLASS_COLUMNS.items():
         seconds = sample.per_year(column)
         if name == "good":
             bad = np.maximum(YEAR_S - seconds, 0.0)
-            # A year of float seconds adds up to within a millisecond; that is not an outage.
+            # Summing a year of seconds leaves a rounding error of up to a millisecond.
             bad = np.where(bad < 1e-3, 0.0, bad)
             missing = sample.mean_of_runs(bad, largest=YEAR_S, per_s=sample.per_s)
-            classes[name] = rest(missing, YEAR_S)
+            classes[name] = complement(missing, YEAR_S)
         elif column in CLASSES_THAT_FAIL:
-            found = sample.mean_of_outages(seconds, column, largest=YEAR_S, per_s=sample.per_s)
-            classes[name] = found
+            interval = sample.mean_of_outages(seconds, column, largest=YEAR_S, per_s=sample.per_s)
+            classes[name] = interval
         else:
             classes[name] = _seconds(column)(sample)
     return classes
 
 
 def minutes_by_cause(sample: Sample, column: str) -> dict[str, Interval]:
-    """Mean minutes a year of a column by cause, the greatest first; no bound exceeds the total."""
+    """Estimate a column's mean minutes a year by cause, largest first.
+
+    No upper bound exceeds that of the total.
+    """
     whole = _minutes(sample, column)
-    found = {}
+    by_cause = {}
     for cause in sorted(sample.causes[column]):
         minutes = sample.causes[column][cause] / 60.0 / sample.years
         part = sample.mean_of_runs(
             minutes, largest=MINUTES_PER_YEAR, per_s=1.0 / 60.0 / float(sample.years.min())
         )
-        found[cause] = _within(part, whole)
-    return dict(sorted(found.items(), key=lambda item: (-item[1].estimate, item[0])))
+        by_cause[cause] = _cap_at_total(part, whole)
+    return dict(sorted(by_cause.items(), key=lambda item: (-item[1].estimate, item[0])))
 
 
 def harm_by_cause(sample: Sample) -> HarmByCause:
@@ -255,17 +261,19 @@ class StoreHarm:
     """The yearly split brain and lost writes of one data store.
 
     Attributes:
-        numbers: ``split_brain_s_per_year`` and ``writes_lost_per_year``; with a profile that says
-            how surely it knows its rates also ``..._with_unknown_rates``.
-        harm_by_cause: what each cause adds to them.
+        numbers: ``split_brain_s_per_year`` and ``writes_lost_per_year``. If the profile gives
+            the uncertainty of its rates, each also has a ``..._with_unknown_rates`` variant.
+        harm_by_cause: each cause's contribution to them.
     """
 
     numbers: dict[str, Interval]
     harm_by_cause: HarmByCause
 
-    def told(self, name: str) -> Interval | None:
-        """Return a number with its sampling error, as it is printed."""
+    def estimate(self, name: str) -> Interval | None:
+        """Return a metric with its confidence interval, or None if it is not available."""
         return self.numbers.get(name)
+
+    told = estimate  # Released name.
 
 
 def harm_of_stores(sample: Sample) -> dict[str, StoreHarm]:

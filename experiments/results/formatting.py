@@ -1,8 +1,8 @@
-"""Number formatting: durations, counts and rates that can be said aloud.
+"""Human-readable formats for durations, counts and rates.
 
-Estimates have two significant digits. `Interval.text` takes any of these functions and is the one
-way to write a confidence interval: ``downtime.text(format_minutes)``. Durations that must be parsed
-again, as in a design file, come from `sim.clock.format_duration` instead.
+Estimates have two significant digits. To format a confidence interval, pass one of these functions
+to `Interval.text`: ``downtime.text(format_minutes)``. For durations that must be parsed again, as
+in a design file, use `sim.clock.format_duration`.
 """
 
 from __future__ import annotations
@@ -36,7 +36,7 @@ def short_number(value: float, digits: int = 2) -> str:
 
 
 def format_seconds(seconds: float) -> str:
-    """An estimated duration: ``0.2 s``, ``34 s``, ``7.5 min``, ``1 h 45 min``, ``20 years``."""
+    """Format an estimated duration: ``0.2 s``, ``7.5 min``, ``1 h 45 min``, ``20 years``."""
     if seconds < 0:
         return f"-{format_seconds(-seconds)}"
     if 0 < seconds < 0.095:
@@ -56,12 +56,12 @@ def format_seconds(seconds: float) -> str:
 
 
 def format_minutes(minutes: float) -> str:
-    """`format_seconds` for a value in minutes, the unit of yearly downtime."""
+    """Like `format_seconds`, for a value in minutes."""
     return format_seconds(_MINUTE_S * minutes)
 
 
 def format_elapsed(seconds: float) -> str:
-    """The measured duration of one event, in two units: ``4.2 s``, ``12 min 5 s``, ``2 d 4 h``."""
+    """Format the duration of one event in two units: ``4.2 s``, ``12 min 5 s``, ``2 d 4 h``."""
     if seconds < 59.5:
         return f"{seconds:.1f} s" if seconds < 10 else f"{seconds:.0f} s"
     total_s = round(seconds)
@@ -75,7 +75,7 @@ def format_elapsed(seconds: float) -> str:
 
 
 def format_clock(seconds: float) -> str:
-    """A time since the first fault as ``h:mm:ss``, with decimals if it has any."""
+    """Format the time since the first fault as ``h:mm:ss``, with decimals if needed."""
     sign = "-" if seconds < -5e-4 else ""
     minutes, rest_ms = divmod(round(abs(seconds) * 1000), 60_000)
     hours, minutes = divmod(minutes, 60)
@@ -84,7 +84,7 @@ def format_clock(seconds: float) -> str:
 
 
 def format_percent(share: float) -> str:
-    """A share of 1: ``7.5 %``, ``99.95 %``. Close to 100 %, the shortfall decides the digits."""
+    """Format a share as a percentage, with more digits near 100 %: ``7.5 %``, ``99.95 %``."""
     if 0.99 < share < 1:
         decimals = min(12, math.ceil(-math.log10(1 - share)) - 1)
         return f"{100 * share:.{decimals}f}".rstrip("0").rstrip(".") + " %"
@@ -92,7 +92,7 @@ def format_percent(share: float) -> str:
 
 
 def format_rate(per_year: float) -> str:
-    """How often something happens: ``3 times a month``, ``once a year``, ``once in 12 years``."""
+    """Format a frequency: ``3 times a month``, ``once a year``, ``once in 12 years``."""
     if per_year <= 0:
         return "never"
     for unit, times in (("week", per_year / 52), ("month", per_year / 12), ("year", per_year)):
@@ -105,9 +105,9 @@ def format_rate(per_year: float) -> str:
 
 
 def format_range(low: float, high: float, number: Formatter = short_number) -> str:
-    """Two bounds, with a shared unit written once: ``0.2 to 0.4 s``, ``16 min to 5 h``.
+    """Format two bounds, writing a shared unit once: ``0.2 to 0.4 s``, ``16 min to 5 h``.
 
-    Bounds that round alike are written as one number.
+    Bounds that round to the same text are written as one number.
     """
     first, last = number(low), number(high)
     if first == last:

@@ -1,6 +1,7 @@
-"""The metrics that comparisons, sensitivities and estimators give: columns of ``runs``, per year.
+"""The metrics that comparisons, sensitivity analyses and estimators report.
 
-They are sums over a run, so that they add up over incidents, and less is better in each.
+Each is a column of ``runs``, scaled to a year. All are additive over incidents, and lower is
+better.
 """
 
 from __future__ import annotations
@@ -14,17 +15,16 @@ from sengu.models.base.spec.quantities import did_you_mean
 
 
 class Metric(NamedTuple):
-    """A column of ``runs``, and how its mean of a year is called.
+    """A column of ``runs``, with the names and the unit of its annual mean.
 
     Attributes:
-        column: its name in ``runs``.
-        label: its name and unit for programs that read JSON: it stays as it is.
-        scale: how many of the column's units are one of the table's.
-        number: the name of its mean in a summary, which also knows the single outages; empty if
-            there is none.
-        word: the word that asks for it on the command line; empty if there is none.
-        name: what it is in a sentence; empty if no sentence is made of it.
-        unit: of its mean, behind a number; empty for what is counted.
+        column: the column name in ``runs``.
+        label: the name and unit in JSON output; it must not change.
+        scale: column units per reported unit, such as 60 for seconds reported as minutes.
+        number: the key of its mean in `DesignSummary.numbers`, if any.
+        word: its name on the command line, if any.
+        name: its name in sentences, if any.
+        unit: the suffix of a formatted mean; empty for counts.
     """
 
     column: str
@@ -37,27 +37,27 @@ class Metric(NamedTuple):
 
     @property
     def title(self) -> str:
-        """Its name and unit for readers, as in all tables and pictures."""
-        known = METRICS.get(self.number or f"{self.column}_per_year")
-        return self.label.strip() if known is None else known.label
+        """The name and unit shown in tables and figures."""
+        wording = METRICS.get(self.number or f"{self.column}_per_year")
+        return self.label.strip() if wording is None else wording.label
 
     @property
     def unit_s(self) -> float | None:
-        """The unit of its mean in seconds; None if it is no duration."""
+        """The unit of the mean in seconds, or None if it is not a duration."""
         return {" min": 60.0, " s": 1.0}.get(self.unit)
 
     def format(self, mean: float) -> str:
-        """A mean with its unit: ``1 h 45 min``, ``32,000``."""
+        """Format a mean with its unit: ``1 h 45 min``, ``32,000``."""
         return format_seconds(mean * self.unit_s) if self.unit_s else short_number(mean) + self.unit
 
     @property
     def less(self) -> str:
-        """``less downtime``, ``fewer writes lost``."""
+        """The comparative phrase: ``less downtime``, ``fewer writes lost``."""
         return f"{'fewer' if self._is_count else 'less'} {self.name}"
 
     @property
     def least(self) -> str:
-        """``least downtime``, ``fewest writes lost``."""
+        """The superlative phrase: ``least downtime``, ``fewest writes lost``."""
         return f"{'fewest' if self._is_count else 'least'} {self.name}"
 
     @property
@@ -75,7 +75,7 @@ CLASS_DOWN: Final = Metric(
     *("downtime_s", "downtime outside split brain, min/year", 60.0, "downtime_minutes_per_year"),
     *("downtime", "downtime outside split brain", " min"),
 )
-"""Seconds of class down alone: what the columns and JSON keys named ``downtime_*`` hold."""
+"""Time in class down only, as in the columns and JSON keys named ``downtime_*``."""
 
 SPLIT_BRAIN: Final = Metric(
     *("split_brain_s", "split brain, s/year", 1.0, "split_brain_s_per_year"),
@@ -115,14 +115,14 @@ NAME_WRONG: Final = Metric(
 HARM: Final = (DOWNTIME, SPLIT_BRAIN, WRITES_LOST)
 """The harm that users suffer."""
 
-HARM_COLUMNS: Final = {one.word: one.column for one in HARM}
-"""The column by the word for the harm: ``runs`` and ``incidents`` have the same."""
+HARM_COLUMNS: Final = {metric.word: metric.column for metric in HARM}
+"""Column names by command-line name; they are the same in ``runs`` and ``incidents``."""
 
 ESTIMATED: Final = (
     *HARM,
     *(FAILOVERS_TRUE, FAILOVERS_FALSE, FAILOVERS_MISSED, FAILOVERS_NEEDLESS, PAGES),
 )
-"""What incident mode and splitting can be asked for; the first if nothing is said."""
+"""The metrics that incident mode and splitting can estimate; the first is the default."""
 
 COMPARED: Final = (
     DOWNTIME,
@@ -146,21 +146,21 @@ ADJUSTED: Final = (
     NAME_WRONG,
     Metric("recovery_debt_s", "up without a replica, s/year", number="recovery_debt_s_per_year"),
 )
-"""What ``sengu adjust`` gives."""
+"""The metrics that ``sengu adjust`` reports."""
 
 
 def as_called(word: str, known: Collection[str]) -> str:
-    """The word as ``known`` has it: ``failovers-false`` is also ``false-failovers``."""
-    kind, _, what = word.partition("-")
-    turned = f"{what}-{kind}"
-    return turned if turned in known else word
+    """Return the spelling in ``known``, accepting ``false-failovers`` for ``failovers-false``."""
+    first, _, second = word.partition("-")
+    swapped = f"{second}-{first}"
+    return swapped if swapped in known else word
 
 
 def metric_of(word: str) -> Metric:
-    """The metric that a word asks for; raises ValueError if there is none."""
-    known = {metric.word: metric for metric in ESTIMATED}
-    word = as_called(word, known)
-    if word not in known:
-        hint = did_you_mean(word, list(known))
-        raise ValueError(f"expected one of {', '.join(known)}; got '{word[:60]}'{hint}")
-    return known[word]
+    """Return the metric with this command-line name; raises ValueError if there is none."""
+    metrics = {metric.word: metric for metric in ESTIMATED}
+    word = as_called(word, metrics)
+    if word not in metrics:
+        hint = did_you_mean(word, list(metrics))
+        raise ValueError(f"expected one of {', '.join(metrics)}; got '{word[:60]}'{hint}")
+    return metrics[word]

@@ -1,4 +1,4 @@
-"""A table of numbers for the terminal, as comparisons, sweeps and estimators print them."""
+"""Terminal tables of estimates, for comparisons, sweeps and estimators."""
 
 from __future__ import annotations
 
@@ -15,11 +15,11 @@ if TYPE_CHECKING:
 
 
 ROUGH_NOTE: Final = f"Rough: based on fewer than {THIN_EVENTS} events."
-"""For the caption of a table with such a cell."""
+"""The caption line for a table that contains rough estimates."""
 
 
 def number_table(title: str, heads: Iterable[str], caption: str | None = None) -> Table:
-    """An empty table: names on the left, which are never broken, and a column for each head."""
+    """Return an empty table with an unwrapped label column and one column per heading."""
     from rich import box
     from rich.table import Table
 
@@ -37,16 +37,16 @@ def number_table(title: str, heads: Iterable[str], caption: str | None = None) -
 
 
 def number_cell(value: Interval | None, unit: str = "", number: Formatter = short_number) -> str:
-    """An estimate and its interval for a table cell: ``12 min (10 to 16 min)``."""
+    """Format an estimate and its interval for a table cell: ``12 min (10 to 16 min)``."""
     return "-" if value is None else value.text(number, unit, brief=True)
 
 
 def stacked_cell(
     value: Interval | None, number: Formatter = short_number, mark: str = "", width: int = 19
 ) -> str:
-    """`number_cell` with the interval below the estimate, for a table of many columns.
+    """Like `number_cell`, but with the interval below the estimate, for narrow columns.
 
-    ``mark`` follows the estimate. An interval wider than ``width`` breaks between its parts.
+    ``mark`` follows the estimate. An interval wider than ``width`` is wrapped between its parts.
     """
     if value is None:
         return "-"
@@ -60,7 +60,7 @@ def stacked_cell(
 
 
 def more_cell(value: Interval, number: Formatter = short_number) -> str:
-    """A difference for a table cell, marked if it is significant."""
+    """Format a difference for a table cell, and mark it if it is significant."""
     if value.p_any_high is not None:
         return "no difference"
     return number_cell(value, number=number) + (" (!)" if value.more_than_chance else "")

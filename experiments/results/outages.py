@@ -1,11 +1,11 @@
-"""The outages behind the sums of runs, as far as the interval of a mean needs them.
+"""Per-run statistics of individual outages, for the confidence interval of a mean.
 
-An interval needs the length of the single outages, and a run has only their sum. So the sum of each
-run is divided among its incidents, in proportion to their seconds. The parts add up to the sum: the
-runs give the estimate, and the incidents the width of the interval.
+The interval depends on the length of each outage, but a run records only their total. That total is
+therefore divided among the run's incidents in proportion to their duration. The runs determine the
+estimate, and the incidents the width of the interval.
 
-Incidents are not kept, only sums for each run. They are formed incident by incident in the order of
-the table, so they do not depend on the pieces in which it is read.
+Only per-run sums are stored. They are accumulated one incident at a time in table order, so they do
+not depend on the batch size.
 """
 
 from __future__ import annotations
@@ -32,9 +32,9 @@ _WEIGHTS: Final[tuple[Columns, ...]] = (
 
 
 class Sums(NamedTuple):
-    """Of each run, over its incidents that have any: how many, sum, sum of squares, the longest.
+    """Count, sum, sum of squares and maximum of the non-zero incident durations in each run.
 
-    All have shape (n,), one element a run; seconds.
+    Each array has one element per run. Durations are in seconds.
     """
 
     events: Ints
@@ -44,69 +44,69 @@ class Sums(NamedTuple):
 
 
 class Outages:
-    """The incidents of some runs, as far as the intervals of these runs need them."""
+    """Accumulator of incident durations for a set of runs."""
 
     def __init__(self, numbers: Ints) -> None:
-        """Begin without incidents; ``numbers``: the replications, shape (n,), all different."""
+        """Start with no incidents; ``numbers`` are distinct replication numbers, shape (n,)."""
         self.runs = int(numbers.size)
         self._order = np.argsort(numbers, kind="stable")
         self._sorted = numbers[self._order]
-        self._sums = {columns: _no_sums(self.runs) for columns in _WEIGHTS}
+        self._sums = {columns: _zero_sums(self.runs) for columns in _WEIGHTS}
 
-    def add(self, of_run: Ints, seconds: dict[str, Floats]) -> None:
-        """Take in further incidents: the number of each one's run, and its seconds by column.
+    def add(self, replications: Ints, seconds: dict[str, Floats]) -> None:
+        """Add incidents, given their replication numbers and their seconds by column.
 
-        Those of other runs are left out.
+        Incidents of other runs are ignored.
         """
-        place, known = self.places(of_run)
+        indices, is_known = self.places(replications)
         for columns, sums in self._sums.items():
-            weight = np.sum([seconds[name][known] for name in columns], axis=0)
-            some = weight > 0
-            run, weight = place[some], weight[some]
-            # `add.at` goes from incident to incident; a run's sum of sums would round otherwise.
+            weight = np.sum([seconds[name][is_known] for name in columns], axis=0)
+            is_positive = weight > 0
+            run, weight = indices[is_positive], weight[is_positive]
+            # `add.at` adds one incident at a time, so rounding does not depend on the batches.
             np.add.at(sums.events, run, 1)
             np.add.at(sums.total, run, weight)
             np.add.at(sums.squares, run, weight * weight)
             np.maximum.at(sums.longest, run, weight)
 
-    def places(self, of_run: Ints) -> tuple[Ints, NDArray[np.bool_]]:
-        """The places of the runs with these numbers, and which of the numbers are here."""
+    def places(self, replications: Ints) -> tuple[Ints, NDArray[np.bool_]]:
+        """Return the indices of these runs, and a mask of the replications that were found."""
         if not self.runs:
-            return np.zeros(0, np.int64), np.zeros(of_run.size, bool)
-        place = np.searchsorted(self._sorted, of_run).clip(max=self.runs - 1)
-        known = self._sorted[place] == of_run
-        return self._order[place[known]], known
+            return np.zeros(0, np.int64), np.zeros(replications.size, bool)
+        indices = np.searchsorted(self._sorted, replications).clip(max=self.runs - 1)
+        is_known = self._sorted[indices] == replications
+        return self._order[indices[is_known]], is_known
 
     @classmethod
     def joined(cls, pieces: Sequence[Outages]) -> Outages:
-        """Those of several sets of runs as one, run after run; no run may be in two of them."""
+        """Concatenate the outages of disjoint sets of runs."""
         numbers = [piece.numbers() for piece in pieces]
-        found = cls(np.concatenate(numbers) if numbers else np.zeros(0, np.int64))
+        combined = cls(np.concatenate(numbers) if numbers else np.zeros(0, np.int64))
         for columns in _WEIGHTS if pieces else ():
-            of_each = [piece._sums[columns] for piece in pieces]
-            found._sums[columns] = Sums(*map(np.concatenate, zip(*of_each, strict=True)))
-        return found
+            sums = [piece._sums[columns] for piece in pieces]
+            combined._sums[columns] = Sums(*map(np.concatenate, zip(*sums, strict=True)))
+        return combined
 
     def numbers(self) -> Ints:
-        """The replications, in the order of the runs."""
+        """Return the replication numbers in run order."""
         numbers = np.empty_like(self._sorted)
         numbers[self._order] = self._sorted
         return numbers
 
     @property
     def count(self) -> int:
-        """Incidents with downtime."""
+        """The number of incidents with downtime."""
         return int(self._sums["downtime_s",].events.sum())
 
     def longest_s(self, column: str) -> Floats:
-        """The most seconds of a column in any one incident, by run; shape (runs,)."""
+        """Return the largest value of a column in any incident of each run; shape (runs,)."""
         return self._sums[column,].longest
 
     def parts(self, values: Floats, *columns: str) -> Parts:
-        """The parts of ``values``, one value a run: all above 0, adding up to them.
+        """Split one value per run into positive parts, one per incident.
 
-        An incident's part is in proportion to the sum of its ``columns``, one of `_WEIGHTS`.
-        The value of a run without such an incident is one part.
+        Each part is proportional to the sum of the incident's ``columns``, which must be one of
+        `_WEIGHTS`. A run without such an incident contributes its whole value as one part.
         """
         sums = self._sums[columns]
         split = (values > 0) & (sums.total > 0)
@@ -126,5 +126,5 @@ class Outages:
         )
 
 
-def _no_sums(runs: int) -> Sums:
+def _zero_sums(runs: int) -> Sums:
     return Sums(np.zeros(runs, np.int64), *(np.zeros(runs, np.float64) for _ in range(3)))

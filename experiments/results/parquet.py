@@ -1,8 +1,7 @@
-"""The tables of a study on disk, as Parquet files.
+"""Read and write the tables of a study as Parquet files.
 
-A file is cut into row groups of a fixed size, so that its bytes depend on its rows alone: not on
-the chunks of the study, nor on how often it was interrupted. Tables can be read and written piece
-by piece, with a few row groups in memory.
+Row groups have a fixed size, so a file's bytes depend only on its rows, not on the chunk size or on
+interruptions. Tables are streamed, with only a few row groups in memory.
 """
 
 from __future__ import annotations
@@ -33,24 +32,21 @@ ROWS_PER_GROUP: Final = 1 << 15
 
 @cache
 def arrow_schema(name: str) -> Any:
-    """The Arrow schema of a table, with what pandas needs to restore its own types."""
+    """Return a table's Arrow schema, including the metadata that restores pandas types."""
     import pyarrow as pa
 
     return pa.Table.from_pandas(table_from_rows(name, []), preserve_index=False).schema
 
 
 def to_arrow(name: str, table: pd.DataFrame) -> Any:
-    """A table that conforms to the schema, as an Arrow table."""
+    """Convert a conforming data frame to an Arrow table."""
     import pyarrow as pa
 
     return pa.Table.from_pandas(table, schema=arrow_schema(name), preserve_index=False)
 
 
 class TableWriter:
-    """Writes one table to ``path``, from pieces of any size; a context manager.
-
-    Raises OSError if the disk refuses.
-    """
+    """Context manager that writes one table from batches of any size; may raise OSError."""
 
     def __init__(self, path: Path, name: str) -> None:
         from pyarrow import parquet
@@ -58,8 +54,8 @@ class TableWriter:
         self.name = name
         self.rows = 0
         self._file = parquet.ParquetWriter(path, arrow_schema(name), compression="snappy")
-        self._pieces: list[Any] = []
-        self._waiting = 0
+        self._pending: list[Any] = []
+        self._pending_rows = 0
 
     def __enter__(self) -> Self:
         return self
@@ -71,30 +67,30 @@ class TableWriter:
         trace: TracebackType | None,
     ) -> None:
         try:
-            if kind is None and self._waiting:
-                self._write(self._joined())
+            if kind is None and self._pending_rows:
+                self._write(self._merge_pending())
         finally:
             self._file.close()
 
     def add(self, piece: Any) -> None:
         """Append the rows of an Arrow table."""
         self.rows += piece.num_rows
-        self._pieces.append(piece)
-        self._waiting += piece.num_rows
-        if self._waiting < ROWS_PER_GROUP:
+        self._pending.append(piece)
+        self._pending_rows += piece.num_rows
+        if self._pending_rows < ROWS_PER_GROUP:
             return
-        joined, first = self._joined(), 0
+        joined, first = self._merge_pending(), 0
         while joined.num_rows - first >= ROWS_PER_GROUP:
             self._write(joined.slice(first, ROWS_PER_GROUP))
             first += ROWS_PER_GROUP
-        self._pieces = [joined.slice(first)]
-        self._waiting = joined.num_rows - first
+        self._pending = [joined.slice(first)]
+        self._pending_rows = joined.num_rows - first
 
-    def _joined(self) -> Any:
+    def _merge_pending(self) -> Any:
         import pyarrow as pa
 
-        # In one piece, because the writer ends a page where a piece ends.
-        return pa.concat_tables(self._pieces).combine_chunks()
+        # The writer ends a page at each chunk boundary, so merge the chunks.
+        return pa.concat_tables(self._pending).combine_chunks()
 
     def _write(self, group: Any) -> None:
         self._file.write_table(group, row_group_size=ROWS_PER_GROUP)
@@ -114,7 +110,7 @@ def with_added_columns(name: str, table: Any, columns: Sequence[str]) -> Any:
 
 
 def _derive_unserved(table: Any) -> Any:
-    """``unserved_s`` of each row; null where the row does not record it for its split brain."""
+    """Compute ``unserved_s``; it is null where a split brain's unserved time is unknown."""
     from pyarrow import compute
 
     if "split_brain_unserved_s" in table.column_names:
@@ -125,31 +121,31 @@ def _derive_unserved(table: Any) -> Any:
 def batches(
     directory: Path, name: str, columns: Sequence[str], first: int = 0, rows: int | None = None
 ) -> Iterator[Any]:
-    """Some columns of a stored table, as Arrow tables of at most a row group each.
+    """Yield columns of a stored table as Arrow tables of at most one row group each.
 
-    The rows are those from number ``first`` on; ``rows`` is how many, None: all that follow.
-    Raises ResultsError if the file is absent, damaged, or not such a table. One that came later
-    than the study has no rows.
+    Reads ``rows`` rows from index ``first``, or all remaining rows if ``rows`` is None. A table
+    that was added after the study was stored has no rows. Raises ResultsError if the file is
+    missing, damaged or has the wrong schema.
     """
     import pyarrow as pa
 
     if name in ADDED_TABLES and not is_of_its_study(directory / f"{name}.parquet"):
         return
-    whole = arrow_schema(name)
-    schema = pa.schema([whole.field(column) for column in columns], whole.metadata)
-    with _opened(directory, name) as file:
+    full_schema = arrow_schema(name)
+    schema = pa.schema([full_schema.field(column) for column in columns], full_schema.metadata)
+    with _open_table(directory, name) as file:
         stored = file.schema_arrow.names
         sources = _UNSERVED_FROM if "unserved_s" in {*columns} - {*stored} else ()
-        there = [column for column in dict.fromkeys((*columns, *sources)) if column in stored]
-        lacking = [one for one in columns if one not in there and (name, one) not in ADDED]
-        if lacking:
-            raise ValueError(f"it has no column {', '.join(lacking)}")
+        present = [column for column in dict.fromkeys((*columns, *sources)) if column in stored]
+        missing = [key for key in columns if key not in present and (name, key) not in ADDED]
+        if missing:
+            raise ValueError(f"it has no column {', '.join(missing)}")
         last = file.metadata.num_rows if rows is None else first + rows
         start = 0
         for group in range(file.num_row_groups):
             end = start + file.metadata.row_group(group).num_rows
             if start < last and end > first:
-                table = file.read_row_group(group, columns=there or [_POINT[0]])
+                table = file.read_row_group(group, columns=present or [_POINT[0]])
                 begin = max(first - start, 0)
                 wanted = table.slice(begin, min(last, end) - start - begin)
                 yield with_added_columns(name, wanted, columns).cast(schema)
@@ -157,13 +153,13 @@ def batches(
 
 
 def rows_of(directory: Path, name: str) -> int:
-    """How many rows a stored table has; raises ResultsError as `batches`."""
-    with _opened(directory, name) as file:
+    """Return the number of rows in a stored table; raises ResultsError like `batches`."""
+    with _open_table(directory, name) as file:
         return int(file.metadata.num_rows)
 
 
 def columns_of(path: Path) -> list[str]:
-    """The names of the columns of any Parquet file; raises ResultsError and OSError."""
+    """Return the column names of any Parquet file; raises ResultsError or OSError."""
     from pyarrow import parquet
     from pyarrow.lib import ArrowException
 
@@ -174,93 +170,93 @@ def columns_of(path: Path) -> list[str]:
 
 
 @contextmanager
-def _opened(directory: Path, name: str) -> Iterator[Any]:
-    """The file of a table; whatever reading it raises in the block is a ResultsError with its name.
+def _open_table(directory: Path, name: str) -> Iterator[Any]:
+    """Open a table's file, and convert read errors in the block to ResultsError.
 
-    Of bytes to which anything may have happened, Arrow says what it stumbled upon.
+    For a damaged file, the message includes Arrow's own description of the problem.
     """
     from pyarrow import parquet
     from pyarrow.lib import ArrowException
 
-    path, is_sound = directory / f"{name}.parquet", None
+    path, is_intact = directory / f"{name}.parquet", None
     try:
-        is_sound = is_as_written(path)
-        if is_sound is False:
-            raise ValueError("its SHA-256 is not that of complete.json")
+        is_intact = is_as_written(path)
+        if is_intact is False:
+            raise ValueError("its SHA-256 does not match complete.json")
         with parquet.ParquetFile(path) as file:
             yield file
     except FileNotFoundError:
-        raise ResultsError(f"{path}: there is no such table; did a study end here?") from None
+        raise ResultsError(f"{path}: table not found; did the study finish?") from None
     except (ArrowException, MemoryError, OSError, ValueError) as error:
-        # Arrow raises OSError for damage as well, without a number.
+        # Arrow also raises OSError for damaged files, but without an errno.
         if isinstance(error, OSError) and error.errno:
-            refusal = os.strerror(error.errno).lower()
-            raise ResultsError(f"{path}: cannot be read: {refusal}") from None
+            message = os.strerror(error.errno).lower()
+            raise ResultsError(f"{path}: cannot be read: {message}") from None
         reason = " ".join(str(error).split())[:200] or "there is not enough memory"
-        if is_sound:
+        if is_intact:
             raise ResultsError(f"{path}: cannot be read: {reason}") from None
         raise ResultsError(
-            f"{path}: is damaged, or no table that sengu wrote: {reason}; run the study again, "
+            f"{path}: is damaged or was not written by sengu: {reason}; run the study again, "
             "with --force"
         ) from None
 
 
 class Rows(NamedTuple):
-    """The range of a point's rows in a table: the first, and their number."""
+    """The rows of one point in a table: the first index and the row count."""
 
     first: int
     number: int
 
 
 def read_columns(directory: Path, name: str, columns: Sequence[str]) -> pd.DataFrame:
-    """Some columns of a stored table, in the types of `conform`."""
-    found = _concatenated(name, columns, batches(directory, name, columns)).to_pandas()
-    return cast("pd.DataFrame", found)
+    """Read columns of a stored table, with the types that `conform` gives them."""
+    frame = _concatenate(name, columns, batches(directory, name, columns)).to_pandas()
+    return cast("pd.DataFrame", frame)
 
 
 def read_rows(directory: Path, name: str, columns: Sequence[str], place: Rows) -> Any:
-    """Some columns of some rows, as one Arrow table."""
-    # Of no rows, a row group would be read all the same.
+    """Read columns of a range of rows as one Arrow table."""
+    # Avoid reading a row group for an empty range.
     pieces = batches(directory, name, columns, *place) if place.number else ()
-    return _concatenated(name, columns, pieces)
+    return _concatenate(name, columns, pieces)
 
 
 def places_of(directory: Path, name: str) -> dict[tuple[str, str], Rows]:
     """Return the row range of each (design, profile); a point's rows are contiguous."""
-    found: dict[tuple[str, str], Rows] = {}
+    ranges: dict[tuple[str, str], Rows] = {}
     first = 0
     for batch in batches(directory, name, _POINT):
-        # In the order of their first rows, as one thread keeps it.
+        # A single thread preserves the order in which groups first appear.
         groups = batch.group_by(list(_POINT), use_threads=False)
-        place = first
+        offset = first
         for row in groups.aggregate([([], "count_all")]).to_pylist():
             point = (row["design"], row["profile"])
-            before = found.get(point, Rows(place, 0))
-            found[point] = Rows(before.first, before.number + row["count_all"])
-            place += row["count_all"]
+            before = ranges.get(point, Rows(offset, 0))
+            ranges[point] = Rows(before.first, before.number + row["count_all"])
+            offset += row["count_all"]
         first += batch.num_rows
-    return found
+    return ranges
 
 
-def _concatenated(name: str, columns: Sequence[str], pieces: Any) -> Any:
+def _concatenate(name: str, columns: Sequence[str], pieces: Any) -> Any:
     import pyarrow as pa
 
     return pa.concat_tables([arrow_schema(name).empty_table().select(list(columns)), *pieces])
 
 
 def read_tables(directory: Path | str) -> Tables:
-    """All tables of a study, with the types of the schema.
+    """Read all tables of a study, with the types of the schema.
 
     Raises:
-        ResultsError: if a table is absent or does not fit the schema.
+        ResultsError: if a table is missing or does not match the schema.
     """
-    place = Path(directory)
+    path = Path(directory)
     needed = (f"{name}.parquet" for name in TABLES if name not in ADDED_TABLES)
-    absent = [name for name in needed if not (place / name).is_file()]
+    absent = [name for name in needed if not (path / name).is_file()]
     if absent:
-        raise ResultsError(f"{place}: no {', '.join(absent)}; is it the directory of a study?")
+        raise ResultsError(f"{path}: no {', '.join(absent)}; is it the directory of a study?")
     frames = {}
     for name, columns in TABLES.items():
-        found = read_columns(place, name, [column.name for column in columns])
-        frames[name] = conform(name, found)
+        frame = read_columns(path, name, [column.name for column in columns])
+        frames[name] = conform(name, frame)
     return Tables(**frames)

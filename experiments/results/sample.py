@@ -1,8 +1,8 @@
-"""The runs of one design under one profile, as far as the numbers of a summary need them.
+"""The runs of one design under one profile, reduced to what a summary needs.
 
-A sample is made from Arrow tables that come piece by piece: the files of a study, chunks that have
-just finished, or tables in memory. It holds some columns of the runs and, of everything else, sums
-by run: a million years with twenty million incidents are some 300 MB.
+A sample is built from streams of Arrow tables: stored files, finished chunks or tables in memory.
+It retains some columns of ``runs`` and per-run sums of everything else, so a million years with
+twenty million incidents take about 300 MB.
 """
 
 from __future__ import annotations
@@ -63,27 +63,26 @@ NEEDED: Final = {
     "causes": ("replication", "cause", "downtime_s", "unserved_s"),
     "stores": ("replication", "store", "cause", "split_brain_s", "writes_lost"),
 }
-"""The columns by table that a summary of one point is made from."""
+"""The columns that a summary reads from each table."""
 
 CHARGED: Final = ("split_brain_s", "writes_lost")
-"""What incidents tell of a cause, beside its downtime; and what each data store suffers."""
+"""The columns, besides downtime, that are attributed to causes and to data stores."""
 
 IN_SPLIT_BRAIN: Final = "split-brain"
 """The stage or cause that is charged with unserved time of a split brain, if no other is known."""
 
 
 class Sample:
-    """The runs that finished, and how many did not.
+    """Measurements of the successful runs, and the number of failed ones.
 
     Attributes:
-        failed: runs that did not finish; they count nowhere else.
-        runs: runs that did.
-        columns: measurements by the name of their column, shape (runs,).
-        outages: their incidents.
-        causes: of some columns, what is charged to each cause that began an incident, shape
-            (runs,).
-        stores: the same of each data store; empty if not all runs tell of them.
-        longest_incident_s: the longest time from a fault until all was well again.
+        failed: the number of failed runs, which are otherwise ignored.
+        runs: the number of successful runs.
+        columns: measurements by column name, shape (runs,).
+        outages: statistics of their incidents.
+        causes: values by column and by the cause that began the incident, shape (runs,).
+        stores: the same for each data store; empty unless every run recorded it.
+        longest_incident_s: the longest time from a fault to full recovery.
     """
 
     def __init__(
@@ -104,17 +103,19 @@ class Sample:
 
     @property
     def runs(self) -> int:
-        """How many runs finished."""
+        """The number of successful runs."""
         return self.outages.runs
 
     @cached_property
     def unknown(self) -> set[str]:
-        """The numbers a year that a study does not have, as it was stored before their columns."""
-        return {f"{name}_per_year" for name, one in self.columns.items() if np.isnan(one).any()}
+        """The metrics that are unavailable because the study predates their columns."""
+        return {
+            f"{name}_per_year" for name, values in self.columns.items() if np.isnan(values).any()
+        }
 
     @cached_property
     def years(self) -> Floats:
-        """The length of each run, Julian years."""
+        """The length of each run in Julian years."""
         return self.columns["horizon_s"] / YEAR_S
 
     @cached_property
@@ -124,37 +125,40 @@ class Sample:
 
     @cached_property
     def period(self) -> str:
-        """The word for a run: "year" if it is one within 1 %, else "run"."""
+        """The name of one observation: "year" if runs last a year (within 1 %), else "run"."""
         return "year" if bool(np.all(np.abs(self.years - 1.0) < 0.01)) else "run"
 
     @cached_property
     def longest_s(self) -> float | None:
-        """The most seconds that any run was not good; None if all were good throughout.
+        """The most seconds that any run spent outside class good, or None if no run left it.
 
-        Where hardly an outage was seen, it stands for how long one lasts: had redundancy not
-        held, the outage would have ended when all was good again.
+        When few outages were observed, this serves as their assumed length: had redundancy failed,
+        the outage would have lasted until full recovery.
         """
         not_good_s = self.columns["horizon_s"] - self.columns["good_s"]
-        # A year of float seconds adds up to within a millisecond; that is not an outage.
+        # Summing a year of seconds leaves a rounding error of up to a millisecond.
         return float(not_good_s.max()) if not_good_s.max() >= 1e-3 else None
 
     @cached_property
     def per_s(self) -> float:
-        """The most that one second adds to a mean in seconds a year."""
+        """The factor that scales a second of the shortest run to seconds a year."""
         return 1.0 / float(self.years.min())
 
     def per_year(self, column: str) -> Floats:
-        """A column, per year of the run: shape (runs,)."""
+        """Return a column scaled to a year; shape (runs,)."""
         return self.columns[column] / self.years
 
     def mean_of_outages(
         self, values: Floats, *columns: str, largest: float, per_s: float, unseen_s: float = 0.0
     ) -> Interval:
-        """The mean of ``values``, one of each run, from the parts that outages make of it.
+        """Estimate the mean of one value per run, using the sizes of the individual outages.
 
-        ``columns``: the seconds of incidents that it is charged to. ``largest``: the greatest
-        possible value; ``per_s``: what a second of an outage adds to one. ``unseen_s``: the upper
-        bound allows for one more outage of at least this length.
+        Args:
+            values: shape (runs,).
+            columns: the incident columns by which a value is split into outages.
+            largest: the largest possible value.
+            per_s: the value of one second of outage.
+            unseen_s: the upper bound allows for one more outage of at least this length.
         """
         interval = rare_mean(
             values,
@@ -169,9 +173,9 @@ class Sample:
     def mean_of_runs(
         self, values: Floats, *, largest: float | None = None, per_s: float | None = None
     ) -> Interval:
-        """The mean of ``values`` that are not broken down by incident: a run is one part.
+        """Estimate the mean of values that cannot be split by incident.
 
-        Where most runs have some, they are no longer rare events, and only their scatter counts.
+        If most runs have a non-zero value, the events are not rare and only their variance is used.
         """
         if 2 * np.count_nonzero(values) > values.size:
             interval = mean(values, largest=largest, period=self.period)
@@ -190,7 +194,7 @@ class Sample:
 
     @classmethod
     def joined(cls, pieces: Sequence[Sample]) -> Sample:
-        """Several sets of runs as one, run after run; at least one set, of the same columns."""
+        """Concatenate one or more samples that have the same columns."""
         first = pieces[0]
         columns = {
             name: np.concatenate([piece.columns[name] for piece in pieces])
@@ -201,7 +205,7 @@ class Sample:
                 name: np.concatenate(
                     [piece.causes[column].get(name, np.zeros(piece.runs)) for piece in pieces]
                 )
-                for name in dict.fromkeys(name for one in pieces for name in one.causes[column])
+                for name in dict.fromkeys(name for part in pieces for name in part.causes[column])
             }
             for column in first.causes
         }
@@ -218,9 +222,9 @@ def read_sample(
     measured: Sequence[str] = _MEASURED,
     stores: Iterable[Any] = (),
 ) -> Sample:
-    """Make a sample from Arrow tables, each iterable a stream of pieces in their order.
+    """Build a sample from streams of Arrow tables.
 
-    ``measured``: the columns of the runs to keep; with fewer, fewer numbers can be made.
+    ``measured`` selects the columns of ``runs``; fewer columns allow fewer metrics.
     """
     from pyarrow import compute
 
@@ -228,19 +232,21 @@ def read_sample(
     outages = Outages(numbers)
     charged: Causes = {column: {} for column in ("downtime_s", "unserved_s", *CHARGED)}
     longest_s = 0.0
-    for piece in incidents:
-        seconds = {name: _numbers(piece[name], np.float64) for name in CLASSES_THAT_FAIL}
-        # Where an earlier version did not record it, its upper bound weights the incident.
-        most = compute.add(piece["downtime_s"], piece["split_brain_s"])
-        seconds["unserved_s"] = _numbers(compute.coalesce(piece["unserved_s"], most), np.float64)
-        outages.add(_numbers(piece["replication"], np.int64), seconds)
-        longest_s = _numbers(piece["duration_s"], np.float64).max(initial=longest_s)
+    for batch in incidents:
+        seconds = {name: _to_numpy(batch[name], np.float64) for name in CLASSES_THAT_FAIL}
+        # Earlier versions did not record unserved_s; use its upper bound as the weight.
+        upper_bound = compute.add(batch["downtime_s"], batch["split_brain_s"])
+        seconds["unserved_s"] = _to_numpy(
+            compute.coalesce(batch["unserved_s"], upper_bound), np.float64
+        )
+        outages.add(_to_numpy(batch["replication"], np.int64), seconds)
+        longest_s = _to_numpy(batch["duration_s"], np.float64).max(initial=longest_s)
         for column in CHARGED:
-            some = piece.filter(compute.greater(piece[column], 0))
-            _charge(charged, some, outages, column)
-    for piece in causes:
-        _charge(charged, piece, outages, "downtime_s")
-        _charge(charged, _with_known_unserved(piece), outages, "unserved_s")
+            harmful = batch.filter(compute.greater(batch[column], 0))
+            _charge(charged, harmful, outages, column)
+    for batch in causes:
+        _charge(charged, batch, outages, "downtime_s")
+        _charge(charged, _fill_unserved(batch), outages, "unserved_s")
     if "split_brain_unserved_s" in columns:
         _charge_remainder(charged["unserved_s"], columns)
     return Sample(
@@ -248,19 +254,19 @@ def read_sample(
     )
 
 
-def _with_known_unserved(piece: Any) -> Any:
-    """The rows with ``downtime_s`` in place of an ``unserved_s`` that was not recorded."""
+def _fill_unserved(batch: Any) -> Any:
+    """Fill missing values of ``unserved_s`` with ``downtime_s``."""
     from pyarrow import compute
 
-    known = compute.coalesce(piece["unserved_s"], piece["downtime_s"])
-    return piece.drop_columns("unserved_s").append_column("unserved_s", known)
+    filled = compute.coalesce(batch["unserved_s"], batch["downtime_s"])
+    return batch.drop_columns("unserved_s").append_column("unserved_s", filled)
 
 
 def _charge_remainder(by_cause: dict[str, Floats], columns: dict[str, Floats]) -> None:
-    """Charge to `IN_SPLIT_BRAIN` the unserved time of split brains that no cause has."""
+    """Attribute to `IN_SPLIT_BRAIN` any unserved split-brain time that has no cause."""
     remainder_s = columns["unserved_s"] - sum(by_cause.values())
     remainder_s = np.minimum(remainder_s, columns["split_brain_unserved_s"])
-    # A year of float seconds adds up to within a millisecond.
+    # Summing a year of seconds leaves a rounding error of up to a millisecond.
     remainder_s[remainder_s < 1e-3] = 0.0
     if remainder_s.any():
         by_cause[IN_SPLIT_BRAIN] = by_cause.get(IN_SPLIT_BRAIN, 0.0) + remainder_s
@@ -269,18 +275,21 @@ def _charge_remainder(by_cause: dict[str, Floats], columns: dict[str, Floats]) -
 def _read_stores(pieces: Iterable[Any], outages: Outages) -> dict[str, Causes]:
     from pyarrow import compute
 
-    found: dict[str, Causes] = {}
-    told = np.zeros(outages.runs, bool)
-    for piece in pieces:
-        told[outages.places(_numbers(piece["replication"], np.int64))[0]] = True
-        for store in piece["store"].unique().to_pylist():
-            its = piece.filter(compute.equal(piece["store"], store))
+    stores: dict[str, Causes] = {}
+    is_recorded = np.zeros(outages.runs, bool)
+    for batch in pieces:
+        is_recorded[outages.places(_to_numpy(batch["replication"], np.int64))[0]] = True
+        for store in batch["store"].unique().to_pylist():
+            store_rows = batch.filter(compute.equal(batch["store"], store))
             for column in CHARGED:
-                some = its.filter(compute.greater(its[column], 0))
+                harmful = store_rows.filter(compute.greater(store_rows[column], 0))
                 _charge(
-                    found.setdefault(store, {one: {} for one in CHARGED}), some, outages, column
+                    stores.setdefault(store, {name: {} for name in CHARGED}),
+                    harmful,
+                    outages,
+                    column,
                 )
-    return found if told.all() else {}
+    return stores if is_recorded.all() else {}
 
 
 def _read_runs(
@@ -294,31 +303,31 @@ def _read_runs(
     for piece in pieces:
         finished = piece.filter(compute.equal(piece["status"], "ok"))
         failed += piece.num_rows - finished.num_rows
-        numbers.append(_numbers(finished["replication"], np.int64))
+        numbers.append(_to_numpy(finished["replication"], np.int64))
         for name in measured:
-            columns[name].append(_numbers(finished[name], np.float64))
-    nothing = np.zeros(0, np.float64)
+            columns[name].append(_to_numpy(finished[name], np.float64))
+    empty = np.zeros(0, np.float64)
     joined = {}
     for name in measured:
-        # Each is let go as soon as it is in one piece.
-        found = columns.pop(name)
-        joined[name] = np.concatenate(found) if found else nothing
+        # Release each column's batches as soon as they are concatenated.
+        arrays = columns.pop(name)
+        joined[name] = np.concatenate(arrays) if arrays else empty
     return failed, np.concatenate([np.zeros(0, np.int64), *numbers]), joined
 
 
-def _numbers(column: Any, kind: Any) -> Any:
-    """A column without missing values, as numpy has it."""
+def _to_numpy(column: Any, kind: Any) -> Any:
+    """Convert an Arrow column without missing values to a NumPy array."""
     return column.to_numpy().astype(kind, copy=False)
 
 
-def _charge(charged: Causes, piece: Any, outages: Outages, column: str) -> None:
-    """Add what each cause has cost the runs."""
-    coded = piece["cause"].combine_chunks().dictionary_encode()
-    place, known = outages.places(_numbers(piece["replication"], np.int64))
-    codes = _numbers(coded.indices, np.int64)[known]
-    values = _numbers(piece[column], np.float64)[known]
+def _charge(charged: Causes, batch: Any, outages: Outages, column: str) -> None:
+    """Add a batch's values to the per-run sums of each cause."""
+    coded = batch["cause"].combine_chunks().dictionary_encode()
+    indices, is_known = outages.places(_to_numpy(batch["replication"], np.int64))
+    codes = _to_numpy(coded.indices, np.int64)[is_known]
+    values = _to_numpy(batch[column], np.float64)[is_known]
     for code, cause in enumerate(coded.dictionary.to_pylist()):
-        of_cause = codes == code
-        if of_cause.any():
+        has_cause = codes == code
+        if has_cause.any():
             sums = charged[column].setdefault(cause, np.zeros(outages.runs))
-            np.add.at(sums, place[of_cause], values[of_cause])
+            np.add.at(sums, indices[has_cause], values[has_cause])

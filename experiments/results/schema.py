@@ -1,15 +1,11 @@
-"""The columns of a study's tables: the one place where each is named, typed and explained.
+"""The name, type, unit and description of every column in a study's tables.
 
-`RUNS` has a row a run, `INCIDENTS` a row an incident, `CAUSES` a row for each cause of downtime
-or split brain in a run, `LOADS` a row a backend that others call, `STAGES` a row for each stage of
-the outage in an incident, `CONTROLS` a row for each kind of draw in a run, `STORES` a row for each
-data store and what harmed it in a run. Documentation is made from these lists, and reading and
-writing checks against them, so that a column cannot exist undescribed.
+`ROWS` describes the rows of each table. The documentation is generated from these lists, and tables
+are validated against them on reading and writing, so every column is documented.
 
-Which second counts for what: every second of a run has exactly one class, in the priority
-split-brain > down > degraded > unprotected > good, so the five columns of `CLASS_COLUMNS` add up
-to `horizon_s`. The headline downtime is `unserved_s`: class down, plus the part of class
-split-brain in which users are not served.
+Each second of a run has exactly one class, with the priority split-brain > down > degraded >
+unprotected > good. The five `CLASS_COLUMNS` therefore add up to `horizon_s`. The headline downtime
+is `unserved_s`: class down, plus the part of class split-brain in which users are not served.
 """
 
 from __future__ import annotations
@@ -24,15 +20,15 @@ Kind = Literal["text", "integer", "number"]
 
 
 class ResultsError(SenguError, ValueError):
-    """A table that is damaged or does not fit its schema, or a directory without tables."""
+    """A table is damaged or does not match its schema, or a directory has no tables."""
 
 
 @dataclass(frozen=True)
 class Column:
-    """One column of a table: its name, kind, unit ("" if it has none) and one line of meaning.
+    """A column's name, type, unit (empty if it has none) and one-line description.
 
-    In pandas, text is `str`, integer `Int64` and number `Float64`: the masked types, because a
-    failed run has no measurements, and a NaN is not the same as none.
+    In pandas, text is `str`, integer is `Int64` and number is `Float64`. The nullable types
+    distinguish the missing measurements of a failed run from NaN.
     """
 
     name: str
@@ -56,9 +52,9 @@ def _seconds(name: str, description: str) -> Column:
 POINT = (
     _text("design", "name of the design"),
     _text("profile", "name of the profile"),
-    Column("replication", "integer", "", "number of the run: with the seed it fixes all draws"),
+    Column("replication", "integer", "", "run number; with the seed, it fixes all random numbers"),
 )
-"""What identifies a run, and opens every table."""
+"""The columns that identify a run; every table starts with them."""
 
 CLASS_COLUMNS = {
     "good": "good_s",
@@ -72,7 +68,7 @@ CLASS_COLUMNS = {
 RUNS = (
     *POINT,
     _text("status", "ok, or failed; a failed run has no measurements"),
-    _text("error", "where a failed run failed, and its traceback; else empty"),
+    _text("error", "the phase and traceback of a failed run; otherwise empty"),
     _seconds("horizon_s", "simulated time"),
     Column(
         "availability",
@@ -92,22 +88,22 @@ RUNS = (
     _count("failovers_missed", "times that no server accepted writes for too long"),
     _count(
         "failovers_needless",
-        "promotions after a silence that was over within 2 min: the master would have been back",
+        "promotions after a transient fault that ended within 2 min",
     ),
     _count("swaps", "planned switchovers that were carried out"),
-    _count("swaps_skipped", "planned swaps that were put off or given up, as something was wrong"),
-    _count("swaps_wrong", "planned swaps that went wrong"),
+    _count("swaps_skipped", "planned switchovers that were postponed or aborted"),
+    _count("swaps_wrong", "planned switchovers that went wrong"),
     _count("split_brains", "split brains that began"),
     Column("writes_acked", "number", "writes", "writes that were acknowledged"),
     Column("writes_lost", "number", "writes", "acknowledged writes that no longer exist"),
     _seconds("name_empty_s", "time in which a published name had no answer"),
-    _seconds("name_wrong_s", "time in which a published name led to a host without a master"),
+    _seconds("name_wrong_s", "time in which a published name resolved to a host without a master"),
     _seconds("name_double_s", "time in which a published name had two answers or more"),
     _seconds("recovery_debt_s", "time from the end of an outage until a replica is ready again"),
-    _count("pages", "times that somebody was called"),
+    _count("pages", "alerts to the operator on call"),
     _count("interventions", "operator actions on the running system"),
-    _count("hosts_rewrites", "times that a hosts file was written again, over all hosts"),
-    _count("dnsmasq_restarts", "restarts of dnsmasq for that, over all hosts"),
+    _count("hosts_rewrites", "rewrites of a hosts file, summed over all hosts"),
+    _count("dnsmasq_restarts", "restarts of dnsmasq after a rewrite, summed over all hosts"),
     Column(
         "requests_saved", "number", "requests", "requests that waited in a buffer and were served"
     ),
@@ -116,7 +112,7 @@ RUNS = (
     ),
     _seconds("requests_waited_s", "time spent waiting in buffers, summed over the requests"),
     _count("faults", "faults that began"),
-    _count("incidents", "incidents, from a first fault until all is well again"),
+    _count("incidents", "incidents, from the first fault to full recovery"),
     _count("kernel_events", "events that were simulated"),
     _seconds("unserved_s", "the headline downtime: downtime_s plus split_brain_unserved_s"),
     Column(
@@ -142,7 +138,7 @@ LOADS = (
         "share",
         "number",
         "share",
-        "its part of the requests to all instances, by what names resolve to",
+        "its share of the application's requests, according to name resolution",
     ),
     _seconds("overloaded_s", "time in which more requests arrived than it can serve"),
     Column(
@@ -158,10 +154,10 @@ INCIDENTS = (
     _count("incident", "number of the incident in its run, from 0"),
     _text("id", "design/profile/replication/incident"),
     _seconds("start_s", "when its first fault began, from the start of the run"),
-    _seconds("end_s", "when all was well again, from the start of the run"),
+    _seconds("end_s", "when recovery was complete, from the start of the run"),
     _seconds("duration_s", "how long it lasted"),
     _text("cause", "name of the first fault"),
-    _text("target", "what the first fault struck"),
+    _text("target", "target of the first fault"),
     _count("faults", "faults that began in the incident"),
     _seconds("downtime_s", "time of class down in the incident"),
     _seconds("split_brain_s", "time of class split-brain in the incident"),
@@ -183,9 +179,9 @@ STAGES = (
 
 CONTROLS = (
     *POINT,
-    _text("control", "what was drawn, such as every/vpn-flap or on-call/stuck/fix"),
+    _text("control", "name of the control variate, such as every/vpn-flap or on-call/stuck/fix"),
     Column(
-        "value", "number", "s, or count", "what was drawn, minus its expected value; 0 on average"
+        "value", "number", "s, or count", "the sampled value minus its expected value; 0 on average"
     ),
 )
 
@@ -209,18 +205,18 @@ TABLES: dict[str, tuple[Column, ...]] = {
 """The tables of a study by the name of their file."""
 
 ROWS: Final = {
-    "runs": "one a run",
-    "incidents": "one an incident",
-    "causes": "one for each cause of downtime or split brain in a run",
-    "loads": "one a backend that others call, in each run",
-    "stages": "one for each stage of the outage in an incident",
-    "controls": "one for each kind of draw in a run",
-    "stores": "one for each data store and each cause that harmed it in a run; one if none did",
+    "runs": "one per run",
+    "incidents": "one per incident",
+    "causes": "one per cause of downtime or split brain in a run",
+    "loads": "one per called backend in a run",
+    "stages": "one per outage stage in an incident",
+    "controls": "one per control variate in a run",
+    "stores": "one per data store and cause of harm in a run, or one if there was no harm",
 }
-"""What a row of each table is."""
+"""A description of the rows of each table."""
 
 ADDED_TABLES: Final = ("stores",)
-"""Tables that earlier studies do not have. For the runs that are from then they have no rows."""
+"""Tables that older studies lack; they have no rows for the runs of those studies."""
 
 ADDED: Final[Mapping[tuple[str, str], float | str | None]] = {
     ("runs", "failovers_needless"): None,
@@ -240,5 +236,5 @@ without a split brain.
 
 
 def incident_id(design: str, profile: str, replication: int, incident: int) -> str:
-    """The id of an incident, for example `deck-redis/cloud-2015/17/3`."""
+    """Return the id of an incident, for example `deck-redis/cloud-2015/17/3`."""
     return f"{design}/{profile}/{replication}/{incident}"

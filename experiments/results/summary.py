@@ -1,4 +1,4 @@
-"""From the tables of a study to the numbers of the headline table, one summary a point."""
+"""Summarise a study's tables, with one `DesignSummary` per design and profile."""
 
 from __future__ import annotations
 
@@ -28,10 +28,10 @@ class DesignSummary:
     """The results of one design under one profile.
 
     Attributes:
-        design: its name.
-        profile: its name.
-        runs: runs that finished.
-        failed: runs that did not; they count nowhere else.
+        design: the design's name.
+        profile: the profile's name.
+        runs: the number of successful runs.
+        failed: the number of failed runs, which are otherwise ignored.
         years: simulated years of the finished runs together.
         period: "year" if the runs are a year long (within 1 %), else "run".
         outages: incidents with downtime.
@@ -45,14 +45,14 @@ class DesignSummary:
             if no run finished.
         downtime_minutes_by_cause: mean minutes a year of class down by cause, the greatest first.
         seconds_by_class: mean seconds a year, by class, from good to split-brain.
-        too_few: that the years are too few to know the downtime, and why; else empty.
-        unknown: what is not known of the rates, if the profile says that of any. ``numbers`` then
-            has `unserved_minutes_per_year_with_unknown_rates`, too, and the same of split brain and
+        too_few: an explanation if there are too few years to estimate the downtime; else empty.
+        unknown: the uncertainty of the rates, if the profile specifies any. ``numbers`` then also
+            has `unserved_minutes_per_year_with_unknown_rates`, and likewise for split brain and
             lost writes.
-        least_known: the cause to count if that range is to be narrower; empty if years would do.
-        range_told: the range in words, and what would narrow it; empty without one.
-        harm_by_cause: what each cause adds to `split_brain_s_per_year` and `writes_lost_per_year`.
-        stores: these two of each data store alone; empty for years of earlier versions.
+        least_known: the cause whose rate most needs measuring; empty if more years would help more.
+        range_told: a description of that interval and of how to narrow it; empty if there is none.
+        harm_by_cause: each cause's part of `split_brain_s_per_year` and `writes_lost_per_year`.
+        stores: those two metrics for each data store; empty for studies from earlier versions.
         unserved_minutes_by_cause: the headline downtime by cause, the greatest first.
         long_split_brain_s: the threshold of `p_long_split_brain`, s.
     """
@@ -84,25 +84,27 @@ class DesignSummary:
             return self.downtime_minutes_by_cause
         return self.harm_by_cause.get(name, {})
 
-    def told(self, name: str) -> Interval | None:
-        """Return a number with its sampling error, as it is printed."""
+    def estimate(self, name: str) -> Interval | None:
+        """Return a metric with its confidence interval, or None if it is not available."""
         return self.numbers.get(name)
 
+    told = estimate  # Released name.
+
     def rate_range(self, name: str) -> Interval | None:
-        """Return the range that also allows for uncertain failure rates, if there is one."""
+        """Return the interval that includes the uncertainty of the failure rates, if any."""
         return self.numbers.get(f"{name}_with_unknown_rates")
 
     def label_of(self, name: str) -> str:
-        """The row label of a number, with the period and the threshold of this summary."""
+        """Return a metric's row label, with this summary's period and threshold."""
         if name == SPLIT_BRAIN_RISK.number:
             return risk_label(self.long_split_brain_s, self.period)
         return METRICS[name].label.format(period=self.period)
 
     def in_table(self, name: str) -> Interval | None:
-        """A number as a table of all has it.
+        """Return a metric for the full table.
 
-        None where the years are too few for it, and the range of the downtime with unsure rates,
-        which has its own row, holds also what they may have missed.
+        The result is None if there are too few years and the row for uncertain rates already covers
+        what they may have missed.
         """
         value = self.numbers.get(name)
         if value is None or value.needed is None:
@@ -113,7 +115,7 @@ class DesignSummary:
 def summarise_sample(
     design: str, profile: str, sample: Sample, long_split_brain_s: float = LONG_SPLIT_BRAIN_S
 ) -> DesignSummary:
-    """The summary of one point."""
+    """Summarise the sample of one point."""
     if not sample.runs:
         return DesignSummary(design, profile, 0, sample.failed, 0.0, "run", 0)
     numbers = {
@@ -142,17 +144,17 @@ def summarise_sample(
 def summarise_stored(
     directory: Path, long_split_brain_s: float = LONG_SPLIT_BRAIN_S
 ) -> list[DesignSummary]:
-    """`summarise` the tables of ``directory``, with one point in memory at a time.
+    """Summarise the tables in a directory, with one point in memory at a time.
 
-    A million years are a million rows of runs and many times as many incidents: tables are read a
-    row group at a time, and no row of incidents is kept.
+    A million years have a million runs and many more incidents, so tables are streamed by row group
+    and incident rows are not retained.
     """
     places = {name: places_of(directory, name) for name in NEEDED}
     summaries = []
     for point in places["runs"]:
-        where = {name: found.get(point, Rows(0, 0)) for name, found in places.items()}
+        ranges = {name: by_point.get(point, Rows(0, 0)) for name, by_point in places.items()}
         runs, incidents, causes, stores = (
-            batches(directory, name, NEEDED[name], *where[name]) if where[name].number else ()
+            batches(directory, name, NEEDED[name], *ranges[name]) if ranges[name].number else ()
             for name in ("runs", "incidents", "causes", "stores")
         )
         sample = read_sample(runs, incidents, causes, stores=stores)

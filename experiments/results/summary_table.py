@@ -1,4 +1,4 @@
-"""The summaries as a table for the terminal, and as JSON for machines."""
+"""Format summaries as a terminal table or as JSON."""
 
 from __future__ import annotations
 
@@ -25,9 +25,9 @@ if TYPE_CHECKING:
     from rich.table import Table
 
 SIDE_BY_SIDE = 3
-"""More designs than this do not fit beside each other in 100 columns."""
+"""The most designs that fit side by side in 100 columns."""
 
-_OF_UNKNOWN_RATES = ("unknown", "least_known", "range_told", "harm_by_cause")
+_RATE_UNCERTAINTY_KEYS = ("unknown", "least_known", "range_told", "harm_by_cause")
 
 
 def _cell(name: str, value: Interval | None) -> str:
@@ -37,28 +37,28 @@ def _cell(name: str, value: Interval | None) -> str:
 
 
 def render_summary(summaries: Sequence[DesignSummary]) -> Table:
-    """The headline table, readable at 100 columns.
+    """Return the table of all metrics, laid out for 100 columns.
 
-    Up to `SIDE_BY_SIDE` designs stand side by side; more of them stand in blocks, one below the
-    other. The caption says what the brackets are, and which means are too thin to quote.
+    Up to `SIDE_BY_SIDE` designs get a column each; more are shown as consecutive blocks. The
+    caption explains the intervals and any rough estimates.
     """
     from rich import box
     from rich.table import Table
 
     caption = _caption(summaries)
-    # Of a narrow table the caption would be broken into scraps.
-    least = max(map(len, caption.splitlines()))
-    table = Table(box=box.SIMPLE_HEAD, caption=caption, caption_justify="left", min_width=least)
+    # Keep the table wide enough for its caption.
+    min_width = max(map(len, caption.splitlines()))
+    table = Table(box=box.SIMPLE_HEAD, caption=caption, caption_justify="left", min_width=min_width)
     table.add_column("", no_wrap=True)
     if len(summaries) <= SIDE_BY_SIDE:
         for summary in summaries:
             table.add_column(f"{summary.design}\n{summary.profile}", overflow="fold")
-        for row in _side_by_side(summaries):
+        for row in _table_rows(summaries):
             table.add_row(*row)
         return table
     table.add_column("estimate (95 % CI)", overflow="fold")
     for summary in summaries:
-        for number, (label, cell) in enumerate(_side_by_side([summary])):
+        for number, (label, cell) in enumerate(_table_rows([summary])):
             style = "bold" if number == 0 else None
             name = f"{summary.design}, {summary.profile}" if number == 0 else label
             table.add_row(name, cell, style=style)
@@ -81,27 +81,28 @@ def _caption(summaries: Sequence[DesignSummary]) -> str:
 
 
 def small_sample(summaries: Sequence[DesignSummary]) -> str:
-    """A line on downtimes whose interval was widened for want of years; empty text if none was."""
+    """Return a caption line if an interval was widened for a small sample, or else ""."""
     means = (summary.told(DOWNTIME.number) for summary in summaries)
     if not any(mean and mean.has_mean and KNOWN_LONGEST in mean.method for mean in means):
         return ""
     return (
-        f"\nFewer than {FEW_YEARS} years may lack the rare outages that decide the mean: rely on "
+        f"\nFewer than {FEW_YEARS} years may miss the rare outages that dominate the mean: rely on "
         "the interval."
     )
 
 
 def by_incidents(summaries: Sequence[DesignSummary]) -> str:
-    """A line on the means that do not come from the years; empty text if all do."""
-    told = {
+    """Return a caption line that lists the means from incident mode, or "" if there are none."""
+    incident_counts = {
         METRICS[name].label: value.n
         for summary in summaries
         for name, value in summary.numbers.items()
         if value.period == INCIDENT
     }
-    if not told:
+    if not incident_counts:
         return ""
-    return f"\nFrom {max(told.values()):,} single incidents of each design: {', '.join(told)}."
+    count, labels = max(incident_counts.values()), ", ".join(incident_counts)
+    return f"\nFrom {count:,} single incidents of each design: {labels}."
 
 
 def _intervals(summary: DesignSummary) -> Iterator[Interval]:
@@ -110,37 +111,37 @@ def _intervals(summary: DesignSummary) -> Iterator[Interval]:
     yield from summary.seconds_by_class.values()
 
 
-def _side_by_side(summaries: Sequence[DesignSummary]) -> Iterator[list[str]]:
-    yield ["", *(_sample(summary) for summary in summaries)]
+def _table_rows(summaries: Sequence[DesignSummary]) -> Iterator[list[str]]:
+    yield ["", *(_describe_sample(summary) for summary in summaries)]
     labelled = max(summaries, key=lambda summary: summary.runs)
-    for name, one in METRICS.items():
-        if one.is_seldom and _says_nothing(summaries, name):
+    for name, wording in METRICS.items():
+        if wording.is_seldom and _is_zero_everywhere(summaries, name):
             continue
         values = [summary.in_table(name) for summary in summaries]
         if all(value is None for value in values):
             continue
         yield [without_unit(labelled.label_of(name)), *(_cell(name, value) for value in values)]
-        for store, of_store in by_store(summaries, name):
-            yield [f"  of {store}", *(_cell(name, value) for value in of_store)]
+        for store, store_values in by_store(summaries, name):
+            yield [f"  of {store}", *(_cell(name, value) for value in store_values)]
     causes = list(dict.fromkeys(c for s in summaries for c in s.unserved_minutes_by_cause))
     if causes:
         yield ["downtime a year by cause", *("" for _ in summaries)]
     for cause in causes:
-        found = (summary.unserved_minutes_by_cause.get(cause) for summary in summaries)
-        cells = (number_cell(mean, number=format_minutes) for mean in found)
+        means = (summary.unserved_minutes_by_cause.get(cause) for summary in summaries)
+        cells = (number_cell(mean, number=format_minutes) for mean in means)
         yield [f"  {CAUSES.get(cause, cause)}", *cells]
     classes = list(dict.fromkeys(c for s in summaries for c in s.seconds_by_class))
     if classes:
         yield ["time a year by class", *("" for _ in summaries)]
     for name in classes:
-        found = (summary.seconds_by_class.get(name) for summary in summaries)
-        yield [f"  {name}", *(number_cell(mean, number=format_seconds) for mean in found)]
+        means = (summary.seconds_by_class.get(name) for summary in summaries)
+        yield [f"  {name}", *(number_cell(mean, number=format_seconds) for mean in means)]
 
 
 def by_store(
     summaries: Sequence[DesignSummary], number: str
 ) -> Iterator[tuple[str, list[Interval | None]]]:
-    """Yield a number of each data store for each summary; nothing if no design has several."""
+    """Yield a metric by data store and summary, if any design has several stores."""
     several = (summary.stores for summary in summaries if len(summary.stores) > 1)
     for store in dict.fromkeys(name for stores in several for name in stores):
         harms = (summary.stores.get(store) for summary in summaries)
@@ -149,37 +150,37 @@ def by_store(
             yield store, values
 
 
-def _says_nothing(summaries: Sequence[DesignSummary], name: str) -> bool:
-    found = (summary.numbers.get(name) for summary in summaries)
-    return all(value is None or value.estimate == 0 for value in found)
+def _is_zero_everywhere(summaries: Sequence[DesignSummary], name: str) -> bool:
+    values = (summary.numbers.get(name) for summary in summaries)
+    return all(value is None or value.estimate == 0 for value in values)
 
 
-def _sample(summary: DesignSummary) -> str:
+def _describe_sample(summary: DesignSummary) -> str:
     failed = f", {summary.failed} failed" if summary.failed else ""
     if not summary.runs:
         return f"no run finished{failed}"
-    a_year = short_number(summary.outages / summary.years)
-    return f"{summary.runs} {summary.period}s{failed}, {a_year} outages a year, however short"
+    per_year = short_number(summary.outages / summary.years)
+    return f"{summary.runs} {summary.period}s{failed}, {per_year} outages of any length a year"
 
 
 def to_json(summaries: Sequence[DesignSummary]) -> list[dict[str, object]]:
-    """The summaries as plain lists, dicts, numbers and text, fit for `json.dumps`.
+    """Convert summaries to plain data for `json.dumps`.
 
-    Intervals become objects with the fields of `Interval`. What is infinite (the nines of a design
-    that never failed) becomes None, because JSON has no infinity.
+    Intervals become objects with the fields of `Interval`. Infinite values, such as the nines of a
+    design that never failed, become None, because JSON has no infinity.
     """
     return [
         {
             str(key): plain(value)
             for key, value in asdict(summary).items()
-            if summary.unknown is not None or key not in _OF_UNKNOWN_RATES
+            if summary.unknown is not None or key not in _RATE_UNCERTAINTY_KEYS
         }
         for summary in summaries
     ]
 
 
 def plain(value: object) -> object:
-    """`value` with infinities as None, also inside dicts."""
+    """Replace infinities by None, recursively in dicts."""
     if isinstance(value, dict):
         return {str(key): plain(inner) for key, inner in value.items()}
     if isinstance(value, float) and not math.isfinite(value):

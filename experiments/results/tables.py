@@ -18,11 +18,11 @@ if TYPE_CHECKING:
     import pandas as pd
 
 PARTITION_TOLERANCE = 1e-6
-"""Share of the horizon by which the five classes may miss it: float sums of a year of seconds."""
+"""The relative rounding error allowed between the sum of the five classes and the horizon."""
 
 
 class Tables(NamedTuple):
-    """The tables of a study, each a data frame; a name that ends in _s is of seconds."""
+    """The tables of a study as data frames. Columns whose names end in _s are in seconds."""
 
     runs: pd.DataFrame
     incidents: pd.DataFrame
@@ -37,13 +37,13 @@ class Tables(NamedTuple):
         return "\n".join([*rows, "help(results.tables) explains every column."])
 
 
-def _explained() -> str:
-    """The columns of all tables with their units."""
+def _describe_columns() -> str:
+    """Return the help text that lists every column with its unit."""
     lines = [
         Tables.__doc__ or "",
         "",
-        "Of a sweep, each has a column for each varied value, too: times in s. In incidents, month",
-        "is the month of the run in which an incident began, from 1.",
+        "In a sweep, each table also has a column per varied parameter (durations in s). In",
+        "incidents, month is the month of the run in which the incident began, from 1.",
     ]
     for name, columns in TABLES.items():
         lines += ["", f"{name}: {ROWS[name]}"]
@@ -53,11 +53,11 @@ def _explained() -> str:
     return "\n".join(lines)
 
 
-Tables.__doc__ = _explained()
+Tables.__doc__ = _describe_columns()
 
 
 def table_from_rows(name: str, rows: Iterable[Mapping[str, object]]) -> pd.DataFrame:
-    """A table (a key of `schema.TABLES`) from one mapping a row, also from no rows at all.
+    """Build the table ``name`` (a key of `schema.TABLES`) from zero or more row mappings.
 
     A failed run may leave its measurements out; they become missing values (`pd.NA`).
 
@@ -67,20 +67,20 @@ def table_from_rows(name: str, rows: Iterable[Mapping[str, object]]) -> pd.DataF
     import pandas as pd
 
     columns = TABLES[name]
-    named = [dict(row) for row in rows]
+    records = [dict(row) for row in rows]
     known = {column.name for column in columns}
-    unknown = sorted({key for row in named for key in row} - known)
+    unknown = sorted({key for row in records for key in row} - known)
     if unknown:
         raise ResultsError(f"table {name}: unknown columns {', '.join(unknown)}")
     data = {
-        column.name: pd.array([row.get(column.name) for row in named], dtype=object)
+        column.name: pd.array([row.get(column.name) for row in records], dtype=object)
         for column in columns
     }
     return conform(name, pd.DataFrame(data))
 
 
 def conform(name: str, table: pd.DataFrame) -> pd.DataFrame:
-    """`table` with the columns of the schema, in its order and with its types; a new frame.
+    """Return a copy of `table` with the column order and types of the schema.
 
     Raises:
         ResultsError: for a missing or unknown column, a value of another kind, a missing value
@@ -99,7 +99,7 @@ def conform(name: str, table: pd.DataFrame) -> pd.DataFrame:
             f"unknown columns: {', '.join(unknown) or 'none'}"
         )
     typed = pd.DataFrame(
-        {column.name: _typed(name, column, table[column.name]) for column in columns}
+        {column.name: _convert_column(name, column, table[column.name]) for column in columns}
     )
     _check_present(name, typed)
     if name == "runs":
@@ -107,40 +107,40 @@ def conform(name: str, table: pd.DataFrame) -> pd.DataFrame:
     return typed.reset_index(drop=True)
 
 
-def _typed(name: str, column: Column, values: pd.Series[Any]) -> pd.Series[Any]:
+def _convert_column(name: str, column: Column, values: pd.Series[Any]) -> pd.Series[Any]:
     import pandas as pd
 
     try:
         if column.kind == "text":
             return values.fillna("").astype("str")
         if column.kind == "integer" and pd.api.types.infer_dtype(values) == "integer":
-            # Not by way of floats, which know whole numbers up to 2**53 only: 104 days of ns.
+            # Avoid floats, which are exact only up to 2**53: 104 days in ns.
             return values.astype("Int64")
-        # NaN means "no measurement" in frames built from plain dicts; the masked types say NA.
+        # Frames built from dicts use NaN for a missing measurement; nullable types use NA.
         numbers = values.astype("Float64")
         if column.kind == "number":
             return numbers
         if bool((numbers.dropna() % 1 != 0).any()):
             raise ValueError("a count with a fraction")
         return numbers.astype("Int64")
-    except (TypeError, ValueError) as problem:
+    except (TypeError, ValueError) as error:
         raise ResultsError(
-            f"table {name}: column {column.name} is not {column.kind}: {problem}"
-        ) from problem
+            f"table {name}: column {column.name} is not {column.kind}: {error}"
+        ) from error
 
 
 def _check_present(name: str, table: pd.DataFrame) -> None:
     finished = table
     if name == "runs":
-        strange = sorted(set(table["status"]) - {"ok", "failed"})
-        if strange:
-            raise ResultsError(f"table runs: status must be ok or failed, not {strange[0]!r}")
+        invalid = sorted(set(table["status"]) - {"ok", "failed"})
+        if invalid:
+            raise ResultsError(f"table runs: status must be ok or failed, not {invalid[0]!r}")
         finished = table[table["status"] == "ok"]
     for column in table.columns:
-        may_lack = ADDED.get((name, column), 0) is None
-        if not may_lack and finished[column].isna().any():
+        is_optional = ADDED.get((name, column), 0) is None
+        if not is_optional and finished[column].isna().any():
             row = finished[finished[column].isna()].iloc[0]
-            raise ResultsError(f"table {name}: {column} is missing in {_place(row)}")
+            raise ResultsError(f"table {name}: {column} is missing in {_run_id(row)}")
 
 
 def _check_partition(runs: pd.DataFrame) -> None:
@@ -151,10 +151,10 @@ def _check_partition(runs: pd.DataFrame) -> None:
     if len(wrong):
         row = wrong.iloc[0]
         raise ResultsError(
-            f"table runs: the classes of {_place(row)} add up to {row[classes].sum():.6f} s, "
+            f"table runs: the classes of {_run_id(row)} add up to {row[classes].sum():.6f} s, "
             f"not to its horizon of {row['horizon_s']:.6f} s"
         )
 
 
-def _place(row: pd.Series[Any]) -> str:
+def _run_id(row: pd.Series[Any]) -> str:
     return f"{row['design']}/{row['profile']}/{row['replication']}"

@@ -22,12 +22,12 @@ from sengu.experiments.results.statistics.interval import (
 
 
 class Number(NamedTuple):
-    """A metric of a summary, with its wording; a period is a year or a run.
+    """The display text of a summary metric; ``{period}`` is "year" or "run".
 
     Attributes:
-        label: its name and unit.
-        meaning: what is counted, for who does not know the word.
-        is_seldom: tables leave it out where it is 0 for every design.
+        label: the name and unit.
+        meaning: a short definition.
+        is_seldom: whether tables omit the row if it is 0 for every design.
     """
 
     label: str
@@ -59,7 +59,7 @@ METRICS: Final = {
         "failovers/year, false", "the old master still accepted writes"
     ),
     "failovers_missed_per_year": Number(
-        "failovers/year, missed", "the master had failed, and no standby was promoted in time"
+        "failovers/year, missed", "the master had failed, and no replica was promoted in time"
     ),
     "failovers_needless_per_year": Number(
         "failovers/year, needless", "the master would have been back by itself within 2 min"
@@ -98,23 +98,23 @@ METRICS: Final = {
         "DNS has two masters, s/year", "the published name has two addresses", is_seldom=True
     ),
     "recovery_debt_s_per_year": Number(
-        "no standby after outage, s/year",
+        "no replica after outage, s/year",
         "the service works, and the next failure would take it down",
     ),
     "hosts_rewrites_per_year": Number("hosts files written/year", is_seldom=True),
     "dnsmasq_restarts_per_year": Number("dnsmasq restarts/year", is_seldom=True),
 }
-"""The numbers of a summary, in the order of tables."""
+"""The metrics of a summary, in table order."""
 
 STAGES: Final[dict[str, str]] = {
     "detect": "detecting the failure",
     "agree": "confirming the failure",
-    "elect": "electing who fails over",
-    "promote": "promoting the standby",
+    "elect": "electing a failover leader",
+    "promote": "promoting the replica",
     "publish": "updating DNS or proxy",
     "reconnect": "clients reconnecting",
     "repair": "waiting for repair",
-    "no-spare": "no standby left",
+    "no-spare": "no replica left",
     "false-alarm": "unneeded failover",
     "path": "network down",
     "backend": "app instance down",
@@ -122,14 +122,14 @@ STAGES: Final[dict[str, str]] = {
     "stuck": "clients stuck on the old master",
     "split-brain": "split brain",
 }
-"""What the time of an outage is spent on, in words for readers."""
+"""Display names of the stages of an outage."""
 
 CAUSES: Final = {
     "aftermath": "late after-effect",
     "planned-swap": "planned switchover",
     "split-brain": "split brain, cause not stored",
 }
-"""The causes that no profile names."""
+"""Display names of the causes that are not faults of a profile."""
 
 _FAULTS: Final = {
     "vpn-flap": "short VPN outage",
@@ -144,14 +144,14 @@ _FAULTS: Final = {
         for name in ("host-crash", "zone-outage", "region-outage", "disk-stall", "data-store-crash")
     },
 }
-"""Faults of the shipped profiles, for an audience that has not read the profile."""
+"""Display names of the faults in the shipped profiles."""
 
-_SAYS_LITTLE: Final = 100.0
-"""Chosen: bounds that many times apart tell a reader nothing that he could act upon."""
+_MAX_BOUND_RATIO: Final = 100.0
+"""Chosen: an interval whose bounds differ by this factor is too wide to act on."""
 
 
 def cause_words(cause: str) -> str:
-    """A cause of downtime in plain words; a fault of the user's own profile keeps its name."""
+    """Return the display name of a cause; faults of a user's profile keep their names."""
     return CAUSES.get(cause) or _FAULTS.get(cause, cause)
 
 
@@ -161,17 +161,17 @@ def metric_title(name: str) -> str:
 
 
 def metric_name(name: str) -> str:
-    """`metric_title` without its unit of time, for values that `formatter_of` writes."""
+    """Return `metric_title` without its time unit, for values formatted by `formatter_of`."""
     return without_unit(metric_title(name))
 
 
 def without_unit(label: str) -> str:
-    """``downtime, min/year`` becomes ``downtime a year``."""
+    """Remove the time unit: ``downtime, min/year`` becomes ``downtime a year``."""
     return re.sub(r", (min|s)$", "", re.sub(r", (min|s)/year$", " a year", label))
 
 
 def formatter_of(name: str) -> Formatter:
-    """The format of a number of a summary, by the unit in its name."""
+    """Return the formatter for a summary metric, according to the unit in its name."""
     if name.startswith("p_") or name in ("availability", "uptime"):
         return format_percent
     if "_minutes" in name:
@@ -180,7 +180,7 @@ def formatter_of(name: str) -> Formatter:
 
 
 def probability_words(value: Interval | None, gap: str = " ") -> str:
-    """A probability for a cell: ``7.5 % (1.6 to 20 %)``, or an upper bound if nothing was seen."""
+    """Format a probability as ``7.5 % (1.6 to 20 %)``, or as an upper bound if none occurred."""
     if value is None:
         return "-"
     if not value.events:
@@ -189,13 +189,13 @@ def probability_words(value: Interval | None, gap: str = " ") -> str:
 
 
 def risk_label(long_split_brain_s: float, period: str = "year") -> str:
-    """The heading of the split-brain risk: ``P(split brain > 60 s in a year)``."""
+    """Return the label of the split-brain risk: ``P(split brain > 60 s in a year)``."""
     return f"P(split brain > {long_split_brain_s:,.10g} s in a {period})"
 
 
 def is_informative(low: float | None, high: float | None) -> bool:
-    """Whether an interval says something: its bounds are not too far apart."""
-    return low is not None and high is not None and low != 0 and high / low < _SAYS_LITTLE
+    """Return whether the bounds are close enough together to be useful."""
+    return low is not None and high is not None and low != 0 and high / low < _MAX_BOUND_RATIO
 
 
 def enough(value: Interval) -> int | None:
@@ -205,7 +205,7 @@ def enough(value: Interval) -> int | None:
     if value.p_any_high is not None or not value.thin or is_informative(value.low, value.high):
         return None
     if UNKNOWN_RATES in value.method or UNMET_CAUSES in value.method:
-        return None  # years are not all that is missing
+        return None  # More years alone would not help.
     needed = value.n * THIN_EVENTS / max(1, value.events or 0)
     size = int(10 ** math.floor(math.log10(needed)))
     return math.ceil(needed / size) * size

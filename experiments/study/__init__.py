@@ -1,21 +1,23 @@
-"""Many years: planned, run in chunks, stored, resumed.
+"""Studies of many simulated years: planning, chunked execution, storage and resumption.
 
-plan            what to run: Study, StudyPoint; and how it is cut into chunks
-precision       how precise a study is to be before it ends
-stopping        when such a study stops
-execution       runs a study, or goes on with one: run_study, resume_study
-chunk_work      what a worker is given to do
-container       how many of them a container has room for
-workers         processes of this machine; dask_cluster: those of Dask
-pace            how long work will take
-worker_map      the same work with many items, on either
-interruption    Ctrl-C, SIGTERM and a closed terminal, at a good moment
-storage         the directory of a study, from its first file to its last
-claiming        whether a study may be written to a directory
+plan            Study and StudyPoint, and their division into chunks
+precision       precision targets; decision: the goal of ranking designs
+stopping        interim checks against a goal; incident_looks: the same in incident mode
+rare_causes     detects samples that are too small for a rare fault
+execution       run_study and resume_study
+growth          adds years to a complete study
+chunk_work      the task that a worker runs
+container       the CPU and memory limits of a container
+workers         local executors; dask_cluster: the Dask executor
+pace            estimates the remaining time
+worker_map      a parallel map on either executor
+interruption    defers Ctrl-C, SIGTERM and SIGHUP to safe points
+storage         the life cycle of a study's directory
+claiming        checks that a study may be written to a directory
 stored_specs    continues a study after shipped designs or profiles have gained values
-spec_json       spec.json, which says what to run; serialization: the designs and profiles in it
-chunk_files     the finished chunks of a study that is not complete yet
+spec_json       spec.json, the study's inputs; serialization: its designs and profiles
+chunk_files     the finished chunks of an unfinished study
 result          StudyResult: the tables and summaries of a complete study
-version         which sengu this is; version_check: whether it gives the results of another one
-errors          what can go wrong
+version         sengu's version; version_check: whether it reproduces stored results
+errors          the exceptions
 """

@@ -1,7 +1,7 @@
 """The finished chunks of an unfinished study, one file each.
 
-``chunks/<point>-<first>-<last>.zip`` holds the tables of these replications as Arrow streams. Zip
-keeps a checksum of each, so a damaged file is noticed, and its runs are simulated again.
+``chunks/<point>-<first>-<last>.zip`` contains the tables of these replications as Arrow streams.
+The zip checksums reveal a damaged file, whose runs are then simulated again.
 """
 
 from __future__ import annotations
@@ -29,8 +29,8 @@ _NAME: Final = re.compile(r"(\d+)-(\d+)-(\d+)\.zip")
 class PackedChunk(NamedTuple):
     """A worker's result: the streams of `packed`, its CPU time, and the first failure.
 
-    ``failure`` names the run and ends with the last line of its traceback; empty if none failed.
-    ``lasted_s``: by the clock, as others may use the same processor.
+    ``failure`` names the run and ends with the last line of its traceback; it is empty if no run
+    failed. ``lasted_s`` is wall-clock time, which is longer on a shared processor.
     """
 
     streams: tuple[bytes, ...]
@@ -40,11 +40,11 @@ class PackedChunk(NamedTuple):
 
 
 class DamagedChunk(Exception):
-    """A chunk file that does not hold what its name says."""
+    """A chunk file whose contents do not match its name."""
 
 
 class ForeignChunk(DamagedChunk):
-    """A sound chunk file of a study with another ``spec.json``."""
+    """An intact chunk file of a study with a different ``spec.json``."""
 
 
 class ChunkFiles:
@@ -55,9 +55,11 @@ class ChunkFiles:
         self.digest = digest
 
     def add(self, chunk: Chunk, finished: PackedChunk) -> None:
-        """Keep a chunk; raises OSError if the disk refuses."""
+        """Save a chunk; may raise OSError."""
         about = {"study": self.digest, "cpu_s": finished.cpu_s}
-        members = {f"{name}.arrow": one for name, one in zip(TABLES, finished.streams, strict=True)}
+        members = {
+            f"{name}.arrow": stream for name, stream in zip(TABLES, finished.streams, strict=True)
+        }
         with (
             atomic_write(self._path(chunk)) as path,
             zipfile.ZipFile(path, "w", zipfile.ZIP_STORED) as file,
@@ -67,41 +69,40 @@ class ChunkFiles:
                 file.writestr(zipfile.ZipInfo(name), data)
 
     def tables(self, chunk: Chunk, names: Iterable[str] = TABLES) -> dict[str, Any]:
-        """The Arrow tables of a chunk by name, "runs" among them; raises DamagedChunk."""
+        """Read a chunk's Arrow tables; ``names`` must include "runs". Raises DamagedChunk."""
         return self._read(chunk, names)[0]
 
     def kept(self) -> tuple[dict[Chunk, float], int]:
-        """The sound chunks with their CPU times, s, and how many others there were.
+        """Return the intact chunks with their CPU seconds, and the number of damaged ones.
 
-        Those are removed, like what a killed process left half written. Raises ForeignChunk, and
-        removes nothing, if none is sound and some are of another study: its ``spec.json`` has been
-        changed, or is that of another study.
+        Damaged and half-written files are removed. If no chunk is intact and some belong to another
+        study, ``spec.json`` was edited or replaced: raises ForeignChunk and removes no chunk.
         """
         remove_unfinished(self.place, _NAME.fullmatch)
-        sound: dict[Chunk, float] = {}
-        bad: list[Chunk] = []
+        intact: dict[Chunk, float] = {}
+        damaged: list[Chunk] = []
         foreign, last = None, Chunk(-1, -1, -1)
         for chunk in sorted(chunks_in(self.place)):
             try:
                 if (last.point, last.last) >= (chunk.point, chunk.first):
                     raise DamagedChunk("overlaps another")
-                sound[chunk] = self._read(chunk)[1]
+                intact[chunk] = self._read(chunk)[1]
                 last = chunk
             except DamagedChunk as error:
-                bad.append(chunk)
+                damaged.append(chunk)
                 foreign = error if isinstance(error, ForeignChunk) else foreign
-        if foreign is not None and not sound:
+        if foreign is not None and not intact:
             raise foreign
-        for chunk in bad:
+        for chunk in damaged:
             self.remove(chunk)
-        return sound, len(bad)
+        return intact, len(damaged)
 
     def remove(self, chunk: Chunk) -> None:
         """Remove the file of a chunk."""
         self._path(chunk).unlink(missing_ok=True)
 
     def remove_all(self) -> None:
-        """Remove all chunk files, and their directory unless somebody keeps other files there."""
+        """Remove all chunk files, and their directory if it is then empty."""
         remove_unfinished(self.place, _NAME.fullmatch)
         for chunk in list(chunks_in(self.place)):
             self.remove(chunk)
@@ -116,33 +117,33 @@ class ChunkFiles:
             with zipfile.ZipFile(self._path(chunk)) as file:
                 about = json.loads(file.read(_ABOUT))
                 if about["study"] != self.digest:
-                    raise ForeignChunk(f"{self._path(chunk).name}: is of another study")
-                there = file.namelist()
+                    raise ForeignChunk(f"{self._path(chunk).name}: belongs to another study")
+                members = file.namelist()
                 tables = {
                     name: unpacked(name, file.read(f"{name}.arrow"))
-                    if f"{name}.arrow" in there or name not in ADDED_TABLES
+                    if f"{name}.arrow" in members or name not in ADDED_TABLES
                     else arrow_schema(name).empty_table()
                     for name in names
                 }
             if tables["runs"]["replication"].to_pylist() != list(chunk.replications):
-                raise DamagedChunk("holds other runs")
+                raise DamagedChunk("contains other runs")
             return tables, float(about["cpu_s"])
         except ForeignChunk:
             raise
-        # On bytes that anything may have happened to, zip and Arrow raise what they happen to.
+        # Zip and Arrow can raise almost anything on corrupt data.
         except Exception as error:
             raise DamagedChunk(f"{self._path(chunk).name}: {error}") from None
 
 
-def chunks_in(place: Path) -> Iterator[Chunk]:
-    """The chunks in a directory, by the names of their files, in no order."""
-    for entry in place.iterdir() if place.is_dir() else ():
-        if found := _NAME.fullmatch(entry.name):
-            yield Chunk(*map(int, found.groups()))
+def chunks_in(directory: Path) -> Iterator[Chunk]:
+    """Yield the chunks in a directory, by file name and in no particular order."""
+    for entry in directory.iterdir() if directory.is_dir() else ():
+        if match := _NAME.fullmatch(entry.name):
+            yield Chunk(*map(int, match.groups()))
 
 
 def runs_in(directory: Path) -> int:
-    """How many runs the chunk files of a study hold, by their names."""
+    """Count the runs in a study's chunk files from the file names."""
     return sum(chunk.runs for chunk in chunks_in(directory / CHUNKS))
 
 
@@ -169,7 +170,7 @@ def as_stream(table: Any) -> bytes:
 def unpacked(name: str, stream: bytes) -> Any:
     """Return one of the streams of :func:`packed` as an Arrow table.
 
-    Raises ValueError if it is not of the table's schema, and what Arrow raises if it is no stream.
+    Raises ValueError for the wrong schema, and Arrow's own errors for an invalid stream.
     """
     import pyarrow as pa
 

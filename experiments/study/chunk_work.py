@@ -1,4 +1,4 @@
-"""The work that a worker is given: some runs of a point, and their tables."""
+"""The task of a worker: simulate some runs of a point, and pack their tables."""
 
 from __future__ import annotations
 
@@ -15,14 +15,14 @@ from sengu.experiments.study.result import failed_run
 
 
 class ChunkRows(NamedTuple):
-    """The rows of a chunk by table, and the CPU time that it took, s."""
+    """The rows of a chunk by table, and its CPU time in seconds."""
 
     rows: dict[str, list[Row]]
     cpu_s: float
 
 
 def run_chunk(orders: tuple[RunOrder, ...]) -> ChunkRows:
-    """Simulate ``orders`` one after the other; a run that fails is a row that says so."""
+    """Simulate ``orders`` in sequence; a failed run becomes a row with status "failed"."""
     started_s = time.process_time()
     rows: dict[str, list[Row]] = {name: [] for name in TABLES}
     for record in simulate_all(orders):
@@ -37,12 +37,12 @@ def chunk_tables(rows: ChunkRows) -> Tables:
 
 
 def packed_chunk(orders: tuple[RunOrder, ...]) -> PackedChunk:
-    """Simulate ``orders`` and pack their tables: the work that a worker is given."""
+    """Simulate ``orders`` and pack their tables."""
     started_s, began_s = time.process_time(), time.monotonic()
     chunk = run_chunk(orders)
     failures = (row for row in chunk.rows["runs"] if row["status"] == "failed")
     first = next(map(failed_run, failures), None)
     streams = packed(chunk_tables(chunk))
-    told = f"{first.name} failed: {first.reason}" if first is not None else ""
+    failure = f"{first.name} failed: {first.reason}" if first is not None else ""
     cpu_s = time.process_time() - started_s
-    return PackedChunk(streams, cpu_s, told, time.monotonic() - began_s)
+    return PackedChunk(streams, cpu_s, failure, time.monotonic() - began_s)

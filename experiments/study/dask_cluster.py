@@ -1,8 +1,8 @@
-"""Dask distributed as an executor: an existing cluster, or one of its own on this machine.
+"""A Dask distributed executor, on an existing cluster or on a new local one.
 
-The cluster runs chunks, as a pool of processes does. Dask replaces a worker that dies, and runs its
-chunks again; if that happens over and over, the study ends, and finished chunks are kept. Workers
-must have the same source of sengu as this process.
+The cluster runs chunks like a process pool. Dask replaces a worker that dies and retries its
+chunks; after repeated deaths the study ends, and its finished chunks are saved. Workers must have
+the same sengu source as this process.
 """
 
 from __future__ import annotations
@@ -28,47 +28,49 @@ T = TypeVar("T")
 
 LOCAL: Final = "local"
 _ADDRESS: Final = re.compile(r"((tcp|tls|ucx|wss?)://)?[^\s/]+:\d{1,5}/?")
-_PATIENCE_S: Final = 10.0
-"""Assumed: a scheduler that has not answered by then will not."""
+_TIMEOUT_S: Final = 10.0
+"""Chosen: the timeout for a scheduler's reply."""
 
-_ONE_AT_A_TIME: Final = threading.Lock()
+_WORLD_LOCK: Final = threading.Lock()
 
 _QUIET: Final = {
     "distributed.worker.profile.enabled": False,
     "distributed.admin.tick.interval": "1s",
     "distributed.admin.system-monitor.interval": "10s",
 }
-"""For our own cluster: do not measure what only a dashboard shows. By default a worker samples its
-stack a hundred times a second. With that and a memory limit, a study takes 9 % more CPU than on a
-pool of processes; without them 2.6 % (six rounds of 60 years on two slow cores), of which 1 % are
-heartbeats; each chunk takes about 15 ms."""
+"""Settings for a local cluster that disable measurements used only by the dashboard.
+
+By default a worker samples its stack a hundred times a second. With that and a memory limit, a
+study takes 9 % more CPU than on a process pool. Without them it takes 2.6 % more (six rounds of 60
+years on two slow cores), of which 1 % is heartbeats; each chunk adds about 15 ms.
+"""
 
 
-_LOGS: Final = ("distributed", "distributed.client", "tornado", "tornado.application", "asyncio")
-"""Those to which Dask gives a level of their own, and of what it runs on."""
+_LOGGERS: Final = ("distributed", "distributed.client", "tornado", "tornado.application", "asyncio")
+"""The loggers of Dask and its dependencies that have their own levels."""
 
 
 class ClusterLost(BrokenExecutor):
-    """The scheduler is gone, or the same chunk kills worker after worker."""
+    """The scheduler is unreachable, or one chunk keeps killing workers."""
 
 
 @contextmanager
 def dask_executor(address: str, workers: int) -> Iterator[tuple[Executor, int]]:
-    """An executor on the scheduler at ``address``, and how many threads its workers have.
+    """Yield an executor on the scheduler at ``address``, and its total number of threads.
 
-    "local": a cluster of ``workers`` processes of this machine, which ends with the block.
-    Raises StudyRefused if Dask is not installed, or there is no scheduler at that address.
+    "local" starts a cluster of ``workers`` processes for the duration of the block. Raises
+    StudyRefused if Dask is not installed or the scheduler cannot be reached.
     """
     try:
         distributed: Any = import_module("distributed")
     except ImportError:
-        raise StudyRefused(
-            "--dask: Dask is not installed here; pip install 'sengu[dask]' brings it"
-        ) from None
+        raise StudyRefused("--dask: Dask is not installed; run pip install 'sengu[dask]'") from None
     if address != LOCAL and not _ADDRESS.fullmatch(str(address)):
-        # Dask itself would say so after half a minute, and in a traceback.
-        raise StudyRefused(f"--dask {address}: write an address as tcp://10.0.0.5:8786, or local")
-    _keep_quiet()
+        # Dask would report this only after half a minute, with a traceback.
+        raise StudyRefused(
+            f"--dask {address}: expected an address such as tcp://10.0.0.5:8786, or local"
+        )
+    _silence_logs()
     cluster = None
     try:
         with signals_blocked():
@@ -77,97 +79,100 @@ def dask_executor(address: str, workers: int) -> Iterator[tuple[Executor, int]]:
                     cluster = distributed.LocalCluster(
                         n_workers=workers,
                         threads_per_worker=1,
-                        # Any port: the usual one may be another cluster's, and Dask warns of that.
+                        # Use any free port: Dask warns if the default one is taken.
                         dashboard_address="127.0.0.1:0",
                         memory_limit=0,
                     )
             client = distributed.Client(
-                cluster or address, timeout=_PATIENCE_S, set_as_default=False
+                cluster or address, timeout=_TIMEOUT_S, set_as_default=False
             )
     except (OSError, ValueError, ImportError) as error:
         if cluster is not None:
             cluster.close()
-        raise StudyRefused(f"--dask {address}: cannot be reached: {_in_short(error)}") from None
+        raise StudyRefused(
+            f"--dask {address}: cannot be reached: {_summarise_error(error)}"
+        ) from None
     try:
-        yield _on(client, address)
+        yield _prepare_executor(client, address)
     finally:
         client.close()
         if cluster is not None:
             cluster.close()
 
 
-def _keep_quiet() -> None:
-    """Silence the logs of Dask and below it: sengu reports an error itself, in one line."""
-    for name in _LOGS:
+def _silence_logs() -> None:
+    """Silence the logs of Dask and its dependencies; sengu reports errors in one line."""
+    for name in _LOGGERS:
         logging.getLogger(name).setLevel(logging.CRITICAL)
 
 
-def _on(client: Any, address: str) -> tuple[Executor, int]:
+def _prepare_executor(client: Any, address: str) -> tuple[Executor, int]:
     try:
-        client.wait_for_workers(1, timeout=_PATIENCE_S)
+        client.wait_for_workers(1, timeout=_TIMEOUT_S)
         threads = sum(client.nthreads().values())
         client.run(freeze_modules)
         if address == LOCAL:
-            # Processes of a cluster that is there have other work too, and logs of their own.
+            # Leave the workers of an existing cluster alone: they also run other jobs.
             client.run(collect_between_runs)
-            client.run(_keep_quiet)
+            client.run(_silence_logs)
     except (OSError, TimeoutError) as error:
-        raise StudyRefused(f"--dask {address}: has no workers: {_in_short(error)}") from None
+        raise StudyRefused(f"--dask {address}: has no workers: {_summarise_error(error)}") from None
     return DaskExecutor(client), max(1, threads)
 
 
 class DaskExecutor(Executor):
-    """Submits work to a Dask client; a submitted chunk cannot be cancelled, as with a pool."""
+    """An executor on a Dask client. Unlike in a pool, submitted work cannot be cancelled."""
 
     def __init__(self, client: Any) -> None:
-        # Impure: Dask would take two runs of one chunk for the same.
+        # Without pure=False, Dask would deduplicate two submissions of one chunk.
         self._executor = client.get_executor(pure=False)
         self._digest = source_digest()
 
     def submit(self, fn: Callable[P, T], /, *args: P.args, **kwargs: P.kwargs) -> Future[T]:
         """Run ``fn`` on a worker that has the same source."""
-        told: Future[T] = Future()
-        # Whether a worker has begun with it is not known here, so it cannot be called back.
-        told.set_running_or_notify_cancel()
+        future: Future[T] = Future()
+        # Whether a worker has started is unknown here, so the future cannot be cancelled.
+        future.set_running_or_notify_cancel()
         try:
-            theirs = self._executor.submit(
+            remote = self._executor.submit(
                 run_by_the_same, self._digest, pickle.dumps((fn, args, kwargs))
             )
         except RuntimeError as error:
-            raise ClusterLost(f"the Dask scheduler is gone: {_in_short(error)}") from None
-        theirs.add_done_callback(partial(_pass_on, told))
-        return told
+            raise ClusterLost(f"the Dask scheduler is gone: {_summarise_error(error)}") from None
+        remote.add_done_callback(partial(_copy_outcome, future))
+        return future
 
 
-def _pass_on(told: Future[T], theirs: Future[T]) -> None:
-    if theirs.cancelled():
-        told.set_exception(ClusterLost("the Dask scheduler is gone"))
+def _copy_outcome(future: Future[T], remote: Future[T]) -> None:
+    if remote.cancelled():
+        future.set_exception(ClusterLost("the Dask scheduler is gone"))
         return
-    error = theirs.exception()
+    error = remote.exception()
     if error is None:
-        told.set_result(theirs.result())
+        future.set_result(remote.result())
     elif type(error).__name__ == "KilledWorker":
-        told.set_exception(ClusterLost("Dask workers were killed, again and again (memory?)"))
+        future.set_exception(ClusterLost("Dask workers were killed repeatedly (out of memory?)"))
     elif type(error).__module__.startswith("distributed."):
-        told.set_exception(ClusterLost(f"the Dask cluster is gone: {_in_short(error)}"))
+        future.set_exception(ClusterLost(f"the Dask cluster is gone: {_summarise_error(error)}"))
     else:
-        told.set_exception(error)
+        future.set_exception(error)
 
 
 def run_by_the_same(digest: str, pickled: bytes) -> Any:
-    """Do the pickled call if this process has the same source; else raise StudyRefused.
+    """Run the pickled call if this process has the same source; else raise StudyRefused.
 
-    It is pickled here because the scheduler would otherwise unpickle the designs of each chunk.
+    The call is pickled in advance, because the scheduler would otherwise unpickle each chunk's
+    designs.
     """
     if source_digest() != digest:
         raise StudyRefused(
-            f"--dask: a worker has another sengu: source {source_digest()} there, {digest} here"
+            f"--dask: a worker has a different sengu: source {source_digest()}, expected {digest}"
         )
     fn, args, kwargs = pickle.loads(pickled)
-    # A worker may have several threads, and a world has the process to itself.
-    with _ONE_AT_A_TIME:
+    # A worker may have several threads, but only one world can run in a process at a time.
+    with _WORLD_LOCK:
         return fn(*args, **kwargs)
 
 
-def _in_short(error: BaseException) -> str:
+def _summarise_error(error: BaseException) -> str:
     return " ".join(str(error).split())[:200] or type(error).__name__

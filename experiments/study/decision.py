@@ -1,4 +1,4 @@
-"""A study that goes on until it is decided which design has less of something."""
+"""The goal of a study that runs until it can rank designs by one metric."""
 
 from __future__ import annotations
 
@@ -20,15 +20,15 @@ if TYPE_CHECKING:
     from sengu.experiments.study.estimators.importance_sampling.yearly_mean import Estimate
 
 DECIDABLE: Final[Mapping[str, Metric]] = {metric.word: metric for metric in HARM}
-"""By what designs can be distinguished."""
+"""The metrics by which a study can rank designs."""
 
 WORTH: Final = 0.1
-"""Chosen: how often hosts fail is known less well than that, so a difference of one part in ten
-changes no decision about a design. To tell it from none takes a quarter of the years that one part
-in twenty takes."""
+"""The default equivalence margin. Chosen: failure rates are known less precisely than this, so a 10
+% difference changes no design decision. Resolving it takes a quarter of the years that 5 % would.
+"""
 
 LEAST_YEARS: Final = 10
-"""Before the first look. ``statistics/decision.py`` says how often it is right what is decided."""
+"""The years before the first interim check; ``statistics/decision.py`` gives the error rate."""
 
 
 @dataclass(frozen=True)
@@ -38,10 +38,10 @@ class Decision:
     Under each profile the best design is compared with each other one.
 
     Attributes:
-        metric: of what, a key of `DECIDABLE`.
-        worth_share: a difference below this share of the best design's mean does not matter.
-        first_look: replications before the first look.
-        incidents: whether single incidents may take the place of more years.
+        metric: a key of `DECIDABLE`.
+        worth_share: the equivalence margin, as a share of the best design's mean.
+        first_look: the replications before the first interim check.
+        incidents: whether incident mode may replace further years.
 
     Raises ValueError for an unknown metric or a number out of range.
     """
@@ -57,50 +57,52 @@ class Decision:
         if not 0 < self.worth_share < 1:
             raise ValueError(f"must lie between 0 % and 100 %, not {100 * self.worth_share:g} %")
         if self.first_look < LEAST_YEARS:
-            raise ValueError(f"needs at least {LEAST_YEARS} years before the first look")
+            raise ValueError(f"needs at least {LEAST_YEARS} years before the first check")
 
     @property
     def bound(self) -> float:
-        """The reach at which it is decided."""
+        """The distance at or below which the comparison is decided."""
         return 1.0
 
-    def looks(self, most: int) -> Iterator[int]:
-        """The numbers of replications to look at, the last of them ``most``."""
-        # Each look may decide wrongly, so there are few.
-        return look_sizes(min(self.first_look, most), most, growth=2.0)
+    def looks(self, limit: int) -> Iterator[int]:
+        """Yield the replication counts of the interim checks, ending with ``limit``."""
+        # Each check can decide wrongly, so use few of them.
+        return look_sizes(min(self.first_look, limit), limit, growth=2.0)
 
     def reaches(
         self, names: Sequence[tuple[str, str]], samples: Sequence[Sample]
     ) -> Iterator[Reach]:
         """Yield each design's distance from a significant difference to the best one."""
         for profile in dict.fromkeys(profile for _, profile in names):
-            under = {
+            by_design = {
                 design: sample
-                for (design, of_point), sample in zip(names, samples, strict=True)
-                if of_point == profile
+                for (design, point_profile), sample in zip(names, samples, strict=True)
+                if point_profile == profile
             }
-            years = {design: self._yearly(sample) for design, sample in under.items()}
-            common = set.intersection(*(set(one) for one in years.values()))
+            years = {design: self._yearly(sample) for design, sample in by_design.items()}
+            common = set.intersection(*(set(by_year) for by_year in years.values()))
             values = {
-                design: np.array([of_year[number] for number in sorted(common)])
-                for design, of_year in years.items()
+                design: np.array([by_year[number] for number in sorted(common)])
+                for design, by_year in years.items()
             }
             if not common:
-                # Without a single year that all have finished, nothing is known.
-                yield from (Reach(one, profile, self.metric, math.inf, 0) for one in [*values][1:])
+                # No year was finished by every design.
+                yield from (
+                    Reach(name, profile, self.metric, math.inf, 0) for name in [*values][1:]
+                )
                 continue
-            means = {design: STOPPABLE[self.metric](sample) for design, sample in under.items()}
-            best = min(values, key=lambda one: (values[one].sum(), one))
-            for design, found in values.items():
+            means = {design: STOPPABLE[self.metric](sample) for design, sample in by_design.items()}
+            best = min(values, key=lambda name: (values[name].sum(), name))
+            for design, own_values in values.items():
                 if design != best:
                     both = means[design], means[best]
-                    share = distance(found, values[best], self.worth_share, both)
-                    differs = int(np.count_nonzero(found - values[best]))
+                    share = distance(own_values, values[best], self.worth_share, both)
+                    differs = int(np.count_nonzero(own_values - values[best]))
                     yield Reach(design, profile, self.metric, share, differs)
 
     def wanted(self, reaches: Sequence[Reach], names: Sequence[tuple[str, str]]) -> list[Wanted]:
-        """The means of all designs under the profiles in which something is not decided yet."""
-        undecided = {one.profile for one in reaches if one.share > self.bound}
+        """Return the means of all designs under the profiles that are still undecided."""
+        undecided = {reach.profile for reach in reaches if reach.share > self.bound}
         return [
             Wanted(design, profile, self.metric)
             for design, profile in names
@@ -110,30 +112,30 @@ class Decision:
     def reaches_by(
         self, reaches: Sequence[Reach], means: Mapping[Wanted, Estimate]
     ) -> Iterator[Reach]:
-        """The same, with ``means`` of single incidents in place of those of years."""
-        for profile in dict.fromkeys(one.profile for one in reaches):
-            found = {
+        """Like `reaches`, but using ``means`` from incident mode where available."""
+        for profile in dict.fromkeys(reach.profile for reach in reaches):
+            estimates = {
                 wanted.design: mean for wanted, mean in means.items() if wanted.profile == profile
             }
-            if not found:
-                yield from (one for one in reaches if one.profile == profile)
+            if not estimates:
+                yield from (reach for reach in reaches if reach.profile == profile)
                 continue
-            best = min(found, key=lambda one: (found[one].interval.estimate, one))
-            less = found.pop(best)
-            for design, more in found.items():
+            best = min(estimates, key=lambda name: (estimates[name].interval.estimate, name))
+            less = estimates.pop(best)
+            for design, more in estimates.items():
                 share = math.inf
                 if more.states_known and less.states_known:
                     share = distance_of_means(more.interval, less.interval, self.worth_share)
                 yield Reach(design, profile, self.metric, share, more.interval.events)
 
     def _yearly(self, sample: Sample) -> dict[int, float]:
-        """The yearly value of each finished replication, in the unit of the metric's mean."""
+        """Return the annual value of each successful replication, in the metric's unit."""
         metric = DECIDABLE[self.metric]
         values: NDArray[np.float64] = sample.per_year(metric.column) / metric.scale
         return dict(zip(sample.outages.numbers().tolist(), values.tolist(), strict=True))
 
     def to_json(self) -> dict[str, Any]:
-        """As ``spec.json`` has it."""
+        """Return the goal in the form of ``spec.json``."""
         return {
             "decide": self.metric,
             "worth": self.worth_share,
@@ -153,7 +155,7 @@ class Decision:
 
 
 Goal = Precision | Decision
-"""What a study is to know before it ends."""
+"""The condition on which a study stops."""
 
 
 def goal_from_json(document: Mapping[str, Any]) -> Goal:

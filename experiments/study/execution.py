@@ -1,8 +1,8 @@
-"""Runs a study chunk by chunk, and keeps finished chunks on disk so that it can be resumed.
+"""Run a study in chunks, saving each finished chunk so that the study can be resumed.
 
 The tables do not depend on the executor, the number of workers, the order in which chunks finish,
-or on interruptions: the random numbers of a run are keyed by seed and replication, and the rows
-stand in the order of points and replications.
+or interruptions: each run's random numbers are keyed by seed and replication, and rows are sorted
+by point and replication.
 """
 
 from __future__ import annotations
@@ -55,8 +55,8 @@ OnError = Literal["record", "raise"]
 """A failed run is recorded as a row, or ends the study."""
 
 
-_REMEMBERED: Final = 0.9
-"""Of how long CPU time takes, from chunk to chunk: others may come to use the same processors."""
+_DECAY: Final = 0.9
+"""The per-chunk decay of the average ratio of wall-clock to CPU time, which varies with load."""
 
 
 @dataclass(frozen=True)
@@ -64,17 +64,17 @@ class Execution:
     """Execution settings of a study; none of them changes the tables.
 
     Attributes:
-        workers: processes; one is this very process.
-        chunk_runs: runs in a chunk; None: about a second of CPU.
-        on_error: what a failed run does.
-        finished: called with the number of runs of each chunk that has finished.
-        left: called with an estimate of the seconds left, as soon as there is one and after each
+        workers: the number of processes; 1 runs in this process.
+        chunk_runs: the runs per chunk; by default about a second of CPU time.
+        on_error: how a failed run is handled.
+        finished: called with the number of runs in each finished chunk.
+        left: called with the estimated seconds remaining, at the start if known and after each
             chunk.
-        dask: the address of a Dask scheduler to work there, "local" for one of its own with
-            ``workers`` processes; None: no Dask.
-        max_time_s: of a study with a precision: end at the last look that fits into this time.
-        expected: of a study with a precision: called with the number of runs that it is expected to
-            need, at first and after each look.
+        dask: the address of a Dask scheduler, "local" for a new cluster of ``workers`` processes,
+            or None.
+        max_time_s: for a study with a goal, stop at the last interim check within this time.
+        expected: for a study with a goal, called with the expected number of runs, at the start and
+            after each check.
     """
 
     workers: int = 1
@@ -92,97 +92,97 @@ def run_study(
 ) -> StudyResult:
     """Run a study from its beginning.
 
-    What a study has left in ``directory`` is removed first; None: a temporary directory, which
-    goes with the result.
+    Any study in ``directory`` is removed first. By default a temporary directory is used, which is
+    removed with the result.
 
     Raises:
-        StudyError: if a worker process was killed or the disk refuses.
+        StudyError: if a worker process was killed or a file cannot be written.
         RunFailed: if a run failed and ``on_error`` is "raise".
-        StudyRefused: if another process is at work in the directory, or Dask cannot be had.
+        StudyRefused: if another process is using the directory, or Dask is unavailable.
     """
     how = how or Execution()
     if directory is None:
         scratch = Scratch()
-        return StudyResult(scratch.path, _begun(study, scratch.path, how), scratch)
-    made = not directory.exists()
+        return StudyResult(scratch.path, _start(study, scratch.path, how), scratch)
+    is_new = not directory.exists()
     with reporting_disk_errors(directory):
         directory.mkdir(parents=True, exist_ok=True)
     try:
-        return StudyResult(directory, _begun(study, directory, how))
+        return StudyResult(directory, _start(study, directory, how))
     except StudyRefused:
         with suppress(OSError):
-            # What was not even begun leaves no empty directory; one that holds something stays.
-            if made:
+            # Remove the directory if it was created here and is still empty.
+            if is_new:
                 directory.rmdir()
         raise
 
 
-def _begun(study: Study, directory: Path, how: Execution) -> int:
+def _start(study: Study, directory: Path, how: Execution) -> int:
     with locked(directory), _executor(how, study.runs) as executor:
-        return _carried_on(study, begin(directory, study), {}, how, executor)
+        return _run_to_completion(study, begin(directory, study), {}, how, executor)
 
 
 Begun = Callable[[int, int], object]
-"""Called with the runs that are there already, and how many files of others were damaged."""
+"""Called with the number of runs already done, and the number of damaged files."""
 
 
 def resume_study(
-    directory: Path, how: Execution, *, begun: Begun = lambda kept, damaged: None
+    directory: Path, how: Execution, *, begun: Begun = lambda saved, damaged: None
 ) -> StudyResult:
-    """Go on with the unfinished study of ``directory`` from the chunks that are there.
+    """Resume the unfinished study in ``directory`` from its saved chunks.
 
-    ``begun`` is called first; the runs of damaged files are made again. Raises as
-    :func:`run_study`, and StudyRefused if there is no unfinished study, the code of its scripts is
-    not here, or this version of sengu gives other results than are there.
+    ``begun`` is called first, and the runs of damaged files are repeated. Raises like
+    :func:`run_study`, and StudyRefused if there is no unfinished study, its scripts' code is
+    missing, or this version of sengu does not reproduce the stored results.
     """
     with locked(directory):
         study, files = reopen(directory)
         require_code(directory, study)
         with reporting_disk_errors(directory), reporting_edits(directory):
-            kept, damaged = files.kept()
-            require_same_results(directory, study, files, kept)
-        runs = sum(chunk.runs for chunk in kept)
+            saved, damaged = files.kept()
+            require_same_results(directory, study, files, saved)
+        runs = sum(chunk.runs for chunk in saved)
         begun(runs, damaged)
         with _executor(how, study.runs - runs) as executor:
-            failed = _carried_on(study, files, kept, how, executor)
+            failed = _run_to_completion(study, files, saved, how, executor)
     return StudyResult(directory, failed)
 
 
 def extend_study(
-    directory: Path, years: int, how: Execution, *, begun: Begun = lambda kept, damaged: None
+    directory: Path, years: int, how: Execution, *, begun: Begun = lambda saved, damaged: None
 ) -> StudyResult:
-    """Go on with the complete study of ``directory`` until it has so many years.
+    """Extend the complete study in ``directory`` to ``years`` replications.
 
-    Raises as :func:`resume_study`. What is refused stays as it was.
+    Raises like :func:`resume_study`. A refused study is left unchanged.
     """
     with locked(directory):
         study, runs = longer(directory, years)
         with _executor(how, study.runs - runs) as executor, grown(directory, study) as files:
             begun(runs, 0)
-            kept, _ = files.kept()
-            failed = _carried_on(study, files, kept, how, executor)
+            saved, _ = files.kept()
+            failed = _run_to_completion(study, files, saved, how, executor)
     return StudyResult(directory, failed)
 
 
 def end_study(directory: Path) -> StudyResult:
-    """End the unfinished study of ``directory`` with the runs that are there.
+    """Finish the unfinished study in ``directory`` with the runs completed so far.
 
-    Raises StudyRefused if there is no unfinished study, or none of its runs.
+    Raises StudyRefused if there is no unfinished study, or it has no runs.
     """
     with locked(directory):
         study, files = reopen(directory)
         with reporting_disk_errors(directory), reporting_edits(directory):
-            kept, _ = files.kept()
-        if not kept:
-            raise StudyRefused(f"{directory}: none of the {study.runs} runs is there")
-        there = Counter[int]()
-        for chunk in kept:
-            there[chunk.point] += chunk.runs
-        made = replace(study, replications=max(there.values()))
-        return StudyResult(directory, finish(directory, made, files, list(kept)))
+            saved, _ = files.kept()
+        if not saved:
+            raise StudyRefused(f"{directory}: none of the {study.runs} runs has finished")
+        runs_by_point = Counter[int]()
+        for chunk in saved:
+            runs_by_point[chunk.point] += chunk.runs
+        actual = replace(study, replications=max(runs_by_point.values()))
+        return StudyResult(directory, finish(directory, actual, files, list(saved)))
 
 
-def _carried_on(
+def _run_to_completion(
     study: Study,
     files: ChunkFiles,
     kept: Mapping[Chunk, float],
@@ -191,17 +191,17 @@ def _carried_on(
 ) -> int:
     executor, in_flight = pool
     done = execute(study, files, executor, in_flight=in_flight, kept=kept, how=how)
-    made = replace(study, replications=done.years)
-    if sum(chunk.runs for chunk in done.chunks) != made.runs:
-        raise ValueError(f"{len(done.chunks)} chunks do not make up {made.runs} runs")
-    return finish(files.place.parent, made, files, done.chunks, done.stopping)
+    actual = replace(study, replications=done.years)
+    if sum(chunk.runs for chunk in done.chunks) != actual.runs:
+        raise ValueError(f"{len(done.chunks)} chunks do not make up {actual.runs} runs")
+    return finish(files.place.parent, actual, files, done.chunks, done.stopping)
 
 
 @contextmanager
 def _executor(how: Execution, runs_left: int) -> Iterator[tuple[Executor, int]]:
     """Yield the executor for the chunks, and how many it runs at a time."""
     workers = min(how.workers, runs_left)
-    # Two chunks for each worker: one at work, one at hand.
+    # Two chunks per worker: one running and one queued.
     if how.dask is not None and runs_left:
         with dask_executor(how.dask, how.workers) as (executor, threads):
             yield executor, 2 * threads
@@ -229,27 +229,27 @@ def execute(
     kept: Mapping[Chunk, float],
     how: Execution,
 ) -> Executed:
-    """Run what is not ``kept`` on ``executor``, at most ``in_flight`` chunks at a time.
+    """Run the chunks that are not ``saved`` on ``executor``, at most ``in_flight`` at a time.
 
-    The files then hold all the chunks that are returned. Raises as :func:`run_study`.
+    All returned chunks are in ``files`` afterwards. Raises like :func:`run_study`.
     """
     work = _Work(study, files, kept, how)
     with interruptions_deferred():
         try:
             return work.run(executor, in_flight)
         except BrokenExecutor as error:
-            work.keep_what_runs()
-            told = str(error) if isinstance(error, ClusterLost) else KILLED
-            raise StudyError(told) from None
+            work.save_running()
+            message = str(error) if isinstance(error, ClusterLost) else KILLED
+            raise StudyError(message) from None
         except (KeyboardInterrupt, RunFailed, StudyRefused) as error:
             if isinstance(error, KeyboardInterrupt) and isinstance(executor, FirstHere):
-                executor.stop_soon([one for one in work.running if not one.cancel()])
-            work.keep_what_runs()
+                executor.stop_soon([future for future in work.running if not future.cancel()])
+            work.save_running()
             raise
 
 
 class _Work:
-    """The state of one execution: what is at work, and what the chunk files hold."""
+    """The state of one execution: its running and finished chunks."""
 
     def __init__(
         self, study: Study, files: ChunkFiles, kept: Mapping[Chunk, float], how: Execution
@@ -259,23 +259,23 @@ class _Work:
         self.running: dict[Future[PackedChunk], Chunk] = {}
         self.finished: SimpleQueue[Future[PackedChunk]] = SimpleQueue()
         self.started_s = time.monotonic()
-        self.cpu_s, self.lasted_s, self.at_once = 0.0, 0.0, 1
-        self.aim = next(study.stages())
-        self.queue = self.queue_to(self.aim)
+        self.cpu_s, self.lasted_s, self.parallelism = 0.0, 0.0, 1
+        self.target = next(study.stages())
+        self.queue = self.queue_to(self.target)
 
     def queue_to(self, years: int) -> ChunkQueue:
         """Return the chunks that remain to be run before an interim check."""
-        kept = {chunk: cpu_s for chunk, cpu_s in self.done.items() if chunk.first < years}
-        return ChunkQueue(replace(self.study, replications=years), self.how.chunk_runs, kept)
+        done = {chunk: cpu_s for chunk, cpu_s in self.done.items() if chunk.first < years}
+        return ChunkQueue(replace(self.study, replications=years), self.how.chunk_runs, done)
 
     def run(self, executor: Executor, in_flight: int) -> Executed:
-        """Run from look to look, until one suffices or there are no more."""
-        # Each worker has a chunk at work and one at hand.
-        self.at_once = max(1, in_flight // 2)
+        """Run from one interim check to the next, until the goal or a limit is reached."""
+        # Each worker has one chunk running and one queued.
+        self.parallelism = max(1, in_flight // 2)
         precision = self.study.precision
         if precision is None:
-            self.run_to(self.aim, executor, in_flight)
-            return Executed(self.aim, list(self.done), None)
+            self.run_to(self.target, executor, in_flight)
+            return Executed(self.target, list(self.done), None)
         looks, limit = Looks(self.study, self.files, precision), "years"
         by_incidents = self.incident_looks(executor) if precision.incidents else None
         stages = list(self.study.stages())
@@ -287,7 +287,7 @@ class _Work:
                 limit = ""
                 break
             if by_incidents is not None and (
-                last := by_incidents.take(look, looks.costs(), self.is_time_for)
+                last := by_incidents.take(look, looks.costs(), self.has_time_for)
             ):
                 looks.taken.append(last)
                 limit = ""
@@ -296,35 +296,35 @@ class _Work:
                 limit = "time"
                 break
             wanted = look.needed(precision) or self.study.replications
-            self.aim = next((size for size in stages if size >= wanted), stages[-1])
+            self.target = next((size for size in stages if size >= wanted), stages[-1])
         chunks = [chunk for chunk in self.done if chunk.first < years]
         means = by_incidents.means() if looks.taken[-1].incidents and by_incidents else ()
         return Executed(years, chunks, Stopping(precision, tuple(looks.taken), limit, means))
 
     def incident_looks(self, executor: Executor) -> IncidentLooks:
-        """Single incidents, which this executor simulates."""
+        """Return the incident-mode checks, which run on this executor."""
         from sengu.experiments.study.incident_looks import IncidentLooks
 
         return IncidentLooks(self.study, partial(map_in_order, executor), self.how.left)
 
     def is_too_late(self, years: int) -> bool:
-        """Whether there is no time to run up to this look, by the pace so far."""
-        # What is there already takes no time, and would be lost.
+        """Return whether reaching this check would exceed the time limit, at the current pace."""
+        # Saved runs take no time, and stopping would discard them.
         if self.how.max_time_s is None or self.queue_to(years).next() is None:
             return False
         passed_s = time.monotonic() - self.started_s
         return passed_s + (self.seconds_to(years) or 0.0) > self.how.max_time_s
 
-    def is_time_for(self, times: float) -> bool:
-        """Whether there is time for so many times the work so far."""
+    def has_time_for(self, times: float) -> bool:
+        """Return whether there is time for ``times`` as much work again as so far."""
         passed_s = time.monotonic() - self.started_s
         return self.how.max_time_s is None or passed_s * (1 + times) <= self.how.max_time_s
 
     def run_to(self, years: int, executor: Executor, in_flight: int) -> None:
-        """Run all that is missing up to a look."""
-        self.aim = max(self.aim, years)
+        """Run all missing chunks up to an interim check."""
+        self.target = max(self.target, years)
         if self.study.precision is not None:
-            self.how.expected(self.aim * len(self.study.points))
+            self.how.expected(self.target * len(self.study.points))
         self.queue = self.queue_to(years)
         self.report_remaining()
         while True:
@@ -351,27 +351,27 @@ class _Work:
         del self.running[future]
         self.done[chunk] = packed_tables.cpu_s
         self.queue.learn(chunk, packed_tables.cpu_s)
-        self.cpu_s = _REMEMBERED * self.cpu_s + packed_tables.cpu_s
-        self.lasted_s = _REMEMBERED * self.lasted_s + packed_tables.lasted_s
+        self.cpu_s = _DECAY * self.cpu_s + packed_tables.cpu_s
+        self.lasted_s = _DECAY * self.lasted_s + packed_tables.lasted_s
         self.how.finished(chunk.runs)
         self.report_remaining()
 
     def report_remaining(self) -> None:
-        left_s = self.seconds_to(self.aim)
+        left_s = self.seconds_to(self.target)
         if left_s is not None:
             self.how.left(left_s)
 
     def seconds_to(self, years: int) -> float | None:
-        """How long it will take to run up to this many replications; None: not known yet."""
+        """Estimate the seconds needed to reach this many replications; None if unknown."""
         cpu_left_s = self.queue.cpu_left_s(years)
         if cpu_left_s is None:
             return None
-        return cpu_left_s / self.at_once * (self.lasted_s / self.cpu_s if self.cpu_s else 1.0)
+        return cpu_left_s / self.parallelism * (self.lasted_s / self.cpu_s if self.cpu_s else 1.0)
 
-    def keep_what_runs(self) -> None:
-        """Wait for the chunks at work, and keep those that succeed."""
-        # Finished ones first: they are kept even if a second Ctrl-C ends the waiting.
-        for future in sorted(self.running, key=lambda one: not one.done()):
+    def save_running(self) -> None:
+        """Wait for the running chunks, and save those that succeed."""
+        # Save finished chunks first, in case a second Ctrl-C ends the wait.
+        for future in sorted(self.running, key=lambda future: not future.done()):
             if not future.cancel():
                 wait_for(future)
                 # The error that ends the study is reported elsewhere.

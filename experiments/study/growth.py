@@ -1,4 +1,4 @@
-"""A complete study that is to have more years goes on from those that are there."""
+"""Extend a complete study with more years, reusing those that it has."""
 
 from __future__ import annotations
 
@@ -26,38 +26,38 @@ from sengu.experiments.study.storage import (
 )
 from sengu.experiments.study.version_check import require_code, require_same_results_of_all
 
-_RUNS_OF_A_CHUNK: Final = 1000
+_RUNS_PER_CHUNK: Final = 1000
 
-_S_AN_EVENT: Final = 50e-6
-"""About what an event takes, measured; only the time that is left is estimated from it."""
+_CPU_S_PER_EVENT: Final = 50e-6
+"""The measured CPU time of an event; used only to estimate the remaining time."""
 
 
 def can_grow(directory: Path, study: Study) -> bool:
-    """Whether ``directory`` holds the first years of ``study``, complete."""
+    """Return whether ``directory`` contains a complete study with the first years of ``study``."""
     if failed_in(directory) is None:
         return False
     return not changes(read_document(directory), study, directory, may_have_fewer_years=True)
 
 
 def longer(directory: Path, years: int) -> tuple[Study, int]:
-    """The complete study of ``directory`` with so many years, and how many of its runs are there.
+    """Return the study in ``directory`` extended to ``years``, and the number of stored runs.
 
-    Raises StudyRefused if this version of sengu gives other results than are there.
+    Raises StudyRefused if this version of sengu does not reproduce the stored results.
     """
     require_complete(directory)
     study = study_from({**read_document(directory), "years": years}, directory)
     require_code(directory, study)
-    there = rows_of(directory, "runs")
-    require_same_results_of_all(directory, study, study.runs - there)
-    return study, there
+    stored_runs = rows_of(directory, "runs")
+    require_same_results_of_all(directory, study, study.runs - stored_runs)
+    return study, stored_runs
 
 
 @contextmanager
 def grown(directory: Path, study: Study) -> Iterator[ChunkFiles]:
-    """Make the complete study of ``directory`` the unfinished one that `longer` has returned.
+    """Convert the complete study in ``directory`` into the unfinished ``study``.
 
-    What it has stays, and so does the version that has stored it. It is complete again as before if
-    the disk refuses, which is a StudyError, or the block raises StudyRefused.
+    Its runs and recorded version are preserved. The complete study is restored if writing fails
+    (StudyError) or the block raises StudyRefused.
     """
     before = {name: (directory / name).read_bytes() for name in (SPEC, COMPLETE)}
     content = as_bytes({**read_document(directory), "years": study.replications})
@@ -68,7 +68,7 @@ def grown(directory: Path, study: Study) -> Iterator[ChunkFiles]:
             (directory / CHUNKS).mkdir(exist_ok=True)
             for chunk, finished in _chunks(directory, study):
                 files.add(chunk, finished)
-            # The marker first: the new spec beside it would look like damage.
+            # Remove the marker first: next to the new spec it would look like damage.
             (directory / COMPLETE).unlink()
             _write(directory / SPEC, content)
         yield files
@@ -89,29 +89,29 @@ def _write(file: Path, content: bytes) -> None:
 
 
 def _chunks(directory: Path, study: Study) -> Iterator[tuple[Chunk, PackedChunk]]:
-    """The years that are there, as workers send them: no chunk goes on behind a look."""
+    """Yield the stored years as packed chunks, none of which spans an interim check."""
     looks = list(study.stages())
     places = {name: places_of(directory, name) for name in TABLES}
-    for number, one in enumerate(study.points):
-        point = one.design_name, one.profile_name
-        where = {name: found.get(point, Rows(0, 0)) for name, found in places.items()}
+    for number, study_point in enumerate(study.points):
+        point = study_point.design_name, study_point.profile_name
+        ranges = {name: by_point.get(point, Rows(0, 0)) for name, by_point in places.items()}
         replications = {
             name: read_rows(directory, name, ["replication"], place)["replication"].to_numpy()
-            for name, place in where.items()
+            for name, place in ranges.items()
         }
         runs = replications["runs"]
-        # A study that was ended early may lack some between others.
+        # A study that was ended early may have gaps.
         gaps = np.flatnonzero(np.diff(runs) != 1) + 1
-        cuts = {*range(0, runs.size, _RUNS_OF_A_CHUNK), *gaps, *np.searchsorted(runs, looks)}
+        cuts = {*range(0, runs.size, _RUNS_PER_CHUNK), *gaps, *np.searchsorted(runs, looks)}
         for start, stop in pairwise(sorted(map(int, {*cuts, runs.size}))):
             first, last = int(runs[start]), int(runs[stop - 1])
             tables = {}
-            for name, place in where.items():
-                # They stand in the order of replications.
+            for name, place in ranges.items():
+                # Rows are sorted by replication.
                 begin, end = np.searchsorted(replications[name], [first, last + 1]).tolist()
                 columns = [column.name for column in TABLES[name]]
                 rows = Rows(place.first + begin, end - begin)
                 tables[name] = read_rows(directory, name, columns, rows)
             events = sum(filter(None, tables["runs"]["kernel_events"].to_pylist()))
             streams = tuple(map(as_stream, tables.values()))
-            yield Chunk(number, first, last), PackedChunk(streams, events * _S_AN_EVENT)
+            yield Chunk(number, first, last), PackedChunk(streams, events * _CPU_S_PER_EVENT)

@@ -1,10 +1,10 @@
-"""Single weighted incidents, where they settle sooner than more years what a study is to know.
+"""Switch to incident mode when it reaches a study's goal faster than more years would.
 
-A look that leaves something open knows how many years would settle it, as intervals shrink with
-their root. Incidents are tried if they promise to take fewer events than those years. Until they
-have told how many of them it takes, they get no more work than the years have had: at worst, a
-study does about twice what the better of the two ways would take alone. Events are counted and not
-seconds, so it is the seed and the goal that choose, never the machine.
+After an inconclusive check, the years still needed can be estimated, because intervals shrink with
+their square root. Incident mode is tried if it is expected to cost fewer events. Until it has its
+own cost estimate, it gets no more work than the years have had, so a study costs at most about
+twice as much as the better method alone. Costs are counted in events, not seconds, so the choice
+depends on the seed and the goal, never on the machine.
 """
 
 from __future__ import annotations
@@ -26,118 +26,120 @@ from sengu.experiments.study.plan import Study
 from sengu.experiments.study.precision import INCIDENT_LOOKS, Wanted
 from sengu.experiments.study.stopping import Costs, IncidentMean, Look
 
-_KNOWN: Final = frozenset(metric.word for metric in ESTIMATED)
+_SUPPORTED: Final = frozenset(metric.word for metric in ESTIMATED)
 
 
-class _TooMuch(Exception):
-    """Incidents take more events than they were expected to, and than they may."""
+class _OverBudget(Exception):
+    """The incidents have exceeded their budget of events."""
 
 
 class IncidentLooks:
-    """The incidents of a study so far.
+    """The incident-mode checks of a study.
 
-    ``left`` is told how many seconds the look at hand will take.
+    ``left`` is called with the estimated seconds until the current check is done.
     """
 
     def __init__(self, study: Study, map_over: Map, left: Callable[[float], object]) -> None:
         self.study, self.map_over, self.left = study, map_over, left
         self.pace, self.done, self.ahead = Pace(), 0, 0
         self.works: dict[Wanted, IncidentWork] = {}
-        self.found: dict[Wanted, IncidentStudy] = {}
+        self.studies: dict[Wanted, IncidentStudy] = {}
         self.sizes = list(INCIDENT_LOOKS)
         self.promising = False
-        self.most = math.inf
+        self.budget = math.inf
 
     def take(self, look: Look, costs: Costs, in_time: Callable[[float], bool]) -> Look | None:
-        """The look at incidents that settles what ``look`` leaves open; None: years are better.
+        """Return an incident-mode check that reaches the goal, or None if more years are cheaper.
 
-        ``in_time`` tells whether there is time for so many times the work so far.
+        ``in_time(x)`` returns whether there is time for x times the work so far.
         """
         goal = self.study.precision
         assert goal is not None
         names = [(point.design_name, point.profile_name) for point in self.study.points]
         wanted = goal.wanted(look.reaches, names)
-        if not {one.metric for one in wanted} <= _KNOWN:
+        if not {target.metric for target in wanted} <= _SUPPORTED:
             return None
         needed = look.needed(goal)
         years_left = math.inf if needed is None else (needed - look.years) * costs.of_year
         while self.sizes:
-            of_years, so_far = look.years * costs.of_year, self._spent()
-            events = self._events(wanted, costs)
-            self.most = so_far + years_left
+            years_cost, so_far = look.years * costs.of_year, self._spent()
+            events = self._estimate_cost(wanted, costs)
+            self.budget = so_far + years_left
             if not self.promising:
-                self.most = min(self.most, of_years)
-            if so_far + events > self.most or not in_time(events / (of_years + so_far)):
+                self.budget = min(self.budget, years_cost)
+            if so_far + events > self.budget or not in_time(events / (years_cost + so_far)):
                 break
             size = self.sizes[0]
             self.pace, self.done = Pace(), 0
-            self.ahead = sum(size - self._there(one) for one in wanted)
+            self.ahead = sum(size - self._count_done(target) for target in wanted)
             try:
-                self.found |= {one: self._simulated(one, size) for one in wanted}
+                self.studies |= {target: self._simulate(target, size) for target in wanted}
             except NotExact:
                 self.sizes.clear()
                 break
-            except _TooMuch:
-                # They go on once the years have taken as much.
+            except _OverBudget:
+                # They resume once the years have cost as much.
                 break
-            means = {one: self.found[one].estimate for one in wanted}
+            means = {target: self.studies[target].estimate for target in wanted}
             reaches = tuple(goal.reaches_by(look.reaches, means))
             latest = Look(look.years, reaches, size)
             if latest.is_enough(goal):
-                self.found = {one: self.found[one] for one in wanted}
+                self.studies = {target: self.studies[target] for target in wanted}
                 return latest
-            least = latest.needed(goal)
-            self.promising = least is not None
-            self.sizes = [one for one in self.sizes[1:] if one >= (least or 0)]
+            min_size = latest.needed(goal)
+            self.promising = min_size is not None
+            self.sizes = [later for later in self.sizes[1:] if later >= (min_size or 0)]
         return None
 
     def means(self) -> tuple[IncidentMean, ...]:
-        """The means estimated from the incidents, in the units of the tables."""
-        means = [IncidentMean(*wanted, study.yearly()) for wanted, study in self.found.items()]
+        """Return the means estimated from the incidents, in the units of the tables."""
+        means = [IncidentMean(*wanted, study.yearly()) for wanted, study in self.studies.items()]
         means += [
             IncidentMean(*wanted[:2], CLASS_DOWN.column, self.works[wanted].class_down().yearly())
-            for wanted in self.found
+            for wanted in self.studies
             if wanted.metric == DOWNTIME.word
         ]
         return tuple(means)
 
     def _spent(self) -> int:
-        """How many events the incidents have taken so far."""
+        """Return the cost of the incidents so far, in events."""
         return sum(work.events for work in self.works.values())
 
-    def _there(self, wanted: Wanted) -> int:
+    def _count_done(self, wanted: Wanted) -> int:
         return self.works[wanted].incidents if wanted in self.works else 0
 
-    def _finished(self, incidents: int) -> None:
+    def _on_progress(self, incidents: int) -> None:
         self.done += incidents
-        if self.done < self.ahead and self._spent() > self.most:
-            raise _TooMuch
+        if self.done < self.ahead and self._spent() > self.budget:
+            raise _OverBudget
         left_s = self.pace.seconds_for(self.done, self.ahead - self.done)
         if left_s is not None:
             self.left(left_s)
 
-    def _events(self, wanted: Sequence[Wanted], costs: Costs) -> float:
-        """How many events the next look takes."""
+    def _estimate_cost(self, wanted: Sequence[Wanted], costs: Costs) -> float:
+        """Estimate the cost of the next check, in events."""
         events = 0.0
-        for one in wanted:
-            there = self._there(one)
-            each = self.works[one].events / there if there else costs.of_incident
-            events += (self.sizes[0] - there) * each
+        for target in wanted:
+            done = self._count_done(target)
+            cost = self.works[target].events / done if done else costs.of_incident
+            events += (self.sizes[0] - done) * cost
         return events
 
-    def _simulated(self, wanted: Wanted, size: int) -> IncidentStudy:
-        """So many incidents of a point, of which some may be there already."""
+    def _simulate(self, wanted: Wanted, size: int) -> IncidentStudy:
+        """Extend a point's incident study to ``size`` incidents, and return its estimate."""
         work = self.works.get(wanted)
         if work is None:
-            work = self.works[wanted] = self._work(wanted)
+            work = self.works[wanted] = self._start_work(wanted)
         work.begin(INCIDENT_LOOKS[0] // STREAM_SIZE)
         while work.incidents < size:
             work.double()
         return work.study()
 
-    def _work(self, wanted: Wanted) -> IncidentWork:
+    def _start_work(self, wanted: Wanted) -> IncidentWork:
         point = next(
-            one for one in self.study.points if (one.design_name, one.profile_name) == wanted[:2]
+            point
+            for point in self.study.points
+            if (point.design_name, point.profile_name) == wanted[:2]
         )
         order = IncidentOrder(
             *(point.design_name, point.design, point.profile_name, point.profile),
@@ -145,4 +147,4 @@ class IncidentLooks:
             seed=self.study.seed,
             life_years=self.study.life_runs,
         )
-        return IncidentWork(order, self.map_over, self._finished)
+        return IncidentWork(order, self.map_over, self._on_progress)

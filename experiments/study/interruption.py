@@ -1,7 +1,7 @@
-"""Ctrl-C, SIGTERM and SIGHUP end a study, as exceptions raised only where they do no harm.
+"""Turn Ctrl-C, SIGTERM and SIGHUP into exceptions that are raised only at safe points.
 
-Python runs a signal's handler between any two instructions of the main thread. An exception from
-it in the middle of a process pool's code leaves a lock taken, and the pool waits for it for ever.
+Python runs a signal handler between any two instructions of the main thread. An exception inside a
+process pool's code can leave a lock acquired, and the pool then waits forever.
 """
 
 from __future__ import annotations
@@ -20,7 +20,7 @@ T = TypeVar("T")
 _Handler = Callable[[int, FrameType | None], object]
 
 _TERMINATIONS: Final = tuple(
-    # Windows has no terminal that hangs up.
+    # Windows has no SIGHUP.
     getattr(signal, name)
     for name in ("SIGTERM", "SIGHUP")
     if hasattr(signal, name)
@@ -29,7 +29,7 @@ _SIGNALS: Final = (signal.SIGINT, *_TERMINATIONS)
 
 
 class Terminated(KeyboardInterrupt):
-    """This process was asked to end, by signal ``number``: SIGHUP if its terminal was closed."""
+    """This process received signal ``number``: SIGTERM, or SIGHUP if its terminal was closed."""
 
     def __init__(self, number: int = signal.SIGTERM) -> None:
         super().__init__()
@@ -38,19 +38,19 @@ class Terminated(KeyboardInterrupt):
 
 @contextmanager
 def terminations_raised() -> Iterator[None]:
-    """Let SIGTERM and SIGHUP raise Terminated in the block; only the main thread gets signals.
+    """Raise Terminated on SIGTERM and SIGHUP in the block; only the main thread gets signals.
 
-    Where a signal is ignored it stays so: `nohup` lets a command outlive its terminal.
+    An ignored signal stays ignored, so `nohup` keeps working.
     """
     if not _is_main_thread():
         yield
         return
     before = {number: signal.getsignal(number) for number in _TERMINATIONS}
     handled = [number for number, handler in before.items() if handler != signal.SIG_IGN]
-    heard: list[int] = []
+    received: list[int] = []
 
     def end(number: int, frame: FrameType | None) -> None:
-        heard.append(number)
+        received.append(number)
         raise Terminated(number)
 
     for number in handled:
@@ -60,8 +60,8 @@ def terminations_raised() -> Iterator[None]:
     except Exception as error:
         # During an import the signal may become an error of any kind. An error with the signal's
         # exit code is the command's own message, which says how to resume.
-        if heard and getattr(error, "exit_code", None) != 128 + heard[0]:
-            raise Terminated(heard[0]) from None
+        if received and getattr(error, "exit_code", None) != 128 + received[0]:
+            raise Terminated(received[0]) from None
         raise
     finally:
         for number in handled:
@@ -73,15 +73,15 @@ def _is_main_thread() -> bool:
 
 
 class _Deferral:
-    """A handler in place of those of the process: it calls them at once, or keeps the signal.
+    """A signal handler that either calls the original handler or defers the signal.
 
-    After its end it keeps nothing. If a signal comes before all handlers are restored, the rest are
-    restored by that call.
+    Once it is over, it defers nothing. A signal that arrives before all handlers are restored
+    restores the rest.
     """
 
     def __init__(self, handlers: Mapping[int, _Handler]) -> None:
         self._handlers = handlers
-        self._kept: list[int] = []
+        self._pending: list[int] = []
         self.is_open = False
         self.is_over = False
 
@@ -91,13 +91,15 @@ class _Deferral:
         if self.is_over or self.is_open:
             self._handlers[number](number, frame)
         else:
-            self._kept.append(number)
+            self._pending.append(number)
 
-    def handle_kept(self) -> None:
-        """Call a handler for what was kept, which usually raises: several signals count as one."""
-        kept, self._kept = self._kept, []
-        if kept:
-            number = next((one for one in kept if one in _TERMINATIONS), kept[0])
+    def handle_pending(self) -> None:
+        """Call the handler for deferred signals, which usually raises; several count as one."""
+        pending, self._pending = self._pending, []
+        if pending:
+            number = next(
+                (received for received in pending if received in _TERMINATIONS), pending[0]
+            )
             self._handlers[number](number, currentframe())
 
     def restore(self) -> None:
@@ -107,16 +109,16 @@ class _Deferral:
 
 
 def _current_deferral() -> _Deferral | None:
-    found = (signal.getsignal(number) for number in _SIGNALS)
-    deferrals = (handler for handler in found if isinstance(handler, _Deferral))
+    handlers = (signal.getsignal(number) for number in _SIGNALS)
+    deferrals = (handler for handler in handlers if isinstance(handler, _Deferral))
     return next((deferral for deferral in deferrals if not deferral.is_over), None)
 
 
 @contextmanager
 def interruptions_deferred() -> Iterator[None]:
-    """Defer Ctrl-C and its like to the next call of :func:`interruptible`, or to the block's end.
+    """Defer signals until the next call of :func:`interruptible`, or the end of the block.
 
-    A signal without a handler in Python, such as a SIGTERM that ends the process, is not deferred.
+    Signals without a Python handler, such as a default SIGTERM, are not deferred.
     """
     if not _is_main_thread() or _current_deferral() is not None:
         yield
@@ -131,17 +133,17 @@ def interruptions_deferred() -> Iterator[None]:
     finally:
         deferral.is_over = True
         deferral.restore()
-        deferral.handle_kept()
+        deferral.handle_pending()
 
 
 def interruptible(call: Callable[P, T], /, *args: P.args, **kwargs: P.kwargs) -> T:
-    """Call what leaves no lock taken when Ctrl-C or SIGTERM interrupts it; they may do so now."""
+    """Call a function that is safe to interrupt, and allow signals while it runs."""
     deferral = _current_deferral() if _is_main_thread() else None
     if deferral is None:
         return call(*args, **kwargs)
     try:
         deferral.is_open = True
-        deferral.handle_kept()
+        deferral.handle_pending()
         return call(*args, **kwargs)
     finally:
         deferral.is_open = False

@@ -1,7 +1,7 @@
-"""Estimate the remaining time of long work from the pace of its latter half.
+"""Estimate the remaining time of a long job from the pace of its second half so far.
 
-The first ones take longest, as modules are imported, and all stands still while processes start.
-And others may come to use the same processors.
+The first items are slowest, because modules are imported and processes start. The load on the
+machine may also change.
 """
 
 from __future__ import annotations
@@ -18,9 +18,9 @@ class Pace:
         self._marks = deque([(self._began_s, 0.0)])
 
     def seconds_for(self, done: float, left: float) -> float | None:
-        """How long what is left will take, after so much is done; None: not known yet.
+        """Estimate the seconds for the remaining work, or return None if unknown.
 
-        ``done`` and ``left``: in any unit, such as runs or seconds of CPU.
+        ``done`` and ``left`` are in any common unit, such as runs or CPU seconds.
         """
         now_s = time.monotonic()
         if done != self._marks[-1][1]:
@@ -30,5 +30,5 @@ class Pace:
         half_s = (self._began_s + now_s) / 2
         while len(self._marks) > 2 and self._marks[0][0] < half_s:
             self._marks.popleft()
-        since_s, then = self._marks[0]
-        return (now_s - since_s) / (done - then) * left if done > then else None
+        since_s, done_before = self._marks[0]
+        return (now_s - since_s) / (done - done_before) * left if done > done_before else None

@@ -1,8 +1,8 @@
 """The plan of a study: its points, and their division into chunks.
 
-A chunk is the unit of work of a worker, and of what is kept after an interruption. The first of
-each point has one service life; later ones have as many as take about a second of CPU, by the mean
-so far. How a study is cut does not change its results.
+A chunk is the unit of work for a worker, and the unit that survives an interruption. Each point's
+first chunk is one service life; later ones are sized to about a second of CPU time. Chunking does
+not affect the results.
 """
 
 from __future__ import annotations
@@ -22,9 +22,10 @@ from sengu.models.assembly.design.design import DesignSpec
 from sengu.sim.clock import YEAR_NS
 from sengu.sim.engine import Engine
 
-_REMEMBERED: Final = 0.5
-"""Of what runs have cost, from chunk to chunk. The first run of a process costs four times as much
-as the next ones."""
+_DECAY: Final = 0.5
+"""The per-chunk decay of the average cost of a run. A process's first run costs four times as much
+as later ones.
+"""
 
 CHUNK_CPU_S: Final = 1.0
 """Short enough for a progress bar and for Ctrl-C, and long compared with the cost of sending a
@@ -35,7 +36,7 @@ chunk: 1 ms, with Dask 15 ms."""
 class StudyPoint:
     """A design under a profile, with the names that tables give them.
 
-    ``written`` is how the design was written, for remarks on results; it decides none.
+    ``written`` is the design's source form. It is used for warnings and does not affect results.
     """
 
     design_name: str
@@ -49,8 +50,8 @@ class StudyPoint:
 class Study:
     """Replications 0 to ``replications - 1`` of each point, each ``horizon_ns`` long.
 
-    With a ``precision``, or something to decide there, it ends as soon as that is known. For
-    ``life_runs`` see `RunOrder`.
+    If ``precision`` is set, the study stops as soon as that goal is reached. For ``life_runs`` see
+    `RunOrder`.
     """
 
     points: tuple[StudyPoint, ...]
@@ -63,17 +64,17 @@ class Study:
 
     @property
     def runs(self) -> int:
-        """The number of runs, at most."""
+        """The maximum number of runs."""
         return len(self.points) * self.replications
 
     def stages(self) -> Iterator[int]:
-        """The replications of each point at which the study may end, the last of them all."""
+        """Yield the replication counts at which the study may stop, ending with the maximum."""
         if self.precision is None:
             return iter((self.replications,))
         return self.precision.looks(self.replications)
 
     def order(self, point: int, replication: int) -> RunOrder:
-        """The order for one run of point number ``point``."""
+        """Return the parameters of one run of the point with this index."""
         fields = {name: getattr(self.points[point], name) for name in _POINT_FIELDS}
         return RunOrder(
             **fields,
@@ -105,26 +106,29 @@ class Chunk:
 
     @property
     def replications(self) -> range:
-        """The numbers of its runs."""
+        """The replication numbers of its runs."""
         return range(self.first, self.last + 1)
 
 
 class ChunkQueue:
-    """Cuts what is left of a study, chunk by chunk.
+    """The remaining chunks of a study, created on demand.
 
-    First comes a chunk of each point whose cost is unknown; then the points take turns. So the time
-    left is soon known, though the first runs of a process take longer.
+    Each point of unknown cost gets one chunk first, and then the points take turns. The remaining
+    time is therefore known early, although a process's first runs are slower.
 
     Args:
-        study: what to cut.
-        fixed_runs: the size of each chunk; None: it follows from what runs cost.
-        kept: chunks that are there already, none overlapping another, with their CPU times, s.
+        study: the study to divide.
+        fixed_runs: the size of each chunk; by default it depends on the cost of the runs.
+        saved: the finished chunks, which must not overlap, with their CPU seconds.
 
     Raises ValueError for a size below 1.
     """
 
     def __init__(
-        self, study: Study, fixed_runs: int | None = None, kept: Mapping[Chunk, float] | None = None
+        self,
+        study: Study,
+        fixed_runs: int | None = None,
+        saved: Mapping[Chunk, float] | None = None,
     ) -> None:
         if fixed_runs is not None and fixed_runs < 1:
             raise ValueError(f"a chunk has at least 1 run, not {fixed_runs}")
@@ -132,16 +136,16 @@ class ChunkQueue:
         self.fixed_runs = fixed_runs
         self.cpu_s = [0.0] * len(study.points)
         self.finished = [0] * len(study.points)
-        self._judged = [0.0] * len(study.points)
-        for chunk, cpu_s in (kept or {}).items():
+        self._weighted_runs = [0.0] * len(study.points)
+        for chunk, cpu_s in (saved or {}).items():
             self.learn(chunk, cpu_s)
-        self._gaps = _gaps(study, kept or {})
+        self._gaps = _gaps(study, saved or {})
         points = range(len(study.points))
         self._unknown = deque(p for p in points if self._gaps[p] and not self.finished[p])
         self._open = deque(points)
 
     def next(self) -> Chunk | None:
-        """The next chunk, or None if all have been handed out."""
+        """Return the next chunk, or None if all have been handed out."""
         if self._unknown:
             return self._cut(self._unknown.popleft())
         while self._open:
@@ -152,26 +156,28 @@ class ChunkQueue:
         return None
 
     def learn(self, chunk: Chunk, cpu_s: float) -> None:
-        """Learn the cost of a finished chunk."""
+        """Record the cost of a finished chunk."""
         point = chunk.point
-        self.cpu_s[point] = _REMEMBERED * self.cpu_s[point] + cpu_s
-        self._judged[point] = _REMEMBERED * self._judged[point] + chunk.runs
+        self.cpu_s[point] = _DECAY * self.cpu_s[point] + cpu_s
+        self._weighted_runs[point] = _DECAY * self._weighted_runs[point] + chunk.runs
         self.finished[point] += chunk.runs
 
     def cpu_left_s(self, replications: int | None = None) -> float | None:
-        """CPU time of the runs that have not finished, s; None if the cost of no run is known.
+        """Estimate the CPU seconds of the unfinished runs, or return None if none has finished.
 
-        ``replications``: how many each point is to have; None: those of the study. A point of
-        which no run has finished is taken to cost what the others do.
+        ``replications`` is the target per point; by default that of the study. A point without
+        finished runs is assumed to cost the average.
         """
-        if not (known := sum(self._judged)):
+        if not (total_runs := sum(self._weighted_runs)):
             return None
-        usual_s = sum(self.cpu_s) / known
-        aim = self.study.replications if replications is None else replications
+        mean_s = sum(self.cpu_s) / total_runs
+        target = self.study.replications if replications is None else replications
         left_s = 0.0
-        for finished, judged, cpu_s in zip(self.finished, self._judged, self.cpu_s, strict=True):
-            each_s = cpu_s / judged if judged else usual_s
-            left_s += max(aim - finished, 0) * each_s
+        for finished, runs, cpu_s in zip(
+            self.finished, self._weighted_runs, self.cpu_s, strict=True
+        ):
+            each_s = cpu_s / runs if runs else mean_s
+            left_s += max(target - finished, 0) * each_s
         return left_s
 
     def _cut(self, point: int) -> Chunk:
@@ -188,18 +194,18 @@ class ChunkQueue:
     def _size(self, point: int) -> int:
         if self.fixed_runs is not None:
             return self.fixed_runs
-        judged, cpu_s = self._judged[point], self.cpu_s[point]
-        if not judged:
+        runs, cpu_s = self._weighted_runs[point], self.cpu_s[point]
+        if not runs:
             return 1
-        # Rounded up: sending costs the same for a chunk that is half as long.
-        return max(1, min(1000, math.ceil(CHUNK_CPU_S * judged / max(cpu_s, 1e-6))))
+        # Round up, because a smaller chunk has the same overhead.
+        return max(1, min(1000, math.ceil(CHUNK_CPU_S * runs / max(cpu_s, 1e-6))))
 
 
-def _gaps(study: Study, kept: Iterable[Chunk]) -> list[deque[Chunk]]:
-    """The missing chunks of each point, in order."""
+def _gaps(study: Study, saved: Iterable[Chunk]) -> list[deque[Chunk]]:
+    """Return the missing chunks of each point, in order."""
     gaps: list[deque[Chunk]] = [deque() for _ in study.points]
     ends = [0] * len(study.points)
-    for chunk in sorted(kept):
+    for chunk in sorted(saved):
         if ends[chunk.point] < chunk.first:
             gaps[chunk.point].append(Chunk(chunk.point, ends[chunk.point], chunk.first - 1))
         ends[chunk.point] = chunk.last + 1

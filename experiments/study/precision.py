@@ -33,22 +33,23 @@ STOPPABLE: Final[Mapping[str, Callable[[Sample], Interval]]] = {
     "availability": unavailability,
     "recovery-debt": recovery_debt_s,
 }
-"""The metrics that can end a study. For availability it is 1 - availability: the availability
-itself is known to five digits after a few years of any good design."""
+"""The metrics that a precision target can apply to. For availability the target applies to 1 -
+availability, since a few years give the availability itself to five digits.
+"""
 
 MEASURED: Final = (
     *("horizon_s", "good_s", "availability", "unserved_s", "split_brain_s", "writes_lost"),
     "recovery_debt_s",
 )
-"""The columns of the runs that these metrics are made from."""
+"""The columns of ``runs`` that these metrics need."""
 
 
 class Reach(NamedTuple):
-    """The distance of one point's metric from its precision target.
+    """The distance of one point's metric from the study's goal.
 
-    ``share`` is that of the estimate to which its interval reaches, or what a `Decision` says; it
-    shrinks with the root of the years. inf: unknown. ``events``: how many were seen; None: they
-    are not counted.
+    ``share`` is the relative half-width of its interval, or a `Decision`'s distance. It shrinks
+    with the square root of the years, and is inf if unknown. ``events`` is the number of events
+    observed, or None if they are not counted.
     """
 
     design: str
@@ -59,7 +60,7 @@ class Reach(NamedTuple):
 
 
 class Wanted(NamedTuple):
-    """A mean that would settle what a look has left open: the metric of a point."""
+    """A metric of a point whose mean is not yet precise enough."""
 
     design: str
     profile: str
@@ -67,8 +68,9 @@ class Wanted(NamedTuple):
 
 
 INCIDENT_LOOKS: Final = tuple(1024 << doubled for doubled in range(6))
-"""Chosen: after how many single incidents of a design their means are looked at. 512 often tell too
-little to go by; 32,768 take ten minutes."""
+"""Chosen: the incidents per design at each interim check. 512 are often too few to judge, and
+32,768 take ten minutes.
+"""
 
 
 @dataclass(frozen=True)
@@ -77,9 +79,9 @@ class Precision:
 
     Attributes:
         error_share: the relative error that the estimates may have, such as 0.05.
-        metrics: of which metrics, names in `STOPPABLE`.
-        first_look: replications before the first look.
-        incidents: whether single incidents may take the place of more years.
+        metrics: keys of `STOPPABLE`.
+        first_look: the replications before the first interim check.
+        incidents: whether incident mode may replace further years.
 
     Raises ValueError for an unknown metric or a number out of range.
     """
@@ -97,16 +99,16 @@ class Precision:
         if not 0 < self.error_share < 1:
             raise ValueError(f"must lie between 0 % and 100 %, not {100 * self.error_share:g} %")
         if self.first_look < FIRST_LOOK:
-            raise ValueError(f"needs at least {FIRST_LOOK} years before the first look")
+            raise ValueError(f"needs at least {FIRST_LOOK} years before the first check")
 
     @property
     def bound(self) -> float:
-        """The reach at which a metric is precise enough."""
+        """The relative half-width at which a metric is precise enough."""
         return bound_share(self.error_share)
 
-    def looks(self, most: int) -> Iterator[int]:
-        """The numbers of replications to look at, the last of them ``most``."""
-        return look_sizes(min(self.first_look, most), most)
+    def looks(self, limit: int) -> Iterator[int]:
+        """Yield the replication counts of the interim checks, ending with ``limit``."""
+        return look_sizes(min(self.first_look, limit), limit)
 
     def reaches(
         self, names: Sequence[tuple[str, str]], samples: Sequence[Sample]
@@ -121,25 +123,27 @@ class Precision:
                 yield Reach(design, profile, metric, reach_share(interval), interval.events)
 
     def wanted(self, reaches: Sequence[Reach], names: Sequence[tuple[str, str]]) -> list[Wanted]:
-        """The means that are not known well enough yet."""
+        """Return the means that are not yet precise enough."""
         return [
-            Wanted(one.design, one.profile, one.metric) for one in reaches if one.share > self.bound
+            Wanted(reach.design, reach.profile, reach.metric)
+            for reach in reaches
+            if reach.share > self.bound
         ]
 
     def reaches_by(
         self, reaches: Sequence[Reach], means: Mapping[Wanted, Estimate]
     ) -> Iterator[Reach]:
-        """The same, with ``means`` of single incidents in place of those of years."""
-        for one in reaches:
-            found = means.get(Wanted(one.design, one.profile, one.metric))
-            if found is not None:
-                share = reach_share(found.interval)
-                yield one._replace(share=share, events=found.interval.events)
+        """Like `reaches`, but using ``means`` from incident mode where available."""
+        for reach in reaches:
+            estimate = means.get(Wanted(reach.design, reach.profile, reach.metric))
+            if estimate is not None:
+                share = reach_share(estimate.interval)
+                yield reach._replace(share=share, events=estimate.interval.events)
             else:
-                yield one
+                yield reach
 
     def to_json(self) -> dict[str, Any]:
-        """As ``spec.json`` has it."""
+        """Return the goal in the form of ``spec.json``."""
         return {
             "error": self.error_share,
             "metrics": list(self.metrics),

@@ -1,8 +1,8 @@
-"""Too few years: a cause so rare that they may not have met it, and that could change the answer.
+"""Detect samples that are too small to include a rare cause that could change the result.
 
-No sample tells of what it has not met, but the profile does. Zones that lose their power once in 20
-years cost minutes a year, and of 30 simulated studies of ten years only 22 had an interval that
-holds the true downtime.
+A sample gives no sign of what it has missed, but the profile does. Zones that lose power once in 20
+years cost minutes a year, and only 22 of 30 ten-year studies had an interval that covered the true
+downtime.
 """
 
 from __future__ import annotations
@@ -37,28 +37,30 @@ Numbers = dict[str, Interval]
 
 
 def with_ranges(summary: DesignSummary, unknown: Unknown) -> DesignSummary:
-    """The summary with its ranges, and what is said of that of its downtime."""
+    """Add the intervals for uncertain rates to a summary, and describe that of the downtime."""
     mean, parts = summary.numbers[DOWNTIME.number], summary.unserved_minutes_by_cause
-    found = _downtime_range(summary, DOWNTIME.number, unknown)
+    interval = _downtime_range(summary, DOWNTIME.number, unknown)
     by_years = with_unknown_rates(mean, parts, replace(unknown, rates={}))
-    cause = least_known(parts, unknown) if _width(by_years) < _width(found) / 2 else ""
+    cause = least_known(parts, unknown) if _width(by_years) < _width(interval) / 2 else ""
     numbers = summary.numbers | {
         f"{name}_with_unknown_rates": _downtime_range(summary, name, unknown)
         for name in (CLASS_DOWN.number, DOWNTIME.number)
     }
     if unknown.unmet:
         numbers |= _allow_for_unmet(summary, unknown)
-    # What the years have hardly met is known to cost downtime, and seldom anything else.
-    met = replace(unknown, unmet=())
+    # Undersampled causes are known to cost downtime, but rarely anything else.
+    rates_only = replace(unknown, unmet=())
     return replace(
         summary,
-        numbers=_with_harm(numbers, summary.harm_by_cause, met),
+        numbers=_add_harm_ranges(numbers, summary.harm_by_cause, rates_only),
         unknown=unknown,
         least_known=cause,
-        range_told=f"{_in_words(summary.design, found)} {_narrowed(cause)}",
+        range_told=f"{_describe_range(summary.design, interval)} {_describe_driver(cause)}",
         stores={
-            name: replace(one, numbers=_with_harm(one.numbers, one.harm_by_cause, met))
-            for name, one in summary.stores.items()
+            name: replace(
+                harm, numbers=_add_harm_ranges(harm.numbers, harm.harm_by_cause, rates_only)
+            )
+            for name, harm in summary.stores.items()
         },
     )
 
@@ -77,30 +79,30 @@ def _allow_for_unmet(summary: DesignSummary, unknown: Unknown) -> Numbers:
 
 
 def _downtime_range(summary: DesignSummary, name: str, unknown: Unknown) -> Interval:
-    found = with_unknown_rates(summary.numbers[name], summary.by_cause(name), unknown)
-    return replace(found, high=min(found.high or 0.0, MINUTES_PER_YEAR))
+    interval = with_unknown_rates(summary.numbers[name], summary.by_cause(name), unknown)
+    return replace(interval, high=min(interval.high or 0.0, MINUTES_PER_YEAR))
 
 
-def _with_harm(numbers: Numbers, by_cause: HarmByCause, met: Unknown) -> Numbers:
-    """The numbers, and the ranges of split brain and of lost writes among them."""
+def _add_harm_ranges(numbers: Numbers, by_cause: HarmByCause, unknown: Unknown) -> Numbers:
+    """Add the intervals for split brain and lost writes under uncertain rates."""
     return numbers | {
-        f"{name}_with_unknown_rates": with_unknown_rates(numbers[name], parts, met)
+        f"{name}_with_unknown_rates": with_unknown_rates(numbers[name], parts, unknown)
         for name, parts in by_cause.items()
         if numbers[name].estimate and numbers[name].high is not None
     }
 
 
-def _width(found: Interval) -> float:
-    return (found.high or 0.0) - (found.low or 0.0)
+def _width(interval: Interval) -> float:
+    return (interval.high or 0.0) - (interval.low or 0.0)
 
 
-def _in_words(design: str, interval: Interval) -> str:
+def _describe_range(design: str, interval: Interval) -> str:
     """Describe the downtime with the range that allows for uncertain rates."""
     downtime = interval.text(format_minutes, " a year")
     return f"With uncertain rates, the downtime of {design} is {downtime}."
 
 
-def _narrowed(cause: str) -> str:
+def _describe_driver(cause: str) -> str:
     """Name the rate that widens the range most, unless sampling error dominates it."""
     if not cause:
         return "Most of that range is sampling error."
@@ -108,8 +110,9 @@ def _narrowed(cause: str) -> str:
 
 
 TIMES: Final = 4.0
-"""So often each target must be struck on average. Measured by `test_rare_causes.py`: from then on
-an interval of 95 % holds the downtime in 95 % of studies, with half as many years in 86 %."""
+"""The mean number of faults per target that a sample needs. Measured in `test_rare_causes.py`: the
+95 % interval then has 95 % coverage, and 86 % with half as many years.
+"""
 
 NOTABLE: Final = 0.1
 """Chosen: a cause matters if it could add this share of the downtime."""
@@ -118,14 +121,14 @@ OF_DOWNTIME: Final = (
     *("availability", "nines", "uptime", "uptime_nines"),
     *(DOWNTIME.number, CLASS_DOWN.number),
 )
-"""The numbers of a summary that such a cause may change."""
+"""The summary metrics that a rare cause may affect."""
 
 
 class RareCause(NamedTuple):
-    """A cause, what it strikes first of all, how often, and the years that would show it.
+    """A rare cause with its first target and MTBF.
 
-    ``minutes``: what it would add to the downtime of a year if users were never served until it is
-    over; ``strikes``: how many a year has.
+    ``minutes`` is its annual downtime if every fault were an outage for its whole duration.
+    ``strikes`` is its number of faults a year.
     """
 
     cause: str
@@ -136,34 +139,34 @@ class RareCause(NamedTuple):
 
     @property
     def years(self) -> float:
-        """How many years it takes until each target was struck often enough."""
+        """The years needed for each target to fail often enough."""
         return TIMES * self.every_s / YEAR_S
 
 
 def with_rare_causes(summaries: Iterable[DesignSummary], document: Document) -> list[DesignSummary]:
-    """The summaries of a stored study; they say where its years are too few, or rates uncertain."""
-    points = {(one["design"], one["profile"]): one for one in document["points"]}
+    """Annotate the summaries of a stored study with too few years and uncertain rates."""
+    points = {(entry["design"], entry["profile"]): entry for entry in document["points"]}
     profiles = {
         name: from_json(written, ProfileSpec) for name, written in document["profiles"].items()
     }
-    found = []
-    for one in summaries:
-        point = points[one.design, one.profile]
+    annotated = []
+    for summary in summaries:
+        point = points[summary.design, summary.profile]
         profile = profiles[point["profile-spec"]]
         rare = []
-        if one.numbers and any(_rare(profile, one.years)):
+        if summary.numbers and any(_too_rare(profile, summary.years)):
             design = from_json(document["designs"][point["design-spec"]], DesignSpec)
-            minutes = one.numbers[DOWNTIME.number].estimate
-            rare = rare_causes(design, profile, one.years, minutes)
-        told = _ranged(one, profile, rare)
-        found.append(_marked(told, rare) if rare else told)
-    return found
+            minutes = summary.numbers[DOWNTIME.number].estimate
+            rare = rare_causes(design, profile, summary.years, minutes)
+        ranged = _add_rate_ranges(summary, profile, rare)
+        annotated.append(_mark_too_few(ranged, rare) if rare else ranged)
+    return annotated
 
 
-def _ranged(
+def _add_rate_ranges(
     summary: DesignSummary, profile: ProfileSpec, rare: Iterable[RareCause]
 ) -> DesignSummary:
-    """The summary with its ranges, if the profile says how surely it knows its rates."""
+    """Add the intervals for uncertain rates, if the profile specifies that uncertainty."""
     rates = {
         cause: fault.every
         for cause, fault in profile.faults.items()
@@ -172,72 +175,76 @@ def _ranged(
     if not (summary.numbers and rates):
         return summary
     if summary.numbers[DOWNTIME.number].period == INCIDENT:
-        rare = ()  # which single incidents have met
-    unmet = (Unmet(one.cause, one.minutes, round(one.strikes * summary.years)) for one in rare)
+        rare = ()  # Incident mode has sampled them.
+    unmet = (
+        Unmet(cause.cause, cause.minutes, round(cause.strikes * summary.years)) for cause in rare
+    )
     return with_ranges(summary, Unknown(rates, tuple(unmet)))
 
 
 def rare_causes(
     design: DesignSpec, profile: ProfileSpec, years: float, minutes: float
 ) -> list[RareCause]:
-    """The causes that so many years may not have met, and that matter beside ``minutes`` of
-    downtime a year; the rarest first.
+    """Return the causes that ``years`` may have missed, rarest first.
+
+    Only causes that could add noticeably to ``minutes`` of annual downtime are included.
     """
     rare = []
-    for cause, every_s in _rare(profile, years):
+    for cause, every_s in _too_rare(profile, years):
         fault = profile.faults[cause]
-        if struck := targets_of(fault, design):
-            strikes = (1 if fault.together else len(struck)) * YEAR_S / every_s
-            most = min(strikes * _lasts_s(fault, profile) / 60, MINUTES_PER_YEAR)
-            rare.append(RareCause(cause, struck[0], every_s, most, strikes))
+        if targets := targets_of(fault, design):
+            strikes = (1 if fault.together else len(targets)) * YEAR_S / every_s
+            max_minutes = min(strikes * _mean_duration_s(fault, profile) / 60, MINUTES_PER_YEAR)
+            rare.append(RareCause(cause, targets[0], every_s, max_minutes, strikes))
     return sorted(
-        (one for one in rare if one.minutes > NOTABLE * minutes), key=lambda one: -one.every_s
+        (cause for cause in rare if cause.minutes > NOTABLE * minutes),
+        key=lambda cause: -cause.every_s,
     )
 
 
-def _rare(profile: ProfileSpec, years: float) -> Iterator[tuple[str, float]]:
-    """The causes for which so many years are too few, and how often they come."""
+def _too_rare(profile: ProfileSpec, years: float) -> Iterator[tuple[str, float]]:
+    """Yield the name and MTBF of each cause that is too rare for this many years."""
     for cause, fault in profile.faults.items():
         if fault.every is not None and TIMES * fault.every.mean_s > years * YEAR_S:
             yield cause, fault.every.mean_s
 
 
-def _lasts_s(fault: FaultSpec, profile: ProfileSpec) -> float:
-    """How long it lasts on average; what does not end by itself ends when people have come."""
+def _mean_duration_s(fault: FaultSpec, profile: ProfileSpec) -> float:
+    """Return a fault's mean duration, including the operator's response if it needs one."""
     if fault.lasts is not None:
         return fault.lasts.mean_s
     people = profile.people
     if people is None:
         return math.inf
-    mends = (fault.fix or people.fix) if fault.repaired_by == "crew" else people.restart
-    return people.acknowledge.mean_s + mends.mean_s
+    repair = (fault.fix or people.fix) if fault.repaired_by == "crew" else people.restart
+    return people.acknowledge.mean_s + repair.mean_s
 
 
-def _marked(summary: DesignSummary, rare: list[RareCause]) -> DesignSummary:
-    """The summary without the means for which its years are too few."""
+def _mark_too_few(summary: DesignSummary, rare: list[RareCause]) -> DesignSummary:
+    """Mark the means for which a summary has too few years."""
     needed = math.ceil(rare[0].years * summary.runs / summary.years)
 
-    def lacking(value: Interval) -> Interval:
-        # Single incidents meet what is rare as often as anything else.
+    def mark(value: Interval) -> Interval:
+        # Incident mode samples rare causes as often as any other.
         is_bounded = value.period == INCIDENT or UNMET_CAUSES in value.method
         return value if is_bounded else replace(value, needed=needed)
 
-    few = f"{summary.runs:,} {summary.period}{' is' if summary.runs == 1 else 's are'} too few"
-    told = {name: lacking(summary.numbers[name]) for name in OF_DOWNTIME}
+    prefix = f"{summary.runs:,} {summary.period}{' is' if summary.runs == 1 else 's are'} too few"
+    marked = {name: mark(summary.numbers[name]) for name in OF_DOWNTIME}
 
     def by_cause(causes: Numbers) -> Numbers:
         return causes | {
-            one.cause: lacking(causes[one.cause]) for one in rare if one.cause in causes
+            cause.cause: mark(causes[cause.cause]) for cause in rare if cause.cause in causes
         }
 
     return replace(
         summary,
-        numbers={**summary.numbers, **told},
+        numbers={**summary.numbers, **marked},
         downtime_minutes_by_cause=by_cause(summary.downtime_minutes_by_cause),
         unserved_minutes_by_cause=by_cause(summary.unserved_minutes_by_cause),
-        seconds_by_class={name: lacking(one) for name, one in summary.seconds_by_class.items()},
-        too_few=f"{few} to know the downtime: {rare[0].cause} affects {rare[0].target} once in "
+        seconds_by_class={name: mark(value) for name, value in summary.seconds_by_class.items()},
+        too_few=f"{prefix} to know the downtime: {rare[0].cause} affects {rare[0].target} once in "
         f"{format_seconds(rare[0].every_s)}, {needed:,} needed"
-        if told[DOWNTIME.number].period != INCIDENT
+        if marked[DOWNTIME.number].period != INCIDENT
         else "",
     )

@@ -1,4 +1,4 @@
-"""The result of a complete study, read from its directory as far as it is needed."""
+"""The result of a complete study, loaded lazily from its directory."""
 
 from __future__ import annotations
 
@@ -48,10 +48,11 @@ class Scratch:
 
 
 class StudyResult:
-    """The tables of a complete study, and how many of its runs failed (they are rows too).
+    """The tables of a complete study, and the number of its failed runs.
 
-    ``scratch``: the temporary directory, if the study is not kept; it goes with this object.
-    ``long_split_brain_s``: the threshold of the split-brain risk in its summaries; may be set.
+    ``scratch`` is the temporary directory of an unsaved study, removed with this object.
+    ``long_split_brain_s`` is the threshold of the split-brain risk in its summaries, and may be
+    set.
     """
 
     long_split_brain_s = LONG_SPLIT_BRAIN_S
@@ -72,16 +73,16 @@ class StudyResult:
         return read_tables(self.directory)
 
     def only(self, name: str, columns: Sequence[str]) -> Tables:
-        """Some columns of one table, all its rows; the other tables are empty."""
-        found = {other: table_from_rows(other, []) for other in TABLES}
-        return Tables(**{**found, name: read_columns(self.directory, name, columns)})
+        """Load some columns of one table; the other tables are empty."""
+        empty = {other: table_from_rows(other, []) for other in TABLES}
+        return Tables(**{**empty, name: read_columns(self.directory, name, columns)})
 
     def summaries(self) -> list[DesignSummary]:
-        """The summary of each point, as `summaries_in` gives it."""
+        """Return the summary of each point; see `summaries_in`."""
         return summaries_in(self.directory, self.long_split_brain_s)
 
     def first_failure(self) -> FailedRun | None:
-        """The first run that failed, in the order of the tables."""
+        """Return the first failed run in table order, if any."""
         names = ("design", "profile", "replication", "status", "error")
         for rows in batches(self.directory, "runs", names):
             for row in rows.to_pylist() if "failed" in rows["status"].to_pylist() else ():
@@ -93,33 +94,36 @@ class StudyResult:
 def summaries_in(
     directory: Path, long_split_brain_s: float = LONG_SPLIT_BRAIN_S
 ) -> list[DesignSummary]:
-    """The summary of each point of a study; reads one point at a time, and what it needs of that.
+    """Return the summary of each point of a study, reading one point at a time.
 
-    A mean that single incidents have told stands in place of that of the years. Where the years are
-    too few, because a cause is rare, the summary says so.
+    Means from incident mode replace those from whole years. A summary is marked if it has too few
+    years for a rare cause.
     """
     stopping = stopping_in(directory)
-    told: dict[tuple[str, str], dict[str, Interval]] = {}
+    overrides: dict[tuple[str, str], dict[str, Interval]] = {}
     if stopping is not None:
         for mean in stopping.means:
-            of_point = told.setdefault((mean.design, mean.profile), {})
+            numbers = overrides.setdefault((mean.design, mean.profile), {})
             metric = stopping.metric(mean.metric)
-            of_point[metric.number] = mean.interval
+            numbers[metric.number] = mean.interval
             if metric == DOWNTIME:
-                of_point |= uptime_numbers(mean.interval)
-    found = (
-        replace(one, numbers={**one.numbers, **told.get((one.design, one.profile), {})})
-        for one in summarise_stored(directory, long_split_brain_s)
+                numbers |= uptime_numbers(mean.interval)
+    summaries = (
+        replace(
+            summary,
+            numbers={**summary.numbers, **overrides.get((summary.design, summary.profile), {})},
+        )
+        for summary in summarise_stored(directory, long_split_brain_s)
     )
-    return with_rare_causes(found, read_document(directory))
+    return with_rare_causes(summaries, read_document(directory))
 
 
 def already_there(directory: Path, study: Study) -> StudyResult | None:
-    """The result of this very study if ``directory`` holds it complete, else None.
+    """Return the stored result if ``directory`` contains this study in full, else None.
 
-    One that was ended early, by a limit of time or as it was, may come further this time, and so is
-    not taken for complete. Raises StudyRefused if its files are damaged, or this version of sengu
-    gives other results.
+    A study that was ended early, by a time limit or ``--as-is``, may get further this time and does
+    not count. Raises StudyRefused if its files are damaged, or this version of sengu gives
+    different results.
     """
     failed = failed_in(directory)
     if failed is None or changes(read_document(directory), study, directory):
@@ -128,34 +132,32 @@ def already_there(directory: Path, study: Study) -> StudyResult | None:
     if stopping is not None and stopping.limit == "time":
         return None
     years = study.replications if stopping is None else stopping.looks[-1].years
-    there = rows_of(directory, "runs")
-    if there != years * len(study.points):
+    stored_runs = rows_of(directory, "runs")
+    if stored_runs != years * len(study.points):
         return None
-    require_same_results_of_all(directory, study, there)
+    require_same_results_of_all(directory, study, stored_runs)
     return StudyResult(directory, failed)
 
 
 def failed_run(row: Mapping[str, object]) -> FailedRun:
-    """The name and the reason of a failed run, from its row of ``runs``."""
+    """Return the name and reason of a failed run from its row of ``runs``."""
     name = f"{row['design']}/{row['profile']}/{row['replication']}"
     return FailedRun(name, str(row["error"]).strip().splitlines()[-1])
 
 
 def provenance_of(result: StudyResult) -> dict[str, Any]:
-    """Which study a result is of, so that a figure in a report leads back to its years.
+    """Return the data that identifies a study, so that a reported figure can be traced to it.
 
-    Version and source of sengu, seed, years, horizon, engine, points, and how it has ended.
-
-    ``spec`` is the SHA-256 of the study's ``spec.json``, as ``complete.json`` has it: studies in
-    which it is equal have the same tables. ``years``: the most that were run of a point;
-    ``stopping`` is there if precision decided how many.
+    That is sengu's version and source hash, the seed, years, horizon, engine and points. ``spec``
+    is the SHA-256 of ``spec.json``; studies with the same hash have the same tables. ``years`` is
+    the most that any point has, and ``stopping`` is present if a goal determined it.
     """
     document = read_document(result.directory)
     identity: dict[str, Any] = {name: document.get(name) for name in _PROVENANCE}
     identity["spec"] = digest((result.directory / SPEC).read_bytes())
     names = ("design", "profile")
-    identity["points"] = [{name: one[name] for name in names} for one in document["points"]]
-    # Of a study that was ended early, 0.1.0 told the years asked for; its users count on that.
+    identity["points"] = [{name: point[name] for name in names} for point in document["points"]]
+    # For a study that was ended early, 0.1.0 reported the requested years; keep that.
     if result.stopping is not None or identity["version"] != "0.1.0":
         identity["years"] = json_object_in(result.directory / COMPLETE)["years"]
     if result.stopping is not None:

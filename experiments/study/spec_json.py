@@ -1,4 +1,4 @@
-"""``spec.json``: all that decides the tables of a study, so exactly that it can be run from it.
+"""``spec.json``: every input that determines a study's tables, in a form that can be run again.
 
 ``docs/reference/study-files.md`` describes the format. Studies of every earlier version open here.
 """
@@ -27,7 +27,7 @@ from sengu.sim.clock import to_seconds
 SPEC: Final = "spec.json"
 
 Document = dict[str, Any]
-"""What the file holds."""
+"""The contents of the file."""
 
 FORMAT: Final = 5
 """The format that this version writes. Files without a number, of sengu 0.1.0, are of format 1."""
@@ -38,11 +38,11 @@ MIGRATIONS: Final[Mapping[int, Callable[[Document], Document]]] = {
     3: dict,
     4: lambda document: {**document, "life_runs": 1},
 }
-"""Makes a file of format n one of format n + 1, by n.
+"""Functions that convert a document of format n to format n + 1, by n.
 
-A release whose designs or profiles have new options needs the next `FORMAT` and an entry here, as
-earlier ones cannot read them: the number has them say so. The entry changes nothing as long as the
-defaults are what earlier versions did. What is added to the tables needs none:
+A release that adds design or profile options needs the next `FORMAT` and an entry here, so that
+earlier versions report that they cannot read it. The entry can be the identity if the defaults
+match the earlier behaviour. Additions to the tables need no new format; see
 `sengu.experiments.results.schema.ADDED` and `ADDED_TABLES`.
 """
 
@@ -60,13 +60,13 @@ def document_of(study: Study) -> Document:
     points: list[dict[str, str]] = []
     for point in study.points:
         _require_utf_8(point.design_name, point.profile_name)
-        one = {"design": point.design_name, "profile": point.profile_name}
-        if one in [{key: other[key] for key in one} for other in points]:
+        names_by_key = {"design": point.design_name, "profile": point.profile_name}
+        if names_by_key in [{key: other[key] for key in names_by_key} for other in points]:
             names = f"{point.design_name} under {point.profile_name}"
             raise StudyRefused(f"two points are called {names}; results could not distinguish them")
-        design = _entered(designs, point.design_name, point.design)
-        profile = _entered(profiles, point.profile_name, point.profile)
-        points.append({**one, "design-spec": design, "profile-spec": profile})
+        design = _add_spec(designs, point.design_name, point.design)
+        profile = _add_spec(profiles, point.profile_name, point.profile)
+        points.append({**names_by_key, "design-spec": design, "profile-spec": profile})
     return {
         "format": FORMAT,
         "version": program_version(),
@@ -86,14 +86,14 @@ def document_of(study: Study) -> Document:
 
 
 def _require_utf_8(*names: str) -> None:
-    """Raise StudyRefused for the name of a file that no table can hold."""
+    """Raise StudyRefused for a file name that cannot be stored in a table."""
     for name in names:
         if not is_utf_8(name):
             raise StudyRefused(f"{name}: this name is not UTF-8; rename the file")
 
 
 def is_utf_8(name: str) -> bool:
-    """Whether a name of the file system can be written to a table, or to a text file."""
+    """Return whether a file name can be encoded as UTF-8."""
     try:
         name.encode()
     except UnicodeEncodeError:
@@ -101,8 +101,8 @@ def is_utf_8(name: str) -> bool:
     return True
 
 
-def _entered(specs: dict[str, Any], name: str, spec: StrictModel) -> str:
-    """Enter the spec under its name, or a name like it if that is another's; return which."""
+def _add_spec(specs: dict[str, Any], name: str, spec: StrictModel) -> str:
+    """Add a spec under its name, with a suffix if that is taken, and return the key."""
     document, key, number = to_json(spec), name, 1
     while specs.setdefault(key, document) != document:
         number += 1
@@ -111,26 +111,26 @@ def _entered(specs: dict[str, Any], name: str, spec: StrictModel) -> str:
 
 
 def as_bytes(document: Document) -> bytes:
-    """The document as the file has it."""
+    """Encode a document as the contents of ``spec.json``."""
     return (json.dumps(document, indent=2) + "\n").encode()
 
 
-def _as_read(study: Study) -> Document:
-    """Return the text of a study's ``spec.json``."""
-    found: Document = json.loads(as_bytes(document_of(study)))
-    return found
+def _round_trip(study: Study) -> Document:
+    """Return a study's document as it would be read back from ``spec.json``."""
+    document: Document = json.loads(as_bytes(document_of(study)))
+    return document
 
 
-def migrated(document: Document, place: Path) -> Document:
-    """The document in the format of this version, whatever version has stored it.
+def migrated(document: Document, directory: Path) -> Document:
+    """Convert a document from any earlier version to the current format.
 
-    Raises StudyRefused, with the version that is needed, if its format is a later one.
+    Raises StudyRefused, naming the required version, if the format is newer.
     """
     number = document.get("format", 1)
     if not isinstance(number, int) or number > FORMAT:
         raise StudyRefused(
-            f"{place}: is of format {str(number)[:20]}, and sengu {program_version()} reads up to "
-            f"{FORMAT}; sengu {str(document.get('version'))[:20]} or later reads it"
+            f"{directory}: has format {str(number)[:20]}, and sengu {program_version()} reads up "
+            f"to {FORMAT}; sengu {str(document.get('version'))[:20]} or later reads it"
         )
     for earlier in range(number, FORMAT):
         document = MIGRATIONS[earlier](document)
@@ -138,28 +138,27 @@ def migrated(document: Document, place: Path) -> Document:
 
 
 def is_of_this_source(document: Document) -> bool:
-    """Whether the source of sengu is what it was when the study was stored: it runs as it did."""
+    """Return whether sengu's source is unchanged since the study was stored."""
     return document.get("source") == source_digest()
 
 
-def study_from(document: Document, place: Path) -> Study:
-    """The study that a document describes; ``place`` is where it stands, for errors.
+def study_from(document: Document, directory: Path) -> Study:
+    """Build the study that a document describes; ``directory`` is used in error messages.
 
-    An option that it lacks came later than the version that stored it, and has its default. Raises
-    StudyRefused, with the reason, if the document cannot be read, or a value would change by it:
-    somebody has edited it.
+    Options that were added after it was stored get their defaults. Raises StudyRefused if the
+    document cannot be read or does not round-trip, which means that it was edited.
     """
     try:
         designs = {k: from_json(v, DesignSpec) for k, v in document["designs"].items()}
         profiles = {k: from_json(v, ProfileSpec) for k, v in document["profiles"].items()}
         points = tuple(
             StudyPoint(
-                one["design"],
-                designs[one["design-spec"]],
-                one["profile"],
-                profiles[one["profile-spec"]],
+                entry["design"],
+                designs[entry["design-spec"]],
+                entry["profile"],
+                profiles[entry["profile-spec"]],
             )
-            for one in document["points"]
+            for entry in document["points"]
         )
         study = Study(
             points,
@@ -170,48 +169,50 @@ def study_from(document: Document, place: Path) -> Study:
             goal_from_json(document["precision"]) if "precision" in document else None,
             document["life_runs"],
         )
-        now = {**_as_read(study), **{name: document[name] for name in ("version", "source")}}
+        now = {**_round_trip(study), **{name: document[name] for name in ("version", "source")}}
     except (KeyError, TypeError, ValueError, AttributeError) as error:
         reason = " ".join(str(error).split())[:200]
-        raise StudyRefused(f"{place / SPEC}: cannot be read back: {reason}") from None
+        raise StudyRefused(f"{directory / SPEC}: cannot be read back: {reason}") from None
     if not is_of_this_source(document):
         now = _without_later_options(document, now)
     if now != document:
-        raise StudyRefused(f"{place}: would not be run as it was begun: {in_short(document, now)}")
+        raise StudyRefused(
+            f"{directory}: cannot be run as it was stored: {in_short(document, now)}"
+        )
     return study
 
 
-def _without_later_options(there: Any, here: Any) -> Any:
-    """``here`` without the keys that ``there`` lacks."""
-    if isinstance(there, dict) and isinstance(here, dict):
-        known = ((key, value) for key, value in here.items() if key in there)
-        return {key: _without_later_options(there[key], value) for key, value in known}
-    if isinstance(there, list) and isinstance(here, list) and len(there) == len(here):
-        return [_without_later_options(*pair) for pair in zip(there, here, strict=True)]
-    return here
+def _without_later_options(stored: Any, current: Any) -> Any:
+    """Return ``current`` without the keys that ``stored`` lacks."""
+    if isinstance(stored, dict) and isinstance(current, dict):
+        shared = ((key, value) for key, value in current.items() if key in stored)
+        return {key: _without_later_options(stored[key], value) for key, value in shared}
+    if isinstance(stored, list) and isinstance(current, list) and len(stored) == len(current):
+        return [_without_later_options(*pair) for pair in zip(stored, current, strict=True)]
+    return current
 
 
 def changes(
-    document: Document, study: Study, place: Path, *, may_have_fewer_years: bool = False
+    document: Document, study: Study, directory: Path, *, may_have_fewer_years: bool = False
 ) -> str:
-    """In which values a stored study is another than ``study``, in short; empty if it is the same.
+    """Summarise how a stored study differs from ``study``, or return "" if it does not.
 
-    Which version has stored it does not matter, nor do texts for readers, nor faults that strike
-    nothing in its designs. Raises as `study_from`.
+    The version, descriptive texts and faults that affect no design are ignored. Raises like
+    `study_from`.
     """
     if may_have_fewer_years and document.get("years", math.inf) < study.replications:
         document = {**document, "years": study.replications}
-    stored = _without_texts(_as_read(_with_its_faults(study_from(document, place))))
-    return in_short(stored, _without_texts(_as_read(_with_its_faults(study))))
+    stored = _without_texts(_round_trip(_without_idle_faults(study_from(document, directory))))
+    return in_short(stored, _without_texts(_round_trip(_without_idle_faults(study))))
 
 
-def _with_its_faults(study: Study) -> Study:
-    """The study with only those faults of each profile that strike something in its designs."""
+def _without_idle_faults(study: Study) -> Study:
+    """Remove from each profile the faults that affect none of the study's designs."""
     designs: dict[str, list[DesignSpec]] = {}
-    for one in study.points:
-        designs.setdefault(one.profile_name, []).append(one.design)
+    for point in study.points:
+        designs.setdefault(point.profile_name, []).append(point.design)
 
-    def struck(point: StudyPoint) -> ProfileSpec:
+    def prune(point: StudyPoint) -> ProfileSpec:
         faults = {
             cause: fault
             for cause, fault in point.profile.faults.items()
@@ -219,30 +220,32 @@ def _with_its_faults(study: Study) -> Study:
         }
         return point.profile.model_copy(update={"faults": faults})
 
-    return replace(study, points=tuple(replace(one, profile=struck(one)) for one in study.points))
+    return replace(
+        study, points=tuple(replace(point, profile=prune(point)) for point in study.points)
+    )
 
 
 def _without_texts(value: Any) -> Any:
-    """The value without titles, descriptions and sources of numbers, which decide no result."""
+    """Remove titles, descriptions and sources, which do not affect results."""
     if isinstance(value, dict):
-        kept = ((k, v) for k, v in value.items() if k not in _TEXTS or not isinstance(v, str))
-        return {key: _without_texts(inner) for key, inner in kept if key != "provenance"}
+        items = ((k, v) for k, v in value.items() if k not in _TEXTS or not isinstance(v, str))
+        return {key: _without_texts(inner) for key, inner in items if key != "provenance"}
     return value
 
 
-def in_short(there: Document, here: Document) -> str:
-    """The first few values in which two documents differ; empty if they are equal."""
-    told = (_points_in_words(there, here), _points_in_words(here, there))
-    found = differences(*(told if told[0] != told[1] else (there, here)))
-    shown = list(islice(found, _DIFFERENCES_SHOWN))
-    more = sum(1 for _ in found)
+def in_short(old: Document, new: Document) -> str:
+    """Describe the first few differences between two documents, or return "" if equal."""
+    named = (_with_named_points(old, new), _with_named_points(new, old))
+    remaining = differences(*(named if named[0] != named[1] else (old, new)))
+    shown = list(islice(remaining, _DIFFERENCES_SHOWN))
+    more = sum(1 for _ in remaining)
     return "; ".join(shown) + (f"; and {more} more" if more else "")
 
 
-def _points_in_words(document: Document, other: Document) -> Document:
-    """The document with its points by name, and only with the specs that the other has too."""
+def _with_named_points(document: Document, other: Document) -> Document:
+    """Return the document with its points as text, and only the specs that both have."""
     try:
-        points = [f"{one['design']} under {one['profile']}" for one in document["points"]]
+        points = [f"{point['design']} under {point['profile']}" for point in document["points"]]
         specs = {
             kind: {key: value for key, value in document[kind].items() if key in other[kind]}
             for kind in ("designs", "profiles")

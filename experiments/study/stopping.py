@@ -1,10 +1,10 @@
-"""A study that ends when it knows enough looks at its own results while it runs.
+"""Interim checks that stop a study when it reaches its goal.
 
-All points stop together, at the first look at which every metric asked for is precise enough in
-every point, or it is decided which design is better: paired comparisons need the same years of
-each. A look reads replications 0 to n - 1, at sizes n that are fixed beforehand. So the end of a
-study depends neither on workers, nor on chunks, nor on interruptions; only a limit of time moves
-it, to an earlier look. The rules and how well they hold: ``stopping.py`` and ``decision.py`` in
+All points stop together, because paired comparisons need the same years of each. They stop at the
+first check (a *look*) at which every requested metric is precise enough, or the best design is
+decided. A check reads replications 0 to n - 1 for predetermined sizes n, so the result does not
+depend on workers, chunks or interruptions; only a time limit can stop a study earlier. For the
+rules and their error rates, see ``stopping.py`` and ``decision.py`` in
 :mod:`sengu.experiments.results.statistics`.
 """
 
@@ -26,16 +26,16 @@ from sengu.experiments.study.precision import MEASURED, Reach
 from sengu.experiments.study.rare_causes import rare_causes
 
 OF_DOWNTIME: Final = ("downtime", "availability")
-"""The metrics that a rare cause may change, as goals call them."""
+"""The goal metrics that a rare cause may affect."""
 
 COUNTED: Final = ("kernel_events", "faults")
 
 
 @dataclass(frozen=True)
 class Look:
-    """An interim look: what was known after ``years`` replications of each point.
+    """An interim check after ``years`` replications of each point.
 
-    ``incidents``: how many single ones of a design have told what years did not; 0: none.
+    ``incidents`` is the number of incidents per design if the check used incident mode, else 0.
     """
 
     years: int
@@ -43,35 +43,35 @@ class Look:
     incidents: int = 0
 
     def worst(self) -> Reach:
-        """The metric that is known least, the first of them."""
-        return max(self.reaches, key=lambda one: one.share)
+        """Return the first metric that is furthest from the goal."""
+        return max(self.reaches, key=lambda reach: reach.share)
 
     def is_enough(self, goal: Goal) -> bool:
-        """Whether all that was asked for is known."""
+        """Return whether the goal is reached."""
         return self.worst().share <= goal.bound
 
     def needed(self, goal: Goal) -> int | None:
-        """The estimated years, or incidents, that it will take; None if unknown."""
+        """Estimate the years, or incidents, needed to reach the goal; None if unknown."""
         reach, size = self.worst().share, self.incidents or self.years
         return math.ceil(size * (reach / goal.bound) ** 2) if math.isfinite(reach) else None
 
     def to_json(self) -> dict[str, Any]:
-        """For ``complete.json``; what is unknown is null."""
+        """Return the check in the form of ``complete.json``; unknown distances are null."""
         reaches = [
-            {**one._asdict(), "share": one.share if math.isfinite(one.share) else None}
-            for one in self.reaches
+            {**reach._asdict(), "share": reach.share if math.isfinite(reach.share) else None}
+            for reach in self.reaches
         ]
-        more = {"incidents": self.incidents} if self.incidents else {}
-        return {"years": self.years, "reaches": reaches, **more}
+        extra = {"incidents": self.incidents} if self.incidents else {}
+        return {"years": self.years, "reaches": reaches, **extra}
 
     @classmethod
     def from_json(cls, document: Mapping[str, Any]) -> Look:
         """Read the output of `to_json`; raises KeyError or TypeError."""
-        found = (
-            Reach(**{**one, "share": math.inf if one["share"] is None else one["share"]})
-            for one in document["reaches"]
+        reaches = (
+            Reach(**{**entry, "share": math.inf if entry["share"] is None else entry["share"]})
+            for entry in document["reaches"]
         )
-        return cls(document["years"], tuple(found), document.get("incidents", 0))
+        return cls(document["years"], tuple(reaches), document.get("incidents", 0))
 
 
 class IncidentMean(NamedTuple):
@@ -83,9 +83,9 @@ class IncidentMean(NamedTuple):
     interval: Interval
 
     def to_json(self) -> dict[str, Any]:
-        """For ``complete.json``."""
+        """Return the mean in the form of ``complete.json``."""
         interval = asdict(self.interval)
-        # Single incidents are never too few for a rare cause.
+        # `needed` never applies to incident mode.
         del interval["needed"]
         return {**self._asdict(), "interval": interval}
 
@@ -99,9 +99,9 @@ class IncidentMean(NamedTuple):
 class Stopping:
     """The interim checks of a study with a goal; the last one ended it.
 
-    ``limit`` says what ended it if it does not know enough: "years" or "time". ``means`` are those
-    that single incidents have told. ``downtime`` is the column that the looks at the downtime
-    have read; earlier versions read ``downtime_s``.
+    ``limit`` is "years" or "time" if that limit stopped the study before its goal. ``means`` are
+    the estimates from incident mode. ``downtime`` is the column that the checks used for downtime;
+    earlier versions used ``downtime_s``.
     """
 
     precision: Goal
@@ -111,7 +111,7 @@ class Stopping:
     downtime: str = DOWNTIME.column
 
     def metric(self, word: str) -> Metric:
-        """The metric that a word of its goal or of its means stands for."""
+        """Return the metric for a name in the goal or in ``means``."""
         if word == DOWNTIME.word and self.downtime == CLASS_DOWN.column:
             return CLASS_DOWN
         return CLASS_DOWN if word == CLASS_DOWN.column else metric_of(word)
@@ -123,17 +123,17 @@ class Stopping:
 
     @property
     def reached(self) -> bool:
-        """Whether it knows what was asked for."""
+        """Whether the goal was reached."""
         return not self.limit
 
     def to_json(self) -> dict[str, Any]:
-        """For ``complete.json``."""
+        """Return the record in the form of ``complete.json``."""
         return {
             "precision": self.precision.to_json(),
             "reached": self.reached,
             "limit": self.limit,
             "looks": [look.to_json() for look in self.looks],
-            **({"means": [one.to_json() for one in self.means]} if self.means else {}),
+            **({"means": [mean.to_json() for mean in self.means]} if self.means else {}),
             "downtime": self.downtime,
         }
 
@@ -148,30 +148,32 @@ class Stopping:
 
 
 class Costs(NamedTuple):
-    """The cost, in events, of a year of every point and of an incident of one."""
+    """The cost, in events, of one year of all points and of one incident."""
 
     of_year: float
     of_incident: float
 
     @classmethod
     def of(cls, samples: Sequence[Sample]) -> Costs:
-        """By the years so far, with their columns `COUNTED`."""
+        """Estimate the costs from the `COUNTED` columns of the years so far."""
         from sengu.experiments.study.estimators.importance_sampling.cycles import (
             FIXED_COST,
             STREAM_SIZE,
         )
 
-        finished = [one.columns for one in samples if one.runs]
-        events, faults = (sum(float(one[name].mean()) for one in finished) for name in COUNTED)
-        # A year needs a new world, of which incidents share one.
+        finished = [sample.columns for sample in samples if sample.runs]
+        events, faults = (
+            sum(float(columns[name].mean()) for columns in finished) for name in COUNTED
+        )
+        # Each year builds a world, whereas a stream of incidents shares one.
         worlds = STREAM_SIZE * FIXED_COST * len(finished)
         return cls(events + worlds, events / max(faults, 1.0) + FIXED_COST)
 
 
 class Looks:
-    """Reads the chunks since the last look, and estimates from all that it has read.
+    """The interim checks of a running study, each of which reads only the new chunks.
 
-    It keeps some columns and sums of the runs, about 160 bytes a run.
+    The retained columns and sums take about 160 bytes per run.
     """
 
     def __init__(self, study: Study, files: ChunkFiles, goal: Goal) -> None:
@@ -183,13 +185,13 @@ class Looks:
         self.taken: list[Look] = []
 
     def costs(self) -> Costs:
-        """The CPU cost of years and of incidents, from the runs so far."""
-        return Costs.of([one for (one,) in self.samples])
+        """Estimate the cost of years and of incidents from the runs so far."""
+        return Costs.of([sample for (sample,) in self.samples])
 
     def take(self, years: int, chunks: Iterable[Chunk]) -> Look:
-        """Look at replications 0 to ``years`` - 1 of each point, which ``chunks`` hold.
+        """Check replications 0 to ``years`` - 1 of each point, which must be in ``chunks``.
 
-        Raises DamagedChunk if a file does not hold what its name says any more.
+        Raises DamagedChunk if a file has been damaged.
         """
         for chunk in sorted(chunks):
             if self.years <= chunk.first < years:
@@ -200,29 +202,33 @@ class Looks:
                     measured=(*MEASURED, *COUNTED, "service_year"),
                 )
                 self.samples[chunk.point].append(sample)
-        # In one piece from here on: small arrays cost more than what they hold.
+        # Merge the samples, because many small arrays waste memory.
         self.samples = [[Sample.joined(pieces)] for pieces in self.samples]
         self.years = years
-        samples = [one for (one,) in self.samples]
+        samples = [sample for (sample,) in self.samples]
         needed = self._needed(samples)
         reaches = (
-            # As far as if it took that many years for want of precision.
-            one._replace(share=max(one.share, self.goal.bound * math.sqrt(needed[one.profile])))
-            if one.metric in OF_DOWNTIME and needed[one.profile] > 1
-            else one
-            for one in self.goal.reaches(self.names, samples)
+            # Raise the distance so that it implies the years that the rare causes need.
+            reach._replace(
+                share=max(reach.share, self.goal.bound * math.sqrt(needed[reach.profile]))
+            )
+            if reach.metric in OF_DOWNTIME and needed[reach.profile] > 1
+            else reach
+            for reach in self.goal.reaches(self.names, samples)
         )
         look = Look(years, tuple(reaches))
         self.taken.append(look)
         return look
 
     def _needed(self, samples: Sequence[Sample]) -> dict[str, float]:
-        """How many times the years it takes to meet the rare causes of each profile."""
-        found = dict.fromkeys((profile for _, profile in self.names), 0.0)
+        """Return, by profile, the factor by which the years must grow to sample its rare causes."""
+        factors = dict.fromkeys((profile for _, profile in self.names), 0.0)
         for point, sample in zip(self.points, samples, strict=True):
             years = float(sample.years.sum()) if sample.runs else 0.0
             if years:
                 minutes = unserved_minutes(sample).estimate
-                for one in rare_causes(point.design, point.profile, years, minutes):
-                    found[point.profile_name] = max(found[point.profile_name], one.years / years)
-        return found
+                for cause in rare_causes(point.design, point.profile, years, minutes):
+                    factors[point.profile_name] = max(
+                        factors[point.profile_name], cause.years / years
+                    )
+        return factors

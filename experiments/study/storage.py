@@ -1,7 +1,7 @@
-"""The directory of a study, from the first file to the last.
+"""The life cycle of a study's directory.
 
-``spec.json`` is written first, then the files in ``chunks/``, the tables once all runs have
-finished, and ``complete.json`` last. So the files tell how far the study has come.
+``spec.json`` is written first, then the files in ``chunks/``, then the tables once all runs have
+finished, and ``complete.json`` last. The files that exist therefore show the study's state.
 """
 
 from __future__ import annotations
@@ -32,14 +32,14 @@ from sengu.experiments.study.spec_json import SPEC, as_bytes, document_of, migra
 from sengu.experiments.study.stopping import Stopping
 
 TABLE_FILES: Final = tuple(f"{name}.parquet" for name in TABLES)
-_OWN: Final = "checksum"
-"""The key in ``complete.json`` of the SHA-256 of all the others."""
+_CHECKSUM_KEY: Final = "checksum"
+"""The key in ``complete.json`` for the SHA-256 of its other contents."""
 
 FILES: Final = (COMPLETE, SPEC, *TABLE_FILES)
 
 
 def is_unfinished(directory: Path) -> bool:
-    """Whether ``directory`` holds a study that was begun and is not complete."""
+    """Return whether ``directory`` contains a study that was started but not completed."""
     return (
         (directory / SPEC).is_file()
         and (directory / CHUNKS).is_dir()
@@ -56,11 +56,11 @@ def read_document(directory: Path) -> dict[str, Any]:
     try:
         return migrated(json_object_in(path), directory)
     except (FileNotFoundError, NotADirectoryError):
-        raise StudyRefused(f"{directory}: holds no study: there is no {path}") from None
+        raise StudyRefused(f"{directory}: contains no study: there is no {path}") from None
 
 
 def json_object_in(path: Path) -> dict[str, Any]:
-    """Read a JSON file; raises StudyRefused if it cannot be read, or no such error."""
+    """Read a JSON object; raises FileNotFoundError if missing, and StudyRefused if unreadable."""
     try:
         document = json.loads(path.read_bytes())
     except (FileNotFoundError, NotADirectoryError):
@@ -68,18 +68,18 @@ def json_object_in(path: Path) -> dict[str, Any]:
     except OSError as error:
         raise StudyRefused(f"{path}: cannot be read: {reason(error)}") from None
     except (ValueError, RecursionError):
-        raise StudyRefused(f"{path}: is damaged: not JSON") from None
+        raise StudyRefused(f"{path}: is damaged: not valid JSON") from None
     if not isinstance(document, dict):
-        raise StudyRefused(f"{path}: is damaged: not what sengu wrote")
+        raise StudyRefused(f"{path}: is damaged: unexpected contents")
     return document
 
 
 @contextmanager
 def locked(directory: Path) -> Iterator[None]:
-    """Keep other processes from working on the study in ``directory`` during the block.
+    """Lock the study in ``directory`` against other processes for the duration of the block.
 
-    The operating system releases the lock when the process ends, however that happens. Without
-    support for locks nothing is prevented. Raises StudyRefused if another process is at work.
+    The operating system releases the lock when the process ends. Systems without locks get no
+    protection. Raises StudyRefused if another process has the lock.
     """
     try:
         import fcntl
@@ -87,24 +87,24 @@ def locked(directory: Path) -> Iterator[None]:
         yield
         return
     try:
-        place = os.open(directory, os.O_RDONLY)
+        descriptor = os.open(directory, os.O_RDONLY)
     except OSError as error:
         raise StudyRefused(f"{directory}: cannot be read: {reason(error)}") from None
     try:
-        fcntl.flock(place, fcntl.LOCK_EX | fcntl.LOCK_NB)
+        fcntl.flock(descriptor, fcntl.LOCK_EX | fcntl.LOCK_NB)
     except OSError as error:
         if error.errno in {errno.EWOULDBLOCK, errno.EACCES}:
-            os.close(place)
-            raise StudyRefused(f"{directory}: another sengu is at work there") from None
+            os.close(descriptor)
+            raise StudyRefused(f"{directory}: is in use by another sengu process") from None
     try:
         yield
     finally:
-        os.close(place)
+        os.close(descriptor)
 
 
 @contextmanager
 def reporting_disk_errors(directory: Path) -> Iterator[None]:
-    """Turn an error of the disk into a StudyError of one line."""
+    """Convert an OSError to a one-line StudyError."""
     try:
         yield
     except OSError as error:
@@ -112,7 +112,7 @@ def reporting_disk_errors(directory: Path) -> Iterator[None]:
 
 
 def begin(directory: Path, study: Study) -> ChunkFiles:
-    """Remove the study of the directory, write ``spec.json``, return the chunk files."""
+    """Remove any study in the directory, write ``spec.json``, and return the chunk files."""
     content = as_bytes(document_of(study))
     with reporting_disk_errors(directory):
         _clear(directory)
@@ -123,14 +123,14 @@ def begin(directory: Path, study: Study) -> ChunkFiles:
 
 
 def reopen(directory: Path) -> tuple[Study, ChunkFiles]:
-    """The unfinished study of a directory and its chunk files; raises StudyRefused if none."""
+    """Return a directory's unfinished study and its chunk files; else raise StudyRefused."""
     document = read_document(directory)
     if not is_unfinished(directory):
         finished = (
             "" if (directory / COMPLETE).exists() else f", and no finished one: no {COMPLETE}"
         )
         raise StudyRefused(
-            f"{directory}: holds no unfinished study: there is no {CHUNKS}{finished}"
+            f"{directory}: contains no unfinished study: there is no {CHUNKS}{finished}"
         )
     study = study_from(document, directory)
     return study, ChunkFiles(directory, digest((directory / SPEC).read_bytes()))
@@ -145,9 +145,9 @@ def finish(
 ) -> int:
     """Assemble the tables from the chunk files, mark the study complete, and drop the files.
 
-    ``chunks`` need not be all of the study: it ends with what they hold. Rows stand in the order of
-    points and replications. Memory holds a few row groups and one chunk. Returns how many runs
-    failed; raises StudyError if the disk refuses or a file has been damaged since it was written.
+    ``chunks`` may be only a part of the study. Rows are sorted by point and replication, with a few
+    row groups and one chunk in memory. Returns the number of failed runs. Raises StudyError if a
+    file cannot be written or a chunk has been damaged.
     """
     failed = 0
     with reporting_disk_errors(directory):
@@ -170,23 +170,23 @@ def finish(
 
 @contextmanager
 def reporting_edits(directory: Path) -> Iterator[None]:
-    """Turn a ``spec.json`` that is not the one of the runs that are there into a StudyRefused."""
+    """Raise StudyRefused if ``spec.json`` does not match the saved runs."""
     try:
         yield
     except ForeignChunk:
         raise StudyRefused(
-            f"{directory / SPEC}: is not what the {runs_in(directory)} runs there were made from: "
-            "somebody has changed it; undo that, or begin anew with `sengu run --force`"
+            f"{directory / SPEC}: was changed after the {runs_in(directory)} saved runs were made; "
+            "undo the change, or start over with `sengu run --force`"
         ) from None
 
 
 @contextmanager
 def reporting_damage(directory: Path) -> Iterator[None]:
-    """Turn a chunk file that was damaged after it was written into a StudyError of one line."""
+    """Convert DamagedChunk to a one-line StudyError."""
     try:
         yield
     except DamagedChunk as error:
-        raise StudyError(f"{directory}: was damaged on the disk: {error}") from None
+        raise StudyError(f"{directory}: was damaged on disk: {error}") from None
 
 
 def _mark_complete(
@@ -202,7 +202,7 @@ def _mark_complete(
     if stopping is not None:
         document["stopping"] = stopping.to_json()
     document[TABLES_KEY] = {name: checksum(directory / name) for name in TABLE_FILES}
-    document[_OWN] = _own_checksum(document)
+    document[_CHECKSUM_KEY] = _own_checksum(document)
     with atomic_write(directory / COMPLETE, synced=True) as path:
         path.write_text(json.dumps(document) + "\n")
 
@@ -212,46 +212,48 @@ def _own_checksum(document: dict[str, Any]) -> str:
 
 
 def failed_in(directory: Path) -> int | None:
-    """How many runs of a complete study failed; None if it is not complete.
+    """Return the number of failed runs of a complete study, or None if it is incomplete.
 
-    Raises StudyRefused if its files are damaged or are not of one study.
+    Raises StudyRefused if its files are damaged or belong to different studies.
     """
     path = directory / COMPLETE
     try:
-        ending = json_object_in(path)
+        record = json_object_in(path)
     except (FileNotFoundError, NotADirectoryError):
         return None
-    if {TABLES_KEY, _OWN} & {*ending} and ending.pop(_OWN, None) != _own_checksum(ending):
-        raise StudyRefused(f"{path}: is damaged: its checksum is another one")
-    runs, failed = ending.get("runs"), ending.get("failed")
+    if {TABLES_KEY, _CHECKSUM_KEY} & {*record} and record.pop(_CHECKSUM_KEY, None) != _own_checksum(
+        record
+    ):
+        raise StudyRefused(f"{path}: is damaged: its checksum does not match")
+    runs, failed = record.get("runs"), record.get("failed")
     if not isinstance(runs, int) or not isinstance(failed, int):
-        raise StudyRefused(f"{path}: is damaged: not what sengu wrote")
+        raise StudyRefused(f"{path}: is damaged: unexpected contents")
     try:
-        if ending.get("spec") != digest((directory / SPEC).read_bytes()):
-            raise StudyRefused(f"{directory / SPEC}: is not what the study was run from")
-        there = rows_of(directory, "runs")
+        if record.get("spec") != digest((directory / SPEC).read_bytes()):
+            raise StudyRefused(f"{directory / SPEC}: was changed after the study was run")
+        stored_runs = rows_of(directory, "runs")
     except OSError as error:
         raise StudyRefused(f"{directory / SPEC}: cannot be read: {reason(error)}") from None
     except ResultsError as error:
         raise StudyRefused(str(error)) from None
-    if there != runs:
+    if stored_runs != runs:
         raise StudyRefused(
-            f"{directory}: runs.parquet has {there} runs, and {COMPLETE} says {runs}: "
-            "they are not of one study"
+            f"{directory}: runs.parquet has {stored_runs} runs, and {COMPLETE} says {runs}: "
+            "they belong to different studies"
         )
     return failed
 
 
 def require_complete(directory: Path) -> int:
-    """How many runs of a complete study failed; raises StudyRefused if it is not complete."""
+    """Return the number of failed runs; raises StudyRefused if the study is incomplete."""
     failed = failed_in(directory)
     if failed is None:
-        lacking = (
-            f"; `sengu resume {quote(str(directory))}` ends it"
+        hint = (
+            f"; `sengu resume {quote(str(directory))}` finishes it"
             if is_unfinished(directory)
             else f": {COMPLETE} is missing"
         )
-        raise StudyRefused(f"{directory}: there is no complete study{lacking}")
+        raise StudyRefused(f"{directory}: there is no complete study{hint}")
     return failed
 
 
@@ -263,7 +265,7 @@ def stopping_in(directory: Path) -> Stopping | None:
 
 
 def _clear(directory: Path) -> None:
-    # The marker first: what is half removed must not be taken for complete.
+    # Remove the marker first, so that a half-removed study never looks complete.
     for name in FILES:
         (directory / name).unlink(missing_ok=True)
     ChunkFiles(directory, "").remove_all()
@@ -271,5 +273,5 @@ def _clear(directory: Path) -> None:
 
 
 def reason(error: OSError) -> str:
-    """The file system's error, in a few words."""
+    """Return a short description of a file system error."""
     return (os.strerror(error.errno) if error.errno else str(error)).lower()

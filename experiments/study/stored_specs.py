@@ -30,9 +30,9 @@ def adopt_fresh_start(study: Study, directory: Path) -> Study:
 def match_stored_study(study: Study, directory: Path) -> tuple[Study, str]:
     """Return the study to run in ``directory``, and how it differs from the requested one.
 
-    That is ``study`` itself, unless the directory holds the same study but for values that shipped
-    files gained after it was stored. Those are left out, so that new years match the stored ones.
-    A value that the user chose is never left out.
+    That is ``study`` itself, unless the stored study differs only in values that shipped files
+    gained later. Those values are removed, so that new years match the stored ones. A value that
+    the user chose is never removed.
     """
     try:
         document = read_document(directory)
@@ -47,7 +47,7 @@ def match_stored_study(study: Study, directory: Path) -> tuple[Study, str]:
         if not changes(document, earlier, directory, may_have_fewer_years=True):
             return earlier, difference
     except (StudyRefused, LookupError, ValueError):
-        pass  # No study, or another one: claiming the directory says so.
+        pass  # `claim_directory` reports a missing or different study.
     return study, ""
 
 

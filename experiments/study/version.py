@@ -13,17 +13,17 @@ from typing import Final
 from sengu import experiments, models, sim
 
 _SIMULATION: Final = ("spec", "simulation/world", "simulation/recording")
-"""What of ``experiments`` a run executes; the rest plans studies and reads their tables."""
+"""The packages of ``experiments`` that a run executes; the rest plan and analyse studies."""
 
 
 def program_version() -> str:
-    """The version of sengu; ``unknown`` if it runs from a folder without being installed.
+    """Return sengu's version, or ``unknown`` if it is not installed.
 
-    A checkout is of the version that it says itself, whatever was installed from it before.
+    In a checkout, ``pyproject.toml`` takes precedence over the installed metadata.
     """
-    said = Path(sim.__path__[0]).resolve().parent / "pyproject.toml"
+    pyproject = Path(sim.__path__[0]).resolve().parent / "pyproject.toml"
     with suppress(FileNotFoundError):
-        return str(tomllib.loads(said.read_text(encoding="utf-8"))["project"]["version"])
+        return str(tomllib.loads(pyproject.read_text(encoding="utf-8"))["project"]["version"])
     try:
         return version("sengu")
     except PackageNotFoundError:
@@ -37,10 +37,10 @@ def source_digest() -> str:
     Raises:
         FileNotFoundError: a package has no source, so changes to it would go unnoticed.
     """
-    inside = Path(experiments.__path__[0])
+    experiments_path = Path(experiments.__path__[0])
     packages = [Path(sim.__path__[0]), Path(models.__path__[0])]
     digest = hashlib.sha256()
-    for package in (*packages, *(inside / name for name in _SIMULATION)):
+    for package in (*packages, *(experiments_path / name for name in _SIMULATION)):
         files = sorted(package.rglob("*.py"))
         if not files:
             raise FileNotFoundError(f"no source in {package}")

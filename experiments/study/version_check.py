@@ -1,9 +1,9 @@
-"""Whether this version of sengu gives the results that another one has stored.
+"""Check that this version of sengu reproduces the results that another version stored.
 
-Years of models that behave differently must not be mixed. A hash says quickly that the source is
-the same. If it is not, some of the stored runs are simulated anew and compared bit by bit: evenly
-spaced among those that are there, a tenth as many as the runs at stake, at most 20, and beyond
-that one of each design and profile: a release may change one model only.
+Years from models that behave differently must not be mixed. If the source hash is unchanged,
+nothing more is needed. Otherwise evenly spaced stored runs are simulated again and compared bit by
+bit: a tenth as many as the runs at stake, at most 20, plus at least one of each design and profile,
+since a release may change only one model.
 """
 
 from __future__ import annotations
@@ -30,78 +30,83 @@ from sengu.models.script.code import missing_code_error
 AT_STAKE_FOR_ONE: Final = 10
 MOST_COMPARED: Final = 20
 
-_NO_RESULTS: Final = ("error", "kernel_events")
-"""A traceback names the files and lines of its version, and the other counts the work it had."""
+_IGNORED_COLUMNS: Final = ("error", "kernel_events")
+"""Columns that may differ between versions: tracebacks and the number of kernel events."""
 
 Runs = list[tuple[int, int]]
-"""Point and replication of each."""
+"""Pairs of point index and replication."""
 
 
 def require_code(directory: Path, study: Study) -> None:
-    """Raise StudyRefused if a script of the study cannot run: each year would fail."""
+    """Raise StudyRefused if the code of one of the study's scripts is missing."""
     for point in study.points:
         for name, script in point.design.scripts.items():
             if not script.has_code:
                 raise StudyRefused(
                     f"{directory}: script {name}: {missing_code_error(name, script.code)}; "
                     "`sengu resume "
-                    f"{quote(str(directory))} --as-is` ends the study with the runs that are there"
+                    f"{quote(str(directory))} --as-is` finishes the study with the saved runs"
                 )
 
 
 def require_same_results(
-    directory: Path, study: Study, files: ChunkFiles, kept: Mapping[Chunk, float]
+    directory: Path, study: Study, files: ChunkFiles, saved: Mapping[Chunk, float]
 ) -> None:
-    """Raise StudyRefused if this version would add years to ``kept`` that are not of their kind."""
+    """Raise StudyRefused if this version does not reproduce the ``saved`` chunks."""
     document = read_document(directory)
-    if not kept or is_of_this_source(document):
+    if not saved or is_of_this_source(document):
         return
-    there = sum(chunk.runs for chunk in kept)
-    runs = chosen_runs(kept, study.runs - there)
-    needed = [c for c in sorted(kept) if any(c.point == p and r in c.replications for p, r in runs)]
+    saved_runs = sum(chunk.runs for chunk in saved)
+    runs = chosen_runs(saved, study.runs - saved_runs)
+    needed = [
+        c for c in sorted(saved) if any(c.point == p and r in c.replications for p, r in runs)
+    ]
     tables = [files.tables(chunk) for chunk in needed]
-    difference = first_difference(study, runs, lambda name: (one[name] for one in tables))
+    difference = first_difference(study, runs, lambda name: (chunk[name] for chunk in tables))
     if difference:
         raise StudyRefused(
-            f"{directory}: {there} of {study.runs} runs are there, {_stored_by(document)}: "
-            f"{difference}; `sengu resume {quote(str(directory))} --as-is` ends the study with "
-            "them, or run it anew in another directory"
+            f"{directory}: {saved_runs} of {study.runs} runs were saved {_stored_by(document)}: "
+            f"{difference}; `sengu resume {quote(str(directory))} --as-is` finishes the study "
+            "with them, or run it again in another directory"
         )
 
 
 def require_same_results_of_all(directory: Path, study: Study, at_stake: int) -> None:
-    """The same for a complete study, of which so many runs need not be run, or are to be added."""
+    """Like `require_same_results`, for a complete study.
+
+    ``at_stake`` is the number of runs that would be reused or added.
+    """
     document = read_document(directory)
     if is_of_this_source(document):
         return
-    runs = chosen_runs(_runs_there(directory, study), at_stake)
+    runs = chosen_runs(_stored_runs(directory, study), at_stake)
     columns = {name: [column.name for column in table] for name, table in TABLES.items()}
     difference = first_difference(study, runs, lambda name: batches(directory, name, columns[name]))
     if difference:
         raise StudyRefused(
-            f"{directory}: holds this very study, {_stored_by(document)}: {difference}; read it "
-            "as it is, name another directory, or run it anew with --force"
+            f"{directory}: already contains this study, saved {_stored_by(document)}: "
+            f"{difference}; read it as it is, choose another directory, or rerun it with --force"
         )
 
 
-def _runs_there(directory: Path, study: Study) -> Iterator[Chunk]:
-    """The runs of a complete study: one that was ended early may have any of them."""
+def _stored_runs(directory: Path, study: Study) -> Iterator[Chunk]:
+    """Yield the runs of a complete study, which may have gaps if it was ended early."""
     names = ("design", "profile", "replication")
-    points = {(one.design_name, one.profile_name): n for n, one in enumerate(study.points)}
+    points = {(point.design_name, point.profile_name): n for n, point in enumerate(study.points)}
     for rows in batches(directory, "runs", names):
         for design, profile, run in zip(*(rows[name].to_pylist() for name in names), strict=True):
             yield Chunk(points[design, profile], run, run)
 
 
 def _stored_by(document: Mapping[str, Any]) -> str:
-    return f"by sengu {document['version']}, and this sengu gives other results"
+    return f"by sengu {document['version']}, and this version gives different results"
 
 
-def chosen_runs(there: Iterable[Chunk], at_stake: int) -> Runs:
-    """The stored runs to be simulated anew, if so many are to be added, or need not be run."""
-    runs = [(chunk.point, one) for chunk in sorted(there) for one in chunk.replications]
+def chosen_runs(chunks: Iterable[Chunk], at_stake: int) -> Runs:
+    """Choose the stored runs to simulate again, given the number of runs at stake."""
+    runs = [(chunk.point, run) for chunk in sorted(chunks) for run in chunk.replications]
     number = min(len(runs), MOST_COMPARED, max(1, at_stake // AT_STAKE_FOR_ONE))
-    spread = [runs[place * len(runs) // number] for place in range(number)]
+    spread = [runs[index * len(runs) // number] for index in range(number)]
     covered = {point for point, _ in spread}
     first_runs = dict(reversed(runs))
     return sorted([*spread, *(run for run in first_runs.items() if run[0] not in covered)])
@@ -110,7 +115,7 @@ def chosen_runs(there: Iterable[Chunk], at_stake: int) -> Runs:
 def first_difference(study: Study, runs: Runs, stored: Callable[[str], Iterable[Any]]) -> str:
     """Describe the first run that differs from its stored result; empty if none does.
 
-    ``stored`` gives the rows of a table in their order, as Arrow tables.
+    ``stored`` returns a table's rows in order, as Arrow tables.
     """
     from pyarrow import compute
 
@@ -120,49 +125,51 @@ def first_difference(study: Study, runs: Runs, stored: Callable[[str], Iterable[
             for name, run_rows in record.rows.items():
                 rows[name] += run_rows
     for name in TABLES:
-        here = to_arrow(name, table_from_rows(name, rows[name]))
-        there = _rows_of(name, study, runs, stored(name))
+        current = to_arrow(name, table_from_rows(name, rows[name]))
+        old = _select_rows(name, study, runs, stored(name))
         if name in ADDED_TABLES:
-            here = _rows_of(name, study, _runs_in(there, study), [here])
-        if there.num_rows != here.num_rows:
-            return f"{there.num_rows} rows of {name} there, {here.num_rows} here"
-        for column in here.column_names:
+            current = _select_rows(name, study, _runs_in(old, study), [current])
+        if old.num_rows != current.num_rows:
+            return f"{name} had {old.num_rows} rows, now {current.num_rows}"
+        for column in current.column_names:
             if (name, column) in ADDED:
-                # Runs that were stored before there was such a column have none.
-                known = compute.coalesce(there[column], here[column])
-                there = there.set_column(there.column_names.index(column), column, known)
-            if column not in _NO_RESULTS and not there[column].equals(here[column]):
-                return _in_words(column, there, here)
+                # Runs that were stored before this column existed have no value.
+                filled = compute.coalesce(old[column], current[column])
+                old = old.set_column(old.column_names.index(column), column, filled)
+            if column not in _IGNORED_COLUMNS and not old[column].equals(current[column]):
+                return _describe_difference(column, old, current)
     return ""
 
 
-def _rows_of(name: str, study: Study, runs: Runs, pieces: Iterable[Any]) -> Any:
-    """The rows of some runs."""
+def _select_rows(name: str, study: Study, runs: Runs, pieces: Iterable[Any]) -> Any:
+    """Select the rows of some runs."""
     import pyarrow as pa
     from pyarrow import compute
 
     points = [(point.design_name, point.profile_name) for point in study.points]
     wanted = {(*points[point], replication) for point, replication in runs}
     numbers = pa.array({replication for _, replication in runs}, pa.int64())
-    found = [arrow_schema(name).empty_table()]
+    selected = [arrow_schema(name).empty_table()]
     for piece in pieces:
-        near = piece.filter(compute.is_in(piece["replication"], value_set=numbers))
-        columns = (near[column].to_pylist() for column in ("design", "profile", "replication"))
+        candidates = piece.filter(compute.is_in(piece["replication"], value_set=numbers))
+        columns = (
+            candidates[column].to_pylist() for column in ("design", "profile", "replication")
+        )
         is_wanted = [run in wanted for run in zip(*columns, strict=True)]
-        found.append(near.filter(pa.array(is_wanted, pa.bool_())))
-    return pa.concat_tables(found)
+        selected.append(candidates.filter(pa.array(is_wanted, pa.bool_())))
+    return pa.concat_tables(selected)
 
 
 def _runs_in(table: Any, study: Study) -> Runs:
-    """The runs that have rows in a table."""
-    points = {(one.design_name, one.profile_name): n for n, one in enumerate(study.points)}
+    """Return the runs that have rows in a table."""
+    points = {(point.design_name, point.profile_name): n for n, point in enumerate(study.points)}
     columns = (table[column].to_pylist() for column in ("design", "profile", "replication"))
-    return [*dict.fromkeys((points[one[:2]], one[2]) for one in zip(*columns, strict=True))]
+    return [*dict.fromkeys((points[row[:2]], row[2]) for row in zip(*columns, strict=True))]
 
 
-def _in_words(column: str, there: Any, here: Any) -> str:
-    """The first row in which a column differs."""
-    pairs = zip(there[column].to_pylist(), here[column].to_pylist(), strict=True)
-    row, (was, found) = next((n, pair) for n, pair in enumerate(pairs) if pair[0] != pair[1])
-    run = "/".join(str(here[name][row]) for name in ("design", "profile", "replication"))
-    return f"{column} of {run} is {was} there and {found} here"
+def _describe_difference(column: str, old: Any, current: Any) -> str:
+    """Describe the first row in which a column differs."""
+    pairs = zip(old[column].to_pylist(), current[column].to_pylist(), strict=True)
+    row, (was, now) = next((n, pair) for n, pair in enumerate(pairs) if pair[0] != pair[1])
+    run = "/".join(str(current[name][row]) for name in ("design", "profile", "replication"))
+    return f"{column} of {run} was {was}, now {now}"

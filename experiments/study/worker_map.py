@@ -1,4 +1,4 @@
-"""The same work with many items: in processes of this machine, or on a Dask cluster."""
+"""A parallel map, on local processes or on a Dask cluster."""
 
 from __future__ import annotations
 
@@ -25,22 +25,22 @@ from sengu.experiments.study.workers import (
 T = TypeVar("T")
 R = TypeVar("R")
 
-_JUDGED_AFTER_S: Final = 0.3
-"""Sooner, the first item's imports would count for all the others."""
+_WARM_UP_S: Final = 0.3
+"""The minimum time before estimating the pace; earlier, imports would dominate it."""
 
-_WORTH_HELP_S: Final = 2.0
-"""A new process is at work after half a second to two, and what it has begun is waited for."""
+_MIN_REMAINING_S: Final = 2.0
+"""The minimum remaining work for which to start processes, which takes 0.5 to 2 s."""
 
 
 @contextmanager
 def worker_map(
     workers: int, dask: str | None = None, *, short: bool = False
 ) -> Iterator[MapInOrder]:
-    """Work in so many processes during the block, one of which is this very process, or on Dask.
+    """Yield a map function that uses ``workers`` processes, including this one, or Dask.
 
-    ``short``: each item takes tenths of a second at the most, and the results may come in any
-    order. ``dask``: as in `Execution`. Raises StudyError if a worker was killed or the cluster is
-    lost, and StudyRefused if Dask cannot be had.
+    ``short`` means that each item takes well under a second and results may come in any order.
+    ``dask`` is as in `Execution`. Raises StudyError if a worker was killed or the cluster is lost,
+    and StudyRefused if Dask is unavailable.
     """
     if dask is not None:
         with dask_executor(dask, workers) as (cluster, _):
@@ -59,27 +59,27 @@ def worker_map(
 
 
 def map_with_help(pool: Executor, work: Callable[[T], R], items: Iterable[T]) -> Iterator[R]:
-    """Do the same work with each item, and yield the results as they come.
+    """Apply ``work`` to each item, and yield the results as they finish.
 
-    This process begins with the first item and never waits for new ones to start. If there is
-    enough to do, they help from the last item on.
+    This process starts at the first item and never waits for others to start. If enough work
+    remains, the pool helps from the last item backwards.
     """
-    left = deque(items)
+    remaining = deque(items)
     began_s, done = time.monotonic(), 0
-    while left and not _worth_help(time.monotonic() - began_s, done, len(left)):
-        yield work(left.popleft())
+    while remaining and not _should_use_pool(time.monotonic() - began_s, done, len(remaining)):
+        yield work(remaining.popleft())
         done += 1
-    there = deque(submit(pool, work, item) for item in reversed(left))
-    while there:
+    futures = deque(submit(pool, work, item) for item in reversed(remaining))
+    while futures:
         with interruptions_deferred():
-            if not there[0].done() and there[-1].cancel():
-                there.pop()
-                result = interruptible(work, left.popleft())
+            if not futures[0].done() and futures[-1].cancel():
+                futures.pop()
+                result = interruptible(work, remaining.popleft())
             else:
-                wait_for(there[0])
-                result = there.popleft().result()
+                wait_for(futures[0])
+                result = futures.popleft().result()
         yield result
 
 
-def _worth_help(spent_s: float, done: int, left: int) -> bool:
-    return spent_s > _JUDGED_AFTER_S and spent_s * left > _WORTH_HELP_S * done
+def _should_use_pool(spent_s: float, done: int, left: int) -> bool:
+    return spent_s > _WARM_UP_S and spent_s * left > _MIN_REMAINING_S * done

@@ -1,9 +1,9 @@
-"""The executors of a study: processes of this machine, or this very process.
+"""Local executors for a study: a process pool, or the current process.
 
-On Ctrl-C a terminal interrupts every process of the group, when it is closed it hangs up on them,
-and a system that shuts down terminates them all. Workers are started with these signals blocked:
-they print no traceback, and do not die while the pool shuts down. Their parent asks them to stop.
-It is interrupted only while it waits, never while it holds a lock that it shares with them.
+Ctrl-C, a closed terminal and a system shutdown signal every process of the group. Workers start
+with these signals blocked, so they print no traceback and do not die while the pool shuts down;
+their parent asks them to stop instead. The parent can be interrupted only while it waits, never
+while it has a lock that it shares with them.
 """
 
 from __future__ import annotations
@@ -23,7 +23,7 @@ from contextlib import contextmanager, nullcontext
 from math import ceil, floor
 from multiprocessing import resource_tracker
 from multiprocessing.connection import Connection
-from multiprocessing.connection import wait as await_one_of
+from multiprocessing.connection import wait as wait_for_any
 from queue import SimpleQueue
 from types import FrameType
 from typing import Any, Final, ParamSpec, Protocol, TypeVar
@@ -39,51 +39,51 @@ R = TypeVar("R")
 
 KILLED: Final = "a worker process was killed (out of memory?)"
 
-_HERE_S: Final = 2.0
-"""About what it takes until new processes are at work."""
+_STARTUP_S: Final = 2.0
+"""The approximate start-up time of new processes."""
 
-_HERE_BYTES: Final = 250e6
+_PARENT_BYTES: Final = 250e6
 _WORKER_BYTES: Final = 100e6
-"""What this process takes, and each worker: measured 211 MB, and 50 to 85 MB."""
+"""The memory budget of this process and of each worker; measured 211 MB, and 50 to 85 MB."""
 
-_HIDING: Final = threading.Lock()
-"""Two threads would hide it from each other, for good."""
+_SCRIPT_LOCK: Final = threading.Lock()
+"""Serialises `_script_hidden`; two overlapping calls would hide the script permanently."""
 
-_SOON_S: Final = 0.5
-"""Whoever interrupts a study is not to wait longer for what is nearly done."""
+_GRACE_S: Final = 0.5
+"""The time that nearly finished work gets after an interruption."""
 
-_TELL_THE_SCRIPT: Final = ("__file__", "__spec__")
-"""Where ``multiprocessing.spawn.get_preparation_data`` looks for the script of this process."""
+_SCRIPT_ATTRIBUTES: Final = ("__file__", "__spec__")
+"""The attributes by which ``multiprocessing.spawn.get_preparation_data`` finds the script."""
 
-_BY_TERMINAL: Final = frozenset(
+_TERMINAL_SIGNALS: Final = frozenset(
     getattr(signal, name) for name in ("SIGINT", "SIGHUP") if hasattr(signal, name)
 )
-"""What a terminal sends to all processes of the group: at Ctrl-C, and when it is closed."""
+"""The signals that a terminal sends to the whole group, on Ctrl-C and when it is closed."""
 
-_NOT_FOR_WORKERS: Final = (
-    _BY_TERMINAL | {signal.SIGTERM} if hasattr(signal, "sigwaitinfo") else _BY_TERMINAL
+_BLOCKED_IN_WORKERS: Final = (
+    _TERMINAL_SIGNALS | {signal.SIGTERM} if hasattr(signal, "sigwaitinfo") else _TERMINAL_SIGNALS
 )
-"""Signals that workers block; `_end_when_parent_says` waits for the SIGTERM of their parent."""
+"""Signals that workers block; `_exit_on_parent_sigterm` waits for the SIGTERM of their parent."""
 
 
 def processors() -> int:
-    """How many processors this process may use: one if it was started to share work with others.
+    """Return the number of processors to use, which is 1 in a worker process.
 
-    In a container, no more than have memory for a worker each.
+    In a container, the CPU quota and the memory per worker also limit it.
     """
     if multiprocessing.parent_process() is not None:
         return 1
-    there = len(os.sched_getaffinity(0)) if hasattr(os, "sched_getaffinity") else os.cpu_count()
+    available = len(os.sched_getaffinity(0)) if hasattr(os, "sched_getaffinity") else os.cpu_count()
     allowed = limits()
-    workers = (allowed.memory_bytes - _HERE_BYTES) / _WORKER_BYTES
-    return max(1, floor(min(ceil(min(there or 1, allowed.processors)), workers)))
+    workers = (allowed.memory_bytes - _PARENT_BYTES) / _WORKER_BYTES
+    return max(1, floor(min(ceil(min(available or 1, allowed.processors)), workers)))
 
 
 class InThisProcess(Executor):
-    """Does the work when it is submitted; an interruption is no failure of the work."""
+    """An executor that runs work on submission; an interruption propagates to the caller."""
 
     def stop_work(self) -> None:
-        """Nothing is at work whenever somebody can ask."""
+        """Do nothing: no work can be running when this is called."""
 
     def submit(self, fn: Callable[P, T], /, *args: P.args, **kwargs: P.kwargs) -> Future[T]:
         """Call ``fn`` and return its finished future."""
@@ -96,43 +96,41 @@ class InThisProcess(Executor):
 
 
 class WorkStopped(BaseException):
-    """A worker was asked to stop, and has cut off what it did."""
+    """Raised in a worker to abort its work when it is asked to stop."""
 
 
 class Workers(ProcessPoolExecutor):
-    """New processes, which can be asked to stop what they do.
+    """A process pool whose running work can be aborted.
 
-    ``patient``: they leave the processors to whoever else needs them.
-
-    They import the script that this process runs only if the work is not sengu's own: a script that
-    calls sengu needs no ``if __name__ == "__main__":``.
+    With ``patient``, the workers run at a low priority. They import the main script only for work
+    that is not sengu's own, so a script that calls sengu needs no ``if __name__ == "__main__":``.
     """
 
     def __init__(self, workers: int, *, patient: bool = False) -> None:
-        # Spawned, not forked: a fork copies the locks of threads that it does not copy.
+        # Spawn, because a fork would copy locks that other threads have acquired.
         context = multiprocessing.get_context("spawn")
-        # A pipe that is closed: a lock that they share could stay taken by one that was killed.
+        # Signal by closing a pipe; a killed worker could leave a shared lock acquired.
         stop, self._stop = context.Pipe(duplex=False)
         # This starts multiprocessing's resource tracker, which must outlive a closed terminal.
-        with signals_blocked(_BY_TERMINAL):
+        with signals_blocked(_TERMINAL_SIGNALS):
             super().__init__(workers, context, begin_worker, (stop, patient))
 
     def submit(self, fn: Callable[P, T], /, *args: P.args, **kwargs: P.kwargs) -> Future[T]:
-        """Let a worker call ``fn``; those that are started for it ignore Ctrl-C and SIGTERM."""
-        home = getattr(getattr(fn, "func", fn), "__module__", "")
-        is_own = str(home).startswith("sengu.")
-        with signals_blocked(_NOT_FOR_WORKERS), _script_hidden() if is_own else nullcontext():
-            return super().submit(_unless_stopped, pickle.dumps((fn, args, kwargs)))
+        """Submit ``fn``; any workers started for it ignore Ctrl-C and SIGTERM."""
+        module = getattr(getattr(fn, "func", fn), "__module__", "")
+        is_own = str(module).startswith("sengu.")
+        with signals_blocked(_BLOCKED_IN_WORKERS), _script_hidden() if is_own else nullcontext():
+            return super().submit(_run_abortable, pickle.dumps((fn, args, kwargs)))
 
     def stop_work(self) -> None:
-        """Let all work end at once, in `WorkStopped`."""
+        """Abort all work with `WorkStopped`."""
         self._stop.close()
 
 
 class FirstHere(Executor):
-    """Does the first seconds of work in this process, and what is left in a pool.
+    """An executor that runs the first seconds of work in this process, and the rest in a pool.
 
-    Many a study is over before new processes are at work.
+    Many studies finish before new processes could start.
     """
 
     def __init__(self, pool: Workers) -> None:
@@ -140,40 +138,40 @@ class FirstHere(Executor):
         self._spent_s = 0.0
 
     def submit(self, fn: Callable[P, T], /, *args: P.args, **kwargs: P.kwargs) -> Future[T]:
-        """Call ``fn`` here or there."""
-        if self._spent_s >= _HERE_S:
+        """Run ``fn`` in this process, or submit it to the pool."""
+        if self._spent_s >= _STARTUP_S:
             return self._pool.submit(fn, *args, **kwargs)
         began_s = time.monotonic()
         done = InThisProcess().submit(fn, *args, **kwargs)
         self._spent_s += time.monotonic() - began_s
         return done
 
-    def stop_soon(self, begun: Iterable[Future[T]]) -> None:
-        """Stop what has begun; most takes a second, and what is nearly done may end."""
-        wait(begun, timeout=_SOON_S)
+    def stop_soon(self, running: Iterable[Future[T]]) -> None:
+        """Abort the running work after a short grace period."""
+        wait(running, timeout=_GRACE_S)
         self._pool.stop_work()
 
 
 @contextmanager
 def _script_hidden() -> Iterator[None]:
-    """In the block, new processes do not learn which script this process runs."""
-    with _HIDING:
+    """Hide the main script from processes that are started in the block."""
+    with _SCRIPT_LOCK:
         script: dict[str, object] = vars(sys.modules["__main__"])
-        known = {name: value for name, value in script.items() if name in _TELL_THE_SCRIPT}
-        script.update(dict.fromkeys(known))
+        saved = {name: value for name, value in script.items() if name in _SCRIPT_ATTRIBUTES}
+        script.update(dict.fromkeys(saved))
         try:
             yield
         finally:
-            script.update(known)
+            script.update(saved)
 
 
 @contextmanager
 def process_pool(workers: int) -> Iterator[Workers]:
-    """A pool of new processes; they stop what they do if the block ends in an exception.
+    """Yield a process pool whose work is aborted if the block raises.
 
-    They are not killed: one that dies while it sends a result leaves this process waiting for the
-    rest of it. Waiting for their end cannot be interrupted, because they would then wait for work
-    for ever. Raises StudyError if one of them was killed.
+    The workers are not killed, because one that dies while sending a result would block this
+    process. The shutdown cannot be interrupted, because the workers would then wait for work
+    forever. Raises StudyError if a worker was killed.
     """
     pool = Workers(workers)
     try:
@@ -196,7 +194,7 @@ def submit(pool: Executor, fn: Callable[P, T], /, *args: P.args, **kwargs: P.kwa
 
 
 def wait_for(future: Future[T]) -> None:
-    """Wait until it is done, however it ends; Ctrl-C and SIGTERM interrupt the waiting."""
+    """Wait until a future is done; Ctrl-C and SIGTERM interrupt the wait."""
     done: SimpleQueue[Future[T]] = SimpleQueue()
     with interruptions_deferred():
         future.add_done_callback(done.put)
@@ -214,80 +212,80 @@ def map_in_order(pool: Executor, work: Callable[[T], R], items: Iterable[T]) -> 
 
 
 class MapInOrder(Protocol):
-    """Does the same work with each item; the results come in the order of the items."""
+    """A map function that returns its results in the order of the items."""
 
     def __call__(self, work: Callable[[T], R], items: Iterable[T], /) -> Iterable[R]: ...
 
 
 class _Stop:
-    """Whether this worker was asked to stop, and whether what it does may be cut off now.
+    """A worker's stop state: whether it was requested, and whether aborting is safe now.
 
-    Between two works it shares locks with the others, and one that it leaves taken stays so.
+    Between tasks a worker uses shared locks, which an exception could leave acquired.
     """
 
-    asked = False
-    may_cut = False
+    requested = False
+    can_abort = False
 
 
-def _unless_stopped(pickled: bytes) -> Any:
-    """Do the pickled call in a worker, so that it can be cut off: also what it has to import."""
-    _Stop.may_cut = True
+def _run_abortable(pickled: bytes) -> Any:
+    """Run the pickled call in a worker; both it and its imports can be aborted."""
+    _Stop.can_abort = True
     try:
-        if _Stop.asked:
+        if _Stop.requested:
             raise WorkStopped
         fn, args, kwargs = pickle.loads(pickled)
         return fn(*args, **kwargs)
     finally:
-        _Stop.may_cut = False
+        _Stop.can_abort = False
 
 
-def _cut_off(number: int, frame: FrameType | None) -> None:
-    # A terminal of Windows interrupts workers too, and nobody has asked them to stop.
-    if _Stop.asked and _Stop.may_cut:
-        _Stop.may_cut = False
+def _abort_work(number: int, frame: FrameType | None) -> None:
+    # On Windows, Ctrl-C also reaches workers that were not asked to stop.
+    if _Stop.requested and _Stop.can_abort:
+        _Stop.can_abort = False
         raise WorkStopped
 
 
-def _retry_cut_off(unraisable: sys.UnraisableHookArgs) -> None:
+def _retry_abort(unraisable: sys.UnraisableHookArgs) -> None:
     """Interrupt again if `WorkStopped` was raised in a finaliser, which cannot propagate it."""
     if unraisable.exc_type is WorkStopped:
-        _Stop.may_cut = True
+        _Stop.can_abort = True
         threading.Timer(0.01, interrupt_main).start()
     else:
         sys.__unraisablehook__(unraisable)
 
 
 def begin_worker(stop: Connection, patient: bool = False) -> None:
-    """Prepare a new process: it heeds its parent, and seldom collects garbage.
+    """Initialise a worker: watch the parent, and collect garbage only between runs.
 
-    ``stop`` is at its end when the worker is to stop what it does.
+    The parent closes ``stop`` to abort the worker's task.
     """
     if patient and hasattr(os, "nice"):
         os.nice(15)
-    signal.signal(signal.SIGINT, _cut_off)
-    sys.unraisablehook = _retry_cut_off
-    threading.Thread(target=_heed_parent, args=(stop,), daemon=True).start()
-    if signal.SIGTERM in _NOT_FOR_WORKERS:
-        threading.Thread(target=_end_when_parent_says, daemon=True).start()
+    signal.signal(signal.SIGINT, _abort_work)
+    sys.unraisablehook = _retry_abort
+    threading.Thread(target=_watch_parent, args=(stop,), daemon=True).start()
+    if signal.SIGTERM in _BLOCKED_IN_WORKERS:
+        threading.Thread(target=_exit_on_parent_sigterm, daemon=True).start()
     freeze_modules()
     collect_between_runs()
 
 
-def _heed_parent(stop: Connection) -> None:
-    """Stop when asked, and end when the parent does: a worker would wait for work for ever."""
+def _watch_parent(stop: Connection) -> None:
+    """Abort on request, and exit when the parent does; an orphan would wait forever."""
     parent = multiprocessing.parent_process()
     if parent is not None:
-        await_one_of([parent.sentinel, stop])
-        _Stop.asked = True
+        wait_for_any([parent.sentinel, stop])
+        _Stop.requested = True
         interrupt_main()
         parent.join()
         os._exit(1)
 
 
-def _end_when_parent_says() -> None:
-    """End on the SIGTERM that a pool sends to its other workers when one was killed.
+def _exit_on_parent_sigterm() -> None:
+    """Exit on the SIGTERM that a pool sends to its other workers when one was killed.
 
-    A SIGTERM from anybody else goes to the whole group, so to the parent too, which ends the work.
+    Any other SIGTERM goes to the whole group, so the parent receives it too and ends the work.
     """
     while signal.sigwaitinfo({signal.SIGTERM}).si_pid != os.getppid():
         pass
@@ -295,8 +293,8 @@ def _end_when_parent_says() -> None:
 
 
 @contextmanager
-def signals_blocked(signals: Set[signal.Signals] = _BY_TERMINAL) -> Iterator[None]:
-    """Block signals in this thread, and for good in the processes that it starts in the block."""
+def signals_blocked(signals: Set[signal.Signals] = _TERMINAL_SIGNALS) -> Iterator[None]:
+    """Block signals in this thread, and permanently in processes started in the block."""
     if not hasattr(signal, "pthread_sigmask"):
         yield
         return

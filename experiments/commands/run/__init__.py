@@ -1,10 +1,11 @@
-"""Many simulated years of designs, and what they say.
+"""`sengu run`: simulate many years of designs, and report the results.
 
-question.py    `sengu.run`, `sengu.resume` and their commands; a study that was kept
-answer.py      the results: numbers, tables, figures
-headline.py    the few numbers that decide; promises.py: how likely a promise is kept
-data_frames.py the tables as numpy and others take them
-figures.py     every kind of figure by its name
-adjusted.py    means with what was drawn taken out of them
-rare_events.py incident_mode and splitting: what hardly happens in a few hundred years
+question.py     `sengu.run`, `sengu.resume`, `sengu.adjust` and their commands
+answer.py       `Results`: estimates, tables and figures
+headline.py     the table of the main metrics
+promises.py     SLO compliance
+data_frames.py  tables with plain NumPy types
+figures.py      the kinds of figure, by name
+adjusted.py     means adjusted by control variates
+rare_events.py  the rare-event estimators `incident_mode` and `splitting`
 """

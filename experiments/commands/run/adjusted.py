@@ -1,4 +1,4 @@
-"""Means with what was drawn taken out of them, as people read them."""
+"""Tables of means adjusted by control variates."""
 
 from __future__ import annotations
 
@@ -23,7 +23,7 @@ if TYPE_CHECKING:
 
 
 class Adjusted(Rows):
-    """The adjusted means of a study that was kept."""
+    """The adjusted means of a stored study."""
 
     def __init__(self, directory: Path) -> None:
         require_complete(directory)
@@ -32,7 +32,7 @@ class Adjusted(Rows):
 
     @property
     def rows(self) -> list[dict[str, Any]]:
-        """The released rows, whose downtime leaves out split brains; then the headline's."""
+        """The released rows, whose downtime excludes split brain, then the headline downtime."""
         released = (CLASS_DOWN._replace(label=DOWNTIME.label), *ADJUSTED[1:])
         headline = (mean for mean in self.found if mean.metric == DOWNTIME)
         return [
@@ -42,59 +42,59 @@ class Adjusted(Rows):
 
     def parts(self) -> Iterable[Table | str]:
         if not self.found:
-            yield "nothing happened in this study: there is no mean to adjust"
+            yield "no events occurred in this study, so there is no mean to adjust"
             return
-        for _, one in groupby(self.found, key=lambda one: (one.profile, one.design, one.against)):
-            yield adjusted_table(list(one))
+        for _, group in groupby(self.found, lambda mean: (mean.profile, mean.design, mean.against)):
+            yield adjusted_table(list(group))
         yield ADJUSTED_CAPTION
 
 
 ADJUSTED_CAPTION: Final = (
-    "In brackets: 95 % CI. Adjusted: without the luck of these years, which is what faults\n"
-    "and repairs were more, fewer, longer or shorter than expected (control variates). Worth: the\n"
-    "adjusted mean is known as well as from so many times the years; 1: nothing is gained. "
+    "In brackets: 95 % CI. Adjusted: corrected for faults and repairs that were more frequent or\n"
+    "longer than expected, or less so (control variates). Worth: the factor by which the years\n"
+    "would have to grow for the same precision; 1 means no gain. "
     f"{ROUGH_NOTE}"
 )
 
 
-def adjusted_table(found: Sequence[AdjustedMean]) -> Table:
-    """The means of one design, or of one pair of designs, readable at 100 columns."""
-    first = found[0]
-    title = first.design if not first.against else f"{first.design} less {first.against}"
+def adjusted_table(adjusted: Sequence[AdjustedMean]) -> Table:
+    """Return the table for one design or one pair of designs, laid out for 100 columns."""
+    first = adjusted[0]
+    title = first.design if not first.against else f"{first.design} minus {first.against}"
     table = number_table(
         f"{title}, under {first.profile}, {first.plain.n:,} years",
         ("as simulated", "adjusted", "worth"),
     )
-    for one in found:
+    for mean in adjusted:
         means = (
-            number_cell(interval, number=one.metric.format)
-            for interval in (one.plain, one.adjusted)
+            number_cell(interval, number=mean.metric.format)
+            for interval in (mean.plain, mean.adjusted)
         )
-        table.add_row(without_unit(one.metric.title), *means, _worth(one.factor))
+        table.add_row(without_unit(mean.metric.title), *means, _format_gain(mean.factor))
     return table
 
 
-def _worth(factor: float | None) -> str:
+def _format_gain(factor: float | None) -> str:
     if factor is None:
         return ""
     return "exact" if math.isinf(factor) else f"{short_number(factor)} x"
 
 
-def adjusted_row(one: AdjustedMean) -> dict[str, object]:
-    """The mean in the metric's unit, fit for ``json.dumps`` and for a data frame."""
+def adjusted_row(mean: AdjustedMean) -> dict[str, object]:
+    """Return an adjusted mean as a row for JSON or a data frame, in the metric's unit."""
     return {
-        "design": one.design,
-        "profile": one.profile,
-        "less": one.against,
-        "metric": one.metric.label.strip(),
-        "years": one.plain.n,
-        "plain": one.plain.estimate,
-        "plain_low": one.plain.low,
-        "plain_high": one.plain.high,
-        "adjusted": one.adjusted.estimate,
-        "adjusted_low": one.adjusted.low,
-        "adjusted_high": one.adjusted.high,
+        "design": mean.design,
+        "profile": mean.profile,
+        "less": mean.against,
+        "metric": mean.metric.label.strip(),
+        "years": mean.plain.n,
+        "plain": mean.plain.estimate,
+        "plain_low": mean.plain.low,
+        "plain_high": mean.plain.high,
+        "adjusted": mean.adjusted.estimate,
+        "adjusted_low": mean.adjusted.low,
+        "adjusted_high": mean.adjusted.high,
         # JSON has no infinity.
-        "variance_factor": None if one.factor == math.inf else one.factor,
-        "thin": one.adjusted.thin,
+        "variance_factor": None if mean.factor == math.inf else mean.factor,
+        "thin": mean.adjusted.thin,
     }

@@ -1,4 +1,4 @@
-"""The tables of a study as data frames that numpy, scipy and scikit-learn take as they are."""
+"""Convert a study's tables to data frames that NumPy, SciPy and scikit-learn accept."""
 
 from __future__ import annotations
 
@@ -16,11 +16,10 @@ MONTHS_A_YEAR = 12
 
 
 def plain_tables(stored: Tables) -> Tables:
-    """The same tables with plain numbers, and with what an analysis would have to make itself.
+    """Return the tables with plain numeric types and derived columns.
 
-    Numbers are ``int64`` and ``float64``; a count that a failed run lacks makes its column
-    ``float64``, with NaN. Behind the stored columns stands one for each value that a sweep has
-    varied, and in ``incidents`` the month.
+    Numbers are ``int64`` or ``float64``; a count column with failed runs becomes ``float64`` with
+    NaN. A column is appended for each swept parameter, and ``incidents`` also gets the month.
     """
     designs = list(dict.fromkeys(stored.runs["design"]))
     tables = Tables(*(with_varied(plain(table), designs) for table in stored))
@@ -29,7 +28,7 @@ def plain_tables(stored: Tables) -> Tables:
 
 
 def plain(table: pd.DataFrame) -> pd.DataFrame:
-    """The table without pandas' own types for numbers, which numpy takes for objects."""
+    """Replace pandas' nullable types, which NumPy treats as objects."""
     kinds = {
         name: "int64" if kind == "Int64" and not table[name].isna().any() else "float64"
         for name, kind in table.dtypes.astype(str).items()
@@ -39,12 +38,12 @@ def plain(table: pd.DataFrame) -> pd.DataFrame:
 
 
 def with_varied(table: pd.DataFrame, designs: Sequence[str]) -> pd.DataFrame:
-    """The table with a column for each varied value, if ``designs`` are the points of a sweep.
+    """Add a column for each swept parameter, if ``designs`` are the points of a sweep.
 
-    Numbers are numbers, times are seconds, and anything else is text.
+    Durations are converted to seconds, and non-numeric values stay text.
     """
     values = {design: swept_values(design) for design in designs}
-    names = {tuple(of_point) for of_point in values.values()}
+    names = {tuple(point_values) for point_values in values.values()}
     if len(names) != 1:
         return table
     added = {}

@@ -22,18 +22,18 @@ if TYPE_CHECKING:
     from sengu.experiments.study.plan import Study
 
 NOT_SURE: Final = 3
-"""The exit code of an answer that more years would give. 2 is for what the user can put right."""
+"""The exit code of an undecided SLO; 2 is reserved for usage errors."""
 
 
 class Asked(NamedTuple):
-    """An availability that was asked about, and the share of months that may break it."""
+    """A requested availability SLO, and the share of months that may miss it."""
 
     share: float
     at_most: float
 
 
 def asked_of(promise: float | None, at_most: float) -> Asked | None:
-    """What was asked, if anything; raises ArgumentError for what is no share between 0 and 1."""
+    """Return the requested SLO, if any; raises ArgumentError for a share outside (0, 1)."""
     if promise is None:
         return None
     require_shares(promise, at_most)
@@ -44,62 +44,71 @@ def require_shares(promise: float, at_most: float) -> None:
     """Raise ArgumentError unless both lie between 0 and 1."""
     for name, value in (("promise", promise), ("at_most", at_most)):
         if not 0 < value < 1:
-            told = f"expected a share between 0 % and 100 %, such as 99.95%, not {100 * value:g} %"
-            raise ArgumentError(name, told)
+            message = (
+                f"expected a share between 0 % and 100 %, such as 99.95%, not {100 * value:g} %"
+            )
+            raise ArgumentError(name, message)
 
 
-def exit_code_of(found: Sequence[Promise]) -> int:
-    """0 if all designs keep a promise, 1 if one breaks it too often, `NOT_SURE` if that is open."""
-    answers = {one.answer for one in found}
+def exit_code_of(verdicts: Sequence[Promise]) -> int:
+    """Return 0 if every design meets the SLO, 1 if any misses it, and `NOT_SURE` if undecided."""
+    answers = {verdict.answer for verdict in verdicts}
     if "no" in answers:
         return 1
     return NOT_SURE if "not sure yet" in answers else 0
 
 
-def add_site_losses(said: list[str], asked: Asked, study: Study, how: Execution) -> None:
-    """Add what the loss of a site does to the promise: most years do not have one."""
-    allowed = format_elapsed(allowed_s("month", asked.share))
+def add_site_losses(sentences: list[str], slo: Asked, study: Study, execution: Execution) -> None:
+    """Append a sentence for each lasting outage after a site loss, which few years contain."""
+    allowed = format_elapsed(allowed_s("month", slo.share))
     designs = {point.design_name: point.design for point in study.points}
     for name, design in designs.items():
         lost = [f"down {site}" for site in design.sites]
-        possible = [one for one in possible_faults(design, REPAIRED_NS) if one.name in lost]
-        found = survey_faults(design, possible, trials=1, seed=study.seed, workers=how.workers)
-        whose = f"With {name}: " if len(designs) > 1 else ""
-        for outcome in found:
+        possible = [fault for fault in possible_faults(design, REPAIRED_NS) if fault.name in lost]
+        outcomes = survey_faults(
+            design, possible, trials=1, seed=study.seed, workers=execution.workers
+        )
+        prefix = f"With {name}: " if len(designs) > 1 else ""
+        for outcome in outcomes:
             if fault_row(outcome).is_lasting and (finding := finding_of(outcome, design)):
-                said.append(f"{whose}{finding.when}, {finding.effect}; the SLO allows {allowed}.")
+                sentences.append(
+                    f"{prefix}{finding.when}, {finding.effect}; the SLO allows {allowed}."
+                )
 
 
 class Promises(Renderable, list[Promise]):
-    """A list of what became of a promise, one for each design under each profile.
+    """The verdicts on an SLO, one per design and profile.
 
-    It shows itself as a table; ``frame`` is the same as a data frame, and each one's ``text`` says
-    it in a sentence.
+    The list prints as a table. ``frame`` returns it as a data frame, and each item's ``text``
+    states the verdict in words.
     """
 
     @property
     def frame(self) -> pd.DataFrame:
-        """A row for each design and profile.
+        """A data frame with one row per design and profile.
 
-        Columns: design, profile, share (that was promised), at_most (the share of months that may
-        break it), answer (yes, no or not sure yet), chance (that a month breaks it), low and high
-        (its 95 % interval), seen (months that broke it), periods (of so many), years_needed (to be
-        sure; missing if that is so, or nobody knows).
+        Columns: design, profile, share (the SLO), at_most (the share of months that may miss it),
+        answer (yes, no or not sure yet), chance (that a month misses it), low and high (its 95 %
+        CI), seen (months that missed it), periods (all months), and years_needed (to decide;
+        missing if decided or unknown).
         """
         import pandas as pd
 
         rows = [
             {
-                **{name: getattr(one, name) for name in ("design", "profile", "share", "at_most")},
-                "answer": one.answer,
-                "chance": one.months.share,
-                "low": one.months.low,
-                "high": one.months.high,
-                "seen": one.months.seen,
-                "periods": one.months.periods,
-                "years_needed": one.years_needed,
+                **{
+                    name: getattr(verdict, name)
+                    for name in ("design", "profile", "share", "at_most")
+                },
+                "answer": verdict.answer,
+                "chance": verdict.months.share,
+                "low": verdict.months.low,
+                "high": verdict.months.high,
+                "seen": verdict.months.seen,
+                "periods": verdict.months.periods,
+                "years_needed": verdict.years_needed,
             }
-            for one in self
+            for verdict in self
         ]
         return pd.DataFrame(rows).astype({"years_needed": "float64"})
 
@@ -109,19 +118,23 @@ class Promises(Renderable, list[Promise]):
 
         share, at_most = self[0].share, percent(self[0].at_most)
         allowed = format_elapsed(allowed_s("month", share))
-        title = f"{percent(share)} a month: may {at_most} of the months break it?"
+        title = f"Monthly SLO of {percent(share)}; allowed: a miss in {at_most} of months"
         table = Table(box=box.SIMPLE_HEAD, title=title)
-        profiles = {one.profile for one in self}
-        for head in ("", "answer", "months that break it", "a credit comes", ""):
+        profiles = {verdict.profile for verdict in self}
+        for head in ("", "met", "missed in", "frequency", "main cause"):
             table.add_column(head)
-        for one in self:
-            name = one.design if len(profiles) == 1 else f"{one.design} under {one.profile}"
-            needed = f"\n(about {one.years_needed:,} years)" if one.years_needed else ""
-            cells = (f"{one.answer}{needed}", one.rate, one.credit, one.worst)
+        for verdict in self:
+            name = (
+                verdict.design
+                if len(profiles) == 1
+                else f"{verdict.design} under {verdict.profile}"
+            )
+            needed = f"\n(about {verdict.years_needed:,} years)" if verdict.years_needed else ""
+            cells = (f"{verdict.answer}{needed}", verdict.rate, verdict.credit, verdict.worst)
             table.add_row(name, *cells)
         yield table
-        yield f"A month breaks the SLO with more than {allowed} of downtime."
+        yield f"A month misses the SLO with more than {allowed} of downtime."
 
     def __repr__(self) -> str:
-        answers = ", ".join(f"{one.design}: {one.answer}" for one in self)
-        return f"<promise of {percent(self[0].share)}: {answers}>"
+        answers = ", ".join(f"{verdict.design}: {verdict.answer}" for verdict in self)
+        return f"<SLO of {percent(self[0].share)}: {answers}>"

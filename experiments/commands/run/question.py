@@ -1,4 +1,4 @@
-"""`sengu.run` and `sengu.resume`, and their commands: many simulated years of designs."""
+"""`sengu.run`, `sengu.resume` and `sengu.adjust`, with their commands."""
 
 from __future__ import annotations
 
@@ -50,44 +50,47 @@ def run(
 ) -> Results:
     """Simulate many years: downtime, split brain, lost writes.
 
-    Every design meets the same faults, so that they can be compared. The same seed gives the same
-    numbers, whatever ``workers`` is. A study that is kept can be looked into, and gone on with.
+    All designs get the same faults (common random numbers), so they can be compared. The same seed
+    gives the same results with any number of workers. Saved studies can be inspected and resumed.
 
     Args:
-        designs, profile: one or several, by name, by path, or as objects.
-        years: how many of each design; with ``precision`` or ``decide`` the least.
-        seed, workers, horizon, settings: a whole number; processes; the length of a run; changes.
-        precision, metrics: run until the mean of each metric is known so well (0.05: to 5 %).
-        max_years, max_time: with ``precision`` or ``decide``, when to give up.
-        out, force: a directory to keep the tables in; write to it whatever it holds.
-        decide, worth: run until it is decided which design has less of it: downtime, split-brain or
-            writes-lost; a difference below this share does not matter.
-        dask: the address of a Dask scheduler to work on; ``"local"``: a new one on this machine.
-        promise, at_most: an availability such as 0.9995, and the share of months that may break it.
+        designs, profile: one or more names, paths or objects.
+        years: the number of runs per design, each a year long unless ``horizon`` is set. With
+            ``precision`` or ``decide``, the minimum number.
+        seed, workers, horizon, settings: random seed; processes; the length of a run; overrides.
+        precision, metrics: run until each metric's mean has this relative error (0.05 is 5 %).
+        max_years, max_time: limits for ``precision`` and ``decide``.
+        out, force: a directory to save the results in; overwrite its contents.
+        decide, worth: run until it is clear which design has less downtime, split-brain or
+            writes-lost; differences below this share count as a tie.
+        dask: the address of a Dask scheduler, or ``"local"`` to start one on this machine.
+        promise, at_most: a monthly SLO such as 0.9995, and the share of months that may miss it.
         long_split_brain: split-brain risk is the probability of a year with a longer one.
         fresh_start: start every year from the design file. By default, ten consecutive years form
             a service life, in which moved masters and latent faults carry over.
 
-    Raises SpecError for a design or profile that is not sound, StudyError for a study that could
-    not be finished, and ValueError for any other argument.
+    Raises SpecError for an invalid design or profile, StudyError if the study cannot be finished,
+    and ValueError for any other invalid argument.
     """
     from sengu.experiments.api.arguments import read_long_split_brain
     from sengu.experiments.api.studies import build_execution, simulate_designs
     from sengu.experiments.commands.run.answer import Results
     from sengu.experiments.commands.run.promises import add_site_losses, asked_of
 
-    asked, how = asked_of(promise, at_most), build_execution(workers, dask, max_time)
+    slo, execution = asked_of(promise, at_most), build_execution(workers, dask, max_time)
     long_split_brain_s = read_long_split_brain(long_split_brain)
     goal: Any = {"precision": precision, "metrics": metrics, "max_years": max_years}
     goal |= {"decide": decide, "worth": worth}
-    of: Any = {"years": years, "seed": seed, "horizon": horizon, "settings": settings}
-    of["fresh_start"] = fresh_start
-    lost: list[str] = []
-    if asked is not None:
-        of["first"] = partial(add_site_losses, lost, asked)
-    result, notes = simulate_designs(designs, profile, how, out, force=force, **of, **goal)
+    options: Any = {"years": years, "seed": seed, "horizon": horizon, "settings": settings}
+    options["fresh_start"] = fresh_start
+    site_losses: list[str] = []
+    if slo is not None:
+        options["before_start"] = partial(add_site_losses, site_losses, slo)
+    result, notes = simulate_designs(
+        designs, profile, execution, out, force=force, **options, **goal
+    )
     result.long_split_brain_s = long_split_brain_s
-    return Results(result, notes, asked, lost)
+    return Results(result, notes, slo, site_losses)
 
 
 @question(
@@ -108,23 +111,23 @@ def resume(
     at_most: Share = 0.01,
     long_split_brain: str = "60s",
 ) -> Results:
-    """Go on with an interrupted study, or show a finished one again.
+    """Resume an interrupted study, or show a finished one again.
 
     The result is the same as without the interruption. If another version of sengu began the study,
-    some of its years are simulated again first. It goes on if they come out the same, and otherwise
-    refuses and says what differs.
+    some of its years are simulated again first. The study resumes only if they match; otherwise the
+    error shows the difference.
 
     Args:
         directory: a results directory, written by ``--out``.
         workers: processes; 0 means one for each processor.
-        as_is: end the study with the runs that are there.
+        as_is: finish the study with the runs completed so far.
         dask: as for :func:`run`.
-        scripts: the code of its scripts, the same as before, as for :func:`design`.
-        max_time: a study that this has ended goes on if it is given more time.
+        scripts: the unchanged code of the study's scripts, as for :func:`design`.
+        max_time: more time for a study that stopped at its time limit.
         promise, at_most, long_split_brain: as for :func:`run`.
 
-    Raises StudyRefused if there is none, the code of its scripts is not here, or this version of
-    sengu gives other results than are there; StudyError if it could not be finished.
+    Raises StudyRefused if there is no study, its scripts' code is missing, or this version of sengu
+    gives different results; StudyError if it cannot be finished.
     """
     from sengu.experiments.api.arguments import read_long_split_brain
     from sengu.experiments.api.designs import load_scripts
@@ -133,19 +136,19 @@ def resume(
     from sengu.experiments.commands.run.promises import asked_of
     from sengu.models.script.code import use_code
 
-    asked, how = asked_of(promise, at_most), build_execution(workers, dask, max_time)
+    slo, execution = asked_of(promise, at_most), build_execution(workers, dask, max_time)
     long_split_brain_s = read_long_split_brain(long_split_brain)
     with use_code(load_scripts(scripts)):
-        return resumed(Path(directory), how, asked, long_split_brain_s, as_is=as_is)
+        return resumed(Path(directory), execution, slo, long_split_brain_s, as_is=as_is)
 
 
 @question(examples=("sengu adjust results",), typed={"directory": "DIR"})
 def adjust(directory: Path | str) -> Adjusted:
     """Get narrower intervals from the same years.
 
-    Some simulated years had more faults, or longer ones, than usual. That is luck and not the
-    design, and how much luck is known: it is subtracted. This helps most for split brain, and
-    hardly for downtime. Percentiles and the worst years stay as they are.
+    By chance, some simulated years have more or longer faults than expected. That deviation is
+    known, so its effect can be subtracted (control variates). This helps most for split brain, and
+    little for downtime. Percentiles and the worst years are unchanged.
 
     Args:
         directory: a results directory, written by ``--out``.

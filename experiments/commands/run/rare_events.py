@@ -47,18 +47,18 @@ if TYPE_CHECKING:
 
 S = TypeVar("S", IncidentStudy, SplittingStudy)
 
-_MOST_INCIDENTS = 10_000_000
+_MAX_INCIDENTS = 10_000_000
 
 
 class _RareMeans(Rows, Generic[S]):
-    """Means of one metric, a row a design.
+    """Means of one metric, with one row per design.
 
     Attributes:
-        studies: one for each design, in order; the interval is in the unit of the metric's column.
-        notes: what of the designs and the profile may not be meant.
+        studies: one per design, in order; intervals are in the unit of the metric's column.
+        notes: warnings about the designs and the profile.
     """
 
-    _in_words: ClassVar[str]
+    _method_name: ClassVar[str]
     way: ClassVar[str]
 
     def __init__(self, studies: Sequence[S], notes: Sequence[str] = ()) -> None:
@@ -70,17 +70,17 @@ class _RareMeans(Rows, Generic[S]):
         return super().frame.astype(dict.fromkeys(("low", "high"), "float64"))
 
     def json(self) -> object:
-        """The seed, how the means were found, and the rows."""
+        """Return the seed, the estimator and the rows."""
         seed = self.studies[0].order.seed
         return {"seed": seed, "estimator": self.way, "rows": self.rows}
 
     def __repr__(self) -> str:
         designs = ", ".join(study.order.design_name for study in self.studies)
-        return f"<{self.studies[0].order.metric.word} of {designs}, {self._in_words}>"
+        return f"<{self.studies[0].order.metric.word} of {designs}, {self._method_name}>"
 
 
 class IncidentMeans(_RareMeans[IncidentStudy]):
-    """Means a year of one metric, found one incident at a time.
+    """Annual means of one metric, estimated by importance sampling of incidents.
 
     The columns of ``frame``: design, profile, metric (with its unit), estimate, low, high,
     standard_error (all in that unit), method, incidents, seen, effective, gathered_share, states,
@@ -88,34 +88,34 @@ class IncidentMeans(_RareMeans[IncidentStudy]):
     """
 
     way = "incident"
-    _in_words = "one incident at a time"
+    _method_name = "one incident at a time"
 
     @property
     def rows(self) -> list[dict[str, Any]]:
         return [incident_row(study) for study in self.studies]
 
     def parts(self) -> Iterable[Table | str]:
-        """The table, and what its columns mean."""
+        """Return the table, its caption and any notes."""
         return [incident_table(self.studies), INCIDENT_CAPTION, *format_notes(self.notes)]
 
 
 class SplitMeans(_RareMeans[SplittingStudy]):
-    """Means a run of seconds of harm, by years that are split where they come near it.
+    """Mean seconds of harm per run, estimated by multilevel splitting.
 
     The columns of ``frame``: design, profile, metric (with its unit), estimate, low, high,
     standard_error (all in that unit), method, splits, roots, branches, reached (how often each
-    level was come to), effective, runs_alone (the mean of the roots, in that unit), z, thin.
+    level was reached), effective, runs_alone (the mean of the roots, in that unit), z, thin.
     """
 
     way = "splitting"
-    _in_words = "years that are split"
+    _method_name = "by splitting"
 
     @property
     def rows(self) -> list[dict[str, Any]]:
         return [splitting_row(study) for study in self.studies]
 
     def parts(self) -> Iterable[Table | str]:
-        """The table, and what its columns mean."""
+        """Return the table, its caption and any notes."""
         return [splitting_table(self.studies), SPLITTING_CAPTION, *format_notes(self.notes)]
 
 
@@ -131,37 +131,36 @@ def incident_mode(
     dask: str | None = None,
     settings: Sequence[str] = (),
 ) -> IncidentMeans:
-    """Simulate one incident at a time, those that decide a metric often, and weight them.
+    """Estimate an annual mean by importance sampling of individual incidents.
 
     Args:
-        designs: one or several, by name, by path, or as objects.
-        profile: what goes wrong.
+        designs: one or more names, paths or objects.
+        profile: the failure profile.
         metric: downtime, split-brain, writes-lost, failovers-true, failovers-false,
             failovers-missed, failovers-needless or pages.
-        incidents: at least so many of each design.
+        incidents: the minimum number of incidents per design.
         seed, workers, dask, settings: as for :func:`run`.
 
     Raises:
-        SpecError: a design or profile that does not exist or is not sound.
-        ValueError: an argument that cannot be used, or a design that cannot be simulated one
-            incident at a time; says why.
+        SpecError: if a design or profile is missing or invalid.
+        ValueError: if an argument is invalid, or incident mode does not apply to a design.
     """
     notes = Notes()
     study = build_study(designs, profile, years=1, seed=seed, settings=settings, note=notes.add)
-    size = read_integer("incidents", incidents, 1, _MOST_INCIDENTS)
-    asked, processes = _metric(metric), read_workers(workers)
+    size = read_integer("incidents", incidents, 1, _MAX_INCIDENTS)
+    estimated, processes = _read_metric(metric), read_workers(workers)
     orders = [
         IncidentOrder(
-            one.design_name,
-            one.design,
-            one.profile_name,
-            one.profile,
+            point.design_name,
+            point.design,
+            point.profile_name,
+            point.profile,
             size,
-            asked,
+            estimated,
             study.seed,
             study.life_runs,
         )
-        for one in study.points
+        for point in study.points
     ]
     studies = []
     with show_progress(0) as progress, worker_map(processes, dask) as map_over:
@@ -170,8 +169,8 @@ def incident_mode(
             try:
                 studies.append(run_incident_study(order, map_over, progress.finished))
             except NotExact as error:
-                why = f"{order.design_name} under {order.profile_name}: {error}"
-                raise ArgumentError("", why) from None
+                message = f"{order.design_name} under {order.profile_name}: {error}"
+                raise ArgumentError("", message) from None
     return IncidentMeans(studies, notes)
 
 
@@ -189,46 +188,48 @@ def splitting(
     dask: str | None = None,
     settings: Sequence[str] = (),
 ) -> SplitMeans:
-    """Simulate years that are split where several faults stand at once, and weight the branches.
+    """Estimate a mean by splitting years in which faults overlap into weighted branches.
 
     Args:
-        designs: one or several, by name, by path, or as objects.
-        profile: what goes wrong.
+        designs: one or more names, paths or objects.
+        profile: the failure profile.
         metric: downtime or split-brain.
-        years: how many roots of each design; without their branches they are the years of
-            :func:`run`.
-        splits: into how many a year is split when one, two, ... things are wrong at once; whole
-            numbers from 1 up.
+        years: the number of root runs per design; they are the same years as in :func:`run`.
+        splits: the number of branches when one, two, ... faults are active; positive integers.
         horizon, seed, workers, dask, settings: as for :func:`run`.
 
     Raises:
-        SpecError: a design or profile that does not exist or is not sound.
-        ValueError: an argument that cannot be used; says why.
+        SpecError: if a design or profile is missing or invalid.
+        ValueError: if an argument is invalid.
     """
     notes = Notes()
-    of: Any = {"years": years, "seed": seed, "horizon": horizon, "settings": settings}
-    study = build_study(designs, profile, note=notes.add, **of)
-    asked, processes, by_level = _metric(metric), read_workers(workers), _splits(splits)
-    if asked.column not in HARMS:
-        why = f"splitting estimates downtime or split-brain; got '{metric}' (incident mode has it)"
-        raise ArgumentError("metric", why)
+    options: Any = {"years": years, "seed": seed, "horizon": horizon, "settings": settings}
+    study = build_study(designs, profile, note=notes.add, **options)
+    estimated, processes, by_level = (
+        _read_metric(metric),
+        read_workers(workers),
+        _read_splits(splits),
+    )
+    if estimated.column not in HARMS:
+        message = f"splitting estimates downtime or split-brain; got '{metric}' (use incident mode)"
+        raise ArgumentError("metric", message)
     orders = [
         SplittingOrder(
-            *(one.design_name, one.design, one.profile_name, one.profile),
+            *(point.design_name, point.design, point.profile_name, point.profile),
             roots=study.replications,
             horizon_ns=study.horizon_ns,
             splits=by_level,
-            metric=asked,
+            metric=estimated,
             seed=study.seed,
         )
-        for one in study.points
+        for point in study.points
     ]
     with show_progress(study.runs) as progress, worker_map(processes, dask) as map_over:
-        found = [run_splitting_study(order, map_over, progress.finished) for order in orders]
-    return SplitMeans(found, notes)
+        studies = [run_splitting_study(order, map_over, progress.finished) for order in orders]
+    return SplitMeans(studies, notes)
 
 
-def _splits(splits: Sequence[int]) -> tuple[int, ...]:
+def _read_splits(splits: Sequence[int]) -> tuple[int, ...]:
     if isinstance(splits, str | int):
         raise ArgumentError("splits", f"expected numbers, for example [1, 8, 8], not {splits!r}")
     by_level = tuple(read_integer("splits", number, 1) for number in splits)
@@ -239,7 +240,7 @@ def _splits(splits: Sequence[int]) -> tuple[int, ...]:
     return by_level
 
 
-def _metric(word: str) -> Metric:
+def _read_metric(word: str) -> Metric:
     try:
         return metric_of(word)
     except ValueError as error:

@@ -1,18 +1,18 @@
-"""Confidence intervals: the method fits the metric, and what was never seen has an upper bound.
+"""Confidence intervals, with a method suited to each metric and bounds for unobserved events.
 
-    interval.py          one number with its bounds: the form of every result
-    rates.py             counts a year, and probabilities
-    shares.py            how likely a month is a bad one
-    compound_poisson.py  means of what comes in outages: downtime, split brain, lost writes
-    unknown_rates.py     ranges that allow for rates that are not well known
-    differences.py       how much more of that one design has than another in the same years
+    interval.py          an estimate with its bounds, the type of every result
+    rates.py             event rates and probabilities
+    shares.py            the share of months that miss an SLO
+    compound_poisson.py  means of sums of outages: downtime, split brain, lost writes
+    unknown_rates.py     intervals that include the uncertainty of the failure rates
+    differences.py       paired differences between two designs
     means.py             other means
     quantiles.py         percentiles
-    control_variates.py  means with the luck of the draw taken out
-    clustering.py        allows for the correlation between the years of a service life
+    control_variates.py  variance reduction by control variates
+    clustering.py        correlation between the years of a service life
     markov_chain.py      the time that a Markov chain spends in each state
-    stopping.py          when a study is precise enough to end
-    decision.py          when it is decided which of two designs has less
+    stopping.py          the sequential stopping rule for a target precision
+    decision.py          the sequential test between two designs
 
-Intervals are of 95 % by default, and none uses random numbers.
+The default confidence level is 95 %. All methods are deterministic.
 """

@@ -43,8 +43,8 @@ def allow_for_lives(
     factor, mean = sqrt(design_effect(values, life_runs)), interval.estimate
     low, high = interval.low, interval.high
     if factor > 1 and low is not None and high is not None:
-        least, most = limits
+        floor, ceiling = limits
         # A positive mean keeps a positive lower bound.
-        low = mean * (low / mean) ** factor if least == 0 < mean else mean - factor * (mean - low)
-        high = min(mean + factor * (high - mean), inf if most is None else most)
+        low = mean * (low / mean) ** factor if floor == 0 < mean else mean - factor * (mean - low)
+        high = min(mean + factor * (high - mean), inf if ceiling is None else ceiling)
     return replace(interval, low=low, high=high, life_runs=life_runs)

@@ -1,4 +1,4 @@
-"""The mean of what comes in outages: rate x duration, with room for an outage not yet seen.
+"""Confidence interval for a mean of outages (rate x duration) that allows for an unseen outage.
 
 Yearly downtime is a compound Poisson sum: a Poisson number of outages, each of its own length. The
 interval is Fay and Feuer's for a weighted sum of Poisson counts (M. P. Fay and E. J. Feuer,
@@ -11,11 +11,11 @@ with the durations as weights. For k outages in n years, with total S and sum of
 If all outages are equally long, this is the exact Poisson interval of the rate times that length.
 Otherwise rate and duration are uncertain together, in one closed form and without random numbers.
 
-`w` is the outage not yet seen. No sample bounds it, so it rests on an assumption, named in
-`method`: beyond the longest outage seen, durations are no heavier than lognormal with
-`HEAVIEST_LOG_SD`. It is the longest seen times `unseen_factor(k)`.
+`w` is the length of an outage that has not been observed yet. No sample bounds it, so it needs an
+assumption, which `method` states: beyond the longest observed outage, the tail is no heavier than a
+lognormal with `HEAVIEST_LOG_SD`. `w` is the longest observed outage times `unseen_factor(k)`.
 
-Lowest share of nominal 95 % intervals that hold the true mean, over 22 pairs of unavailability
+Lowest coverage of the nominal 95 % interval, over 22 pairs of unavailability
 (1e-2 to 1e-8) and mean outage (15 s to 4 h), zero-event studies included (`make validate`; Monte
 Carlo error about .003):
 
@@ -26,9 +26,9 @@ Carlo error about .003):
     lognormal 1.4  .985  .848    .980  .843    .967  .835    .964  .836
     lognormal 1.94 .954  .688    .951  .685    .952  .685    .945  .688
 
-It does not hold where the assumption fails: if one outage in 100 needs an operator and lasts 500
-times as long as the others, a sample without such an outage does not know of it (.11 with 9
-outages, .55 with 88, .95 with 877). `longest` is for what is known beside the outages.
+Coverage is poor where the assumption fails. If one outage in 100 needs an operator and lasts 500
+times as long as the others, a sample without one gives no sign of it (coverage .11 with 9 outages,
+.55 with 88, .95 with 877). Pass `longest` to supply such outside knowledge.
 """
 
 from __future__ import annotations
@@ -52,20 +52,24 @@ from sengu.experiments.results.statistics.means import never_seen
 Floats = NDArray[np.float64]
 
 HEAVIEST_LOG_SD: Final = 2.0
-"""Assumed: durations have no heavier tail. Of the repairs at Los Alamos from 1996 to 2005
-(LA-UR-05-7318), those of undetermined cause have the heaviest: lognormal with 1.70."""
+"""Assumed limit on the tail of durations. Among the repairs at Los Alamos from 1996 to 2005
+(LA-UR-05-7318), those of undetermined cause have the heaviest tail: lognormal with log-sd 1.70.
+"""
 
 P_LONGEST_IS_LOWER: Final = 0.15
-"""The longest of k is taken for the quantile that it stays below with this chance only. Measured:
-with 0.25 coverage falls to .930 (3 to 6 outages, log-sd 1.94), with 0.15 to .953."""
+"""The longest of k outages is treated as the quantile that it falls below with this probability.
+Measured coverage (3 to 6 outages, log-sd 1.94) is .953 with 0.15, and .930 with 0.25.
+"""
 
 
 class Parts(NamedTuple):
-    """The outages that add up to a sample, as far as their interval needs them.
+    """Summary statistics of the outages that add up to a sample.
 
-    ``events``: how many; ``total``, ``longest``: their sum and the greatest of them, in the unit of
-    the sample; ``squares``: the sum of their squares, in units of the square of the longest, since
-    squares of very small or large numbers would not stay numbers.
+    Attributes:
+        events: their number.
+        total: their sum, in the unit of the sample.
+        longest: their maximum, in the same unit.
+        squares: their sum of squares divided by ``longest**2``, to avoid overflow and underflow.
     """
 
     events: int
@@ -75,7 +79,7 @@ class Parts(NamedTuple):
 
 
 def parts_of(outages: Floats) -> Parts:
-    """The parts that stand in an array, shape (k,), all above 0."""
+    """Summarise an array of positive outages, shape (k,)."""
     if outages.size == 0:
         return Parts(0, 0.0, 0.0, 0.0)
     longest = float(outages.max())
@@ -84,10 +88,11 @@ def parts_of(outages: Floats) -> Parts:
 
 
 def unseen_factor(count: Floats) -> Floats:
-    """How many times the longest of `count` outages a longer one lasts, on average.
+    """Return the expected ratio of a longer outage to the longest of `count` observed ones.
 
-    E[X | X > q] / q for a lognormal X with `HEAVIEST_LOG_SD`, at the quantile q that the longest
-    of `count` stays below with `P_LONGEST_IS_LOWER`: 69 for one outage, 3.7 for 30, 2.1 for 2,000.
+    This is E[X | X > q] / q for a lognormal X with `HEAVIEST_LOG_SD`, where the longest of `count`
+    falls below q with probability `P_LONGEST_IS_LOWER`: 69 for one outage, 3.7 for 30, 2.1 for
+    2,000.
     """
     from scipy.special import ndtr, ndtri
 
@@ -101,14 +106,15 @@ def unseen_factor(count: Floats) -> Floats:
 def compound_bounds(
     total: Floats, squares: Floats, unseen: Floats, confidence: float
 ) -> tuple[Floats, Floats]:
-    """Bounds on the expected total of samples with at least one outage, one sample an element.
+    """Return bounds on the expected total, element-wise for samples with at least one outage.
 
-    `total`, `squares`: sum of the outages and of their squares; `unseen`: the outage not yet seen.
+    `total` and `squares` are the sums of the outages and of their squares. `unseen` is the length
+    of the unobserved outage.
     """
     tail = (1.0 - confidence) / 2
     low = _gamma_quantile(total, squares, tail)
     high = _gamma_quantile(total + unseen, squares + unseen**2, 1 - tail)
-    # A gamma distribution far more skewed than its sample may have its quantiles beyond the mean.
+    # Both quantiles of a very skewed gamma distribution can lie on one side of its mean.
     return np.minimum(low, total), np.maximum(high, total)
 
 
@@ -129,87 +135,87 @@ def rare_mean(
     period: str = "year",
     least_unseen: float = 0.0,
 ) -> Interval:
-    """The mean of independent observations, each the sum of the outages that fell into it.
+    """Estimate the mean of independent observations, each of which is a sum of outages.
 
-    Outages that come in bursts scatter the years more than Poisson: V is then the variance that
-    the years show (n times their sample variance), whichever is greater. With fewer than
-    `THIN_EVENTS` parts the result is thin: its bounds hold, its estimate is not to be quoted.
+    Bursts of outages make the years overdispersed, so V is at least n times their sample variance.
+    With fewer than `THIN_EVENTS` parts the result is `thin`: its bounds are valid, but its estimate
+    is rough.
 
-    A sample of zeros has low = 0, `p_any_high` = 1 - (1 - confidence)^(1/n), about 3/n, and as high
-    the lesser of p_any_high x `largest` and the exact Poisson bound of the rate (3.69/n) x
-    `longest`, as far as these are given.
+    For a sample of zeros, low is 0 and `p_any_high` is 1 - (1 - confidence)^(1/n), about 3/n. High
+    is the smaller of `p_any_high` x `largest` and the exact Poisson bound on the rate (3.69/n) x
+    `longest`, where these are given.
 
     Args:
-        values: shape (n,), none negative, in any unit; estimate and bounds are in the same unit.
-        parts: the outages that add up to the values, in the same unit: shape (k,), all above 0, or
-            their `Parts`. None: every value that is not zero is one part.
+        values: shape (n,), non-negative. The result has the same unit.
+        parts: the positive outages that add up to the values, shape (k,), or their `Parts`. By
+            default each non-zero value is one part.
         confidence: two-sided nominal coverage.
-        longest: what no outage exceeds on average, judged by something other than outages, for a
-            sample of zeros; for 1 to `THIN_EVENTS` - 1 outages, the unseen one lasts no less.
-        largest: the greatest value that an observation can take, if there is one.
-        period: what one observation is, for the text.
-        least_unseen: the unseen outage lasts no less, however many outages were seen.
+        longest: an outside bound on the mean length of an outage, used for a sample of zeros. With
+            1 to `THIN_EVENTS` - 1 outages, it is the minimum length of the unseen outage.
+        largest: the largest possible observation, if there is one.
+        period: the name of one observation, for display.
+        least_unseen: the minimum length of the unseen outage, for any number of outages.
 
     Raises:
-        ValueError: for an empty sample, a NaN, infinite or negative value, parts that do not add up
-            to the values within 1e-6 of them.
+        ValueError: if the sample is empty or has a NaN, infinite or negative value, or if the sum
+            of the parts differs from that of the values by more than 1e-6 of it.
     """
     require_confidence(confidence)
     sample = np.asarray(values, dtype=np.float64)
-    seen = _seen(sample, parts)
+    outages = _validate_parts(sample, parts)
     n = int(sample.size)
-    if seen.events == 0:
+    if outages.events == 0:
         return never_seen(n, confidence, longest=longest, largest=largest, period=period)
-    unit = seen.longest  # Everything below is in units of the longest part.
-    squares = _squares(sample / unit, seen.squares)
-    thin = seen.events < THIN_EVENTS
-    known = max(longest if thin and longest else 0.0, least_unseen)
-    unseen, how = _unseen(seen.events, known / unit)
-    total = np.array([seen.total / unit])
+    unit = outages.longest  # Everything below is in units of the longest part.
+    squares = _total_variance(sample / unit, outages.squares)
+    thin = outages.events < THIN_EVENTS
+    min_unseen = max(longest if thin and longest else 0.0, least_unseen)
+    unseen, assumption = _unseen_outage(outages.events, min_unseen / unit)
+    total = np.array([outages.total / unit])
     lows, highs = compound_bounds(total, np.array([squares]), np.array([unseen]), confidence)
     estimate, high = float(sample.mean()), float(highs[0]) * unit / n
     return Interval(
         estimate=estimate,
         low=min(float(lows[0]) * unit / n, estimate),
         high=max(estimate, high if largest is None else min(high, largest)),
-        method=f"gamma for rate x duration (Fay-Feuer), an unseen outage {how}",
+        method=f"gamma for rate x duration (Fay-Feuer), an unseen outage {assumption}",
         n=n,
-        events=seen.events,
+        events=outages.events,
         thin=thin,
         period=period,
         confidence=confidence,
     )
 
 
-def _squares(sample: Floats, of_parts: float) -> float:
-    """The variance of the total: that of independent outages, or that of the years if greater."""
+def _total_variance(sample: Floats, poisson_variance: float) -> float:
+    """Return the variance of the total: that of independent outages, or of the years if larger."""
     if sample.size < 2:
-        return of_parts
-    return max(of_parts, sample.size * float(np.var(sample, ddof=1)))
+        return poisson_variance
+    return max(poisson_variance, sample.size * float(np.var(sample, ddof=1)))
 
 
-def _unseen(count: int, known: float) -> tuple[float, str]:
-    """The outage not yet seen, in units of the longest seen, and what it rests on."""
+def _unseen_outage(count: int, minimum: float) -> tuple[float, str]:
+    """Return the unseen outage relative to the longest observed, and the assumption behind it."""
     factor = float(unseen_factor(np.array(count, dtype=np.float64)))
-    if known > factor:
-        return known, f"as long as {KNOWN_LONGEST}"
+    if minimum > factor:
+        return minimum, f"as long as {KNOWN_LONGEST}"
     return factor, f"{short_number(factor)} times the longest seen"
 
 
-def _seen(sample: Floats, parts: Sequence[float] | Floats | Parts | None) -> Parts:
-    """The parts of a sample; raises ValueError as `rare_mean`."""
+def _validate_parts(sample: Floats, parts: Sequence[float] | Floats | Parts | None) -> Parts:
+    """Validate a sample and return its parts; raises ValueError like `rare_mean`."""
     if sample.ndim != 1 or sample.size == 0:
         raise ValueError(f"need at least one value in one dimension, got shape {sample.shape}")
     if isinstance(parts, Parts):
-        seen, least, finite = parts, 1.0, math.isfinite(parts.longest)
+        outages, smallest, finite = parts, 1.0, math.isfinite(parts.longest)
     else:
         pieces = sample[sample > 0] if parts is None else np.asarray(parts, dtype=np.float64)
         finite = bool(np.isfinite(pieces).all())
-        seen, least = parts_of(pieces), float(pieces.min()) if pieces.size else 1.0
+        outages, smallest = parts_of(pieces), float(pieces.min()) if pieces.size else 1.0
     if not (finite and np.isfinite(sample).all()):
-        raise ValueError("a mean of NaN or infinite values says nothing; leave failed runs out")
-    if sample.min() < 0 or least <= 0:
-        raise ValueError("neither a value nor a part of one may be below 0, and no part may be 0")
-    if not math.isclose(sample.sum(), seen.total, rel_tol=1e-6):
-        raise ValueError(f"parts add up to {seen.total} and not to the values' {sample.sum()}")
-    return seen
+        raise ValueError("values must not be NaN or infinite; exclude failed runs")
+    if sample.min() < 0 or smallest <= 0:
+        raise ValueError("values must not be below 0, and parts must be above 0")
+    if not math.isclose(sample.sum(), outages.total, rel_tol=1e-6):
+        raise ValueError(f"parts add up to {outages.total} and not to the values' {sample.sum()}")
+    return outages

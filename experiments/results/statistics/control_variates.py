@@ -1,27 +1,25 @@
-"""Control variates: a mean with the luck of the draw taken out, by cross-fitted weights.
+"""Variance reduction by control variates, with cross-fitted weights.
 
-From each observation a weighted sum of its control variates is subtracted. Their mean is 0
-(`sim/control_variates.py`), so the mean of what is left is that of the observations, and its
-variance is smaller by what the draws explain (A. M. Law, "Simulation Modeling and Analysis",
-section 11.4).
+A weighted sum of control variates is subtracted from each observation. The variates have mean 0
+(`sim/control_variates.py`), so the expected value is unchanged, while the variance falls by the
+part that they explain (A. M. Law, "Simulation Modeling and Analysis", section 11.4).
 
-Weights that were fitted to the very observations that they correct would bias the mean, and the
-spread of what is left would look smaller than it is. So the sample is dealt into `FOLDS`, and each
-fold is corrected with weights from the others. The mean is then unbiased whatever the weights are,
-which leaves them free to be chosen well: control variates enter one after the other, each time the
-one that explains most of what is left, no more than one for every `RUNS_A_CONTROL` observations
-(orthogonal matching pursuit).
+Fitting the weights to the observations that they correct would bias the mean and understate the
+variance. The sample is therefore split into `FOLDS`, and each fold uses weights fitted to the
+others. The mean is then unbiased for any weights. Variates are selected greedily by the residual
+variance that they explain (orthogonal matching pursuit), at most one per `RUNS_PER_CONTROL`
+observations.
 
-Measured share of nominal 95 % intervals (Hall's, `means.py`) that hold the true mean: 12 Poisson
-outages a year, lognormal with s = 0.8, one in ten of which does no harm; two control variates that
-tell of them and 8 to 20 that do not (2,000 samples, 800 from n = 100 on; Monte Carlo error .005 and
-.008). The variance of an observation is 9 to 10 times smaller from n = 30 on:
+Measured coverage of the nominal 95 % interval (Hall's, `means.py`), for 12 Poisson outages a year,
+lognormal with s = 0.8, one in ten of them harmless, with two informative variates and 8 to 20
+uninformative ones (2,000 samples, 800 from n = 100; Monte Carlo error .005 and .008). From n = 30,
+the variance of an observation is 9 to 10 times smaller:
 
     n             20     30     50     100    300
     plain         .949   .942   .941   .953   .941
     adjusted      .929   .937   .927   .956   .960
 
-Fewer than `LEAST` observations are left as they are.
+Samples of fewer than `LEAST` observations are not adjusted.
 """
 
 from __future__ import annotations
@@ -35,64 +33,69 @@ Floats = NDArray[np.float64]
 Ints = NDArray[np.int64]
 
 LEAST: Final = 30
-"""With fewer, the interval would be shorter than it may be, for little gain: see above."""
+"""The minimum sample size; below it the interval undercovers for little gain."""
 
 FOLDS: Final = 5
-"""As many as cross-fitting commonly takes: four fifths of the sample decide the weights."""
+"""The usual number for cross-fitting: the weights are fitted to four fifths of the sample."""
 
-RUNS_A_CONTROL: Final = 10
+RUNS_PER_CONTROL: Final = 10
 """Observations for each weight: the usual rule of thumb of regression."""
 
-_LEAST_ERRORS: Final = 3.0
-"""A control enters whose correlation with what is left is three standard errors (1 / sqrt n) from
-none: of the dozens that are tried, some have one of two by chance."""
+_MIN_STANDARD_ERRORS: Final = 3.0
+"""The minimum correlation of a selected variate with the residuals, in standard errors (1 / sqrt
+n). Among dozens of candidates, some reach two by chance.
+"""
 
 
 def adjusted(values: Floats, controls: Floats, folds: Ints | None = None) -> Floats:
-    """The observations less what their draws explain, shape (n,), with the same mean to expect.
+    """Return the adjusted observations, shape (n,), whose expected value is unchanged.
 
     Args:
         values: shape (n,).
-        controls: shape (n, k), the control variates of each observation, in any units.
-        folds: shape (n,), the fold of each (0 to `FOLDS` - 1), so that what belongs together stays
-            together; None: they are dealt out in turn.
+        controls: the control variates of each observation in any units, shape (n, k).
+        folds: the fold (0 to `FOLDS` - 1) of each observation, shape (n,). Use it to keep
+        correlated observations together; the default is round-robin.
 
-    Raises ValueError if the shapes do not fit.
+    Raises ValueError if the shapes do not match.
     """
     if values.ndim != 1 or controls.ndim != 2 or len(values) != len(controls):
         raise ValueError(f"values {values.shape} and controls {controls.shape} do not fit")
     fold = np.arange(values.size) % FOLDS if folds is None else folds
-    left = values.astype(np.float64, copy=True)
+    residuals = values.astype(np.float64, copy=True)
     if values.size < LEAST:
-        return left
+        return residuals
     for number in range(FOLDS):
-        here, others = fold == number, fold != number
-        left[here] -= controls[here] @ _weights(values[others], controls[others])
-    return left
+        held_out, training = fold == number, fold != number
+        residuals[held_out] -= controls[held_out] @ _fit_weights(
+            values[training], controls[training]
+        )
+    return residuals
 
 
-def _weights(values: Floats, controls: Floats) -> Floats:
-    """The weight of each control, 0 for those that do not enter; shape (k,)."""
+def _fit_weights(values: Floats, controls: Floats) -> Floats:
+    """Fit the weight of each variate, shape (k,); unselected variates get 0."""
     weights = np.zeros(controls.shape[1])
     centred = values - values.mean()
     scale = np.sqrt((controls**2).mean(axis=0))
     usable = np.flatnonzero(scale > 0)
     if not usable.size:
         return weights
-    # Their mean is known to be 0, and what this sample's happens to be is what corrects it.
+    # The true mean is 0, so the sample mean of each variate provides the correction.
     unit = controls[:, usable] / scale[usable]
     spread = unit - unit.mean(axis=0)
     length = np.linalg.norm(spread, axis=0)
-    entered: list[int] = []
-    fitted, left = np.zeros(0), centred
-    for _ in range(min(values.size // RUNS_A_CONTROL, usable.size)):
-        explained = np.abs(left @ spread) / np.where(length > 0, length, np.inf)
-        explained[entered] = 0.0
+    selected: list[int] = []
+    fitted, residuals = np.zeros(0), centred
+    for _ in range(min(values.size // RUNS_PER_CONTROL, usable.size)):
+        explained = np.abs(residuals @ spread) / np.where(length > 0, length, np.inf)
+        explained[selected] = 0.0
         best = int(explained.argmax())
-        if explained[best] ** 2 * values.size <= _LEAST_ERRORS**2 * float(left @ left):
+        if explained[best] ** 2 * values.size <= _MIN_STANDARD_ERRORS**2 * float(
+            residuals @ residuals
+        ):
             break
-        entered.append(best)
-        fitted = np.linalg.lstsq(spread[:, entered], centred, rcond=None)[0]
-        left = centred - spread[:, entered] @ fitted
-    weights[usable[entered]] = fitted / scale[usable[entered]]
+        selected.append(best)
+        fitted = np.linalg.lstsq(spread[:, selected], centred, rcond=None)[0]
+        residuals = centred - spread[:, selected] @ fitted
+    weights[usable[selected]] = fitted / scale[usable[selected]]
     return weights

@@ -1,14 +1,13 @@
-"""Sequential test of which of two designs has the lower mean, over all interim checks.
+"""Sequential test of which of two designs has the lower mean.
 
-The years of both are paired, and a look takes the interval of their difference
-(:mod:`sengu.experiments.results.statistics.differences`). It decides if it lies above 0: then one
-design has less. Or if it lies within a small share of the mean: then it does not matter which one.
+The years are paired, and each interim check computes the interval of their difference
+(:mod:`sengu.experiments.results.statistics.differences`). The test stops if the interval lies above
+0, so that one design is better, or within a small share of the mean, so that they are equivalent.
 
-A look needs an interval that is surer than the decision is to be (`CONFIDENCE`). Measured over up
-to ten looks (`python -m tests.validation.coverage.decisions`), at most 2.2 % of the decisions are
-then wrong where outages last as by a lognormal distribution with log-sd 1.4 or less, and at most 6
-% with 1.94: the intervals have room for outages that were not seen yet. To divide the risk by the
-number of looks (Bonferroni) would take up to twice as many years.
+Repeated checks need a higher level (`CONFIDENCE`) than the decision itself. Measured over up to ten
+checks (`python -m tests.validation.coverage.decisions`), the error rate is at most 2.2 % for
+lognormal outages with log-sd up to 1.4, and at most 6 % with 1.94, because the intervals allow for
+unseen outages. A Bonferroni correction would need up to twice as many years.
 """
 
 from __future__ import annotations
@@ -30,10 +29,10 @@ from sengu.experiments.results.statistics.means import never_seen
 Floats = NDArray[np.float64]
 
 RISK: Final = 0.05
-"""The share of decisions that may be wrong."""
+"""The error rate of the test over all interim checks."""
 
 CONFIDENCE: Final = 1 - RISK / 5
-"""Of the interval that decides at a look."""
+"""The confidence level of each interim check."""
 
 
 def distance(
@@ -43,42 +42,43 @@ def distance(
     means: tuple[Interval, Interval] | None = None,
     confidence: float = CONFIDENCE,
 ) -> float:
-    """Return the distance from a decision: it is reached at 1 and below; inf if unknown.
+    """Return the distance from a decision, which is reached at 1 or less; inf if unknown.
 
-    An interval shrinks with the root of the years: at a distance d, d^2 as many may do.
+    Intervals shrink with the square root of the sample size, so a distance d needs about d^2 times
+    as many years.
 
     Args:
-        more: what the design with the greater mean has had, a value a year; shape (n,), n >= 1.
-        less: the same of the other design, in the same years.
-        worth: the share of the lesser mean below which a difference does not matter.
-        means: of either, with 95 % intervals, if they are known from single outages.
-        confidence: of the interval that decides.
+        more: the annual values of the design with the higher mean; shape (n,), n >= 1.
+        less: the paired values of the other design.
+        worth: the equivalence margin, as a share of the lower mean.
+        means: both means with 95 % intervals, if they were estimated from individual outages.
+        confidence: the level of the deciding interval.
     """
-    gap, matters = more - less, worth * float(less.mean())
+    gap, margin = more - less, worth * float(less.mean())
     if not gap.any():
         greatest = float(more.max())
-        most = never_seen(gap.size, confidence, largest=greatest).high
-        return math.inf if most is None or not matters else most / matters
-    found = (
+        upper_bound = never_seen(gap.size, confidence, largest=greatest).high
+        return math.inf if upper_bound is None or not margin else upper_bound / margin
+    interval = (
         difference_of_designs(more, less, means, confidence)
         if means
         else difference(gap, confidence)
     )
-    return _distance(found, matters)
+    return _distance(interval, margin)
 
 
 def distance_of_means(more: Interval, less: Interval, worth: float) -> float:
-    """The same of two means that were found apart from each other, from their 95 % intervals."""
+    """Like `distance`, for two independent means with 95 % intervals."""
     return _distance(difference_of_means(more, less, confidence=CONFIDENCE), worth * less.estimate)
 
 
-def _distance(found: Interval, matters: float) -> float:
-    """The distance of a difference from a decision; one below ``matters`` is negligible."""
-    if found.low is None or found.high is None:
+def _distance(interval: Interval, margin: float) -> float:
+    """Return the distance of a difference from either superiority or equivalence."""
+    if interval.low is None or interval.high is None:
         return math.inf
-    centre = found.estimate
-    below, above = centre - found.low, found.high - centre
-    one_has_less = below / centre if centre > 0 else math.inf
-    if centre >= matters:
-        return one_has_less
-    return min(one_has_less, max(above / (matters - centre), below / (matters + centre)))
+    centre = interval.estimate
+    below, above = centre - interval.low, interval.high - centre
+    to_superiority = below / centre if centre > 0 else math.inf
+    if centre >= margin:
+        return to_superiority
+    return min(to_superiority, max(above / (margin - centre), below / (margin + centre)))

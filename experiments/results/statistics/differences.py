@@ -1,23 +1,23 @@
-"""The mean of what one design has more than another in the same years, where both come in outages.
+"""Confidence interval for the paired difference between two designs' outage totals.
 
-A year's difference is a sum of outages too, some of which count negative. A sample in which one
-design has met its rare long outage and the other has not would call the wrong one better. So there
-is room for one that nobody has seen yet, on either side:
+A year's difference is also a sum of outages, some of them negative. If only one design has had its
+rare long outage, the sample favours the wrong design. The interval therefore allows for an unseen
+outage on either side:
 
     high = quantile at (1 + confidence) / 2 of a gamma distribution, shifted so that it has
            mean S + w, variance V + w^2 and third central moment T + w^3, over n
-    low  = the same of the differences with their signs turned
+    low  = the same for the negated differences
 
-with S, V and T the sum of n differences and the second and third central moment of that sum. `w` is
-`ROOM` times `unseen_factor` (`compound_poisson.py`) times the greatest difference seen, that of the
-sign or that of all, whichever gives less. It rests on the same assumption: durations are no heavier
-than lognormal with `HEAVIEST_LOG_SD`.
+S is the sum of the n differences, and V and T are its second and third central moments. `w` is
+`ROOM` times `unseen_factor` (`compound_poisson.py`) times the largest observed difference, either
+of that sign or overall, whichever gives less. The assumption is the same: the tail of durations is
+no heavier than a lognormal with `HEAVIEST_LOG_SD`.
 
-Where the means of both designs are known from their single outages, `difference_of_designs` takes
-what these say of the difference, too: ten years have few values, and may have hundreds of outages.
+`difference_of_designs` also uses the intervals of both means, which are based on individual
+outages: ten years give few values, but may contain hundreds of outages.
 
-Lowest share of nominal 95 % intervals that hold the true difference, over seven pairs of designs,
-two of which share most of their outages (`make validate`; Monte Carlo error .005). "both":
+Lowest coverage of the nominal 95 % interval over seven pairs of designs, two of which share most of
+their outages (`make validate`; Monte Carlo error .005). "both":
 `difference_of_designs`, "years": `difference`:
 
                    n = 10             n = 30             n = 100            n = 1,000
@@ -54,7 +54,7 @@ from sengu.experiments.results.statistics.means import finite_sample, never_seen
 Floats = NDArray[np.float64]
 
 ROOM: Final = 0.7
-"""Measured: the lowest share that holds is .957 with it, .92 with 0.5."""
+"""Fitted: the lowest coverage is .957 with this factor, and .92 with 0.5."""
 
 
 def difference(
@@ -64,15 +64,15 @@ def difference(
     events: int | None = None,
     period: str = "year",
 ) -> Interval:
-    """The mean of paired differences, one a year, each the outages of one less those of the other.
+    """Estimate the mean of paired annual differences.
 
-    Without any difference it is never seen, as in `mean`; a single year has no interval.
+    A sample of zeros is treated as in `mean`. A single year has no interval.
 
     Args:
         values: shape (n,), n >= 1, in any unit and of any sign.
         confidence: two-sided nominal coverage.
-        events: years in which there was a difference; by default the number of non-zero values.
-        period: what one observation is, for the text.
+        events: the number of years that differ; by default the number of non-zero values.
+        period: the name of one observation, for display.
 
     Raises:
         ValueError: for an empty sample, or one with a NaN or infinite value.
@@ -84,7 +84,7 @@ def difference(
         return never_seen(n, confidence, period=period)
     low, high, method = None, None, "no interval: a single observation"
     if n > 1:
-        low, high = -_upper(-sample, seen, confidence), _upper(sample, seen, confidence)
+        low, high = -_upper_bound(-sample, seen, confidence), _upper_bound(sample, seen, confidence)
         method = "shifted gamma, with room for an unseen outage on either side"
     return Interval(
         estimate=float(sample.mean()),
@@ -102,18 +102,18 @@ def difference(
 def difference_of_designs(
     more: Floats, less: Floats, means: tuple[Interval, Interval], confidence: float = 0.95
 ) -> Interval:
-    """The same of two designs whose mean intervals are known, which have seen the single outages.
+    """Estimate the difference between two designs from their paired years and their means.
 
-    It is what `difference` and `difference_of_means` both leave possible: one knows what the years
-    have in common, the other how many outages there were, and how long each was. A mean that single
-    incidents have told is not of these years, so that only the means count then. Years that are too
-    few for either mean are too few for the difference.
+    The result is the intersection of `difference`, which exploits the pairing, and
+    `difference_of_means`, which uses the number and length of the outages. A mean from incident
+    mode is not based on these years, so only the means are used then. If there are too few years
+    for either mean, there are too few for the difference.
 
-    Every table, picture and page has this interval for the difference of two designs.
+    All tables, figures and pages use this interval.
 
     Args:
-        more, less: what either design has had, a value a year, shape (n,).
-        means: of either, a year, with 95 % intervals.
+        more, less: the annual values of each design, shape (n,).
+        means: their annual means with 95 % intervals.
         confidence: two-sided nominal coverage.
     """
     needed = max((mean.needed or 0 for mean in means), default=0)
@@ -124,53 +124,54 @@ def difference_of_designs(
     years = replace(years, needed=needed or None)
     if years.low is None or years.high is None:
         return years
-    alike = float(np.corrcoef(more, less)[0, 1]) if more.std() > 0 and less.std() > 0 else 0.0
-    apart = difference_of_means(*means, correlation=alike, confidence=confidence)
-    if apart.low is None or apart.high is None:
+    correlation = float(np.corrcoef(more, less)[0, 1]) if more.std() > 0 and less.std() > 0 else 0.0
+    from_means = difference_of_means(*means, correlation=correlation, confidence=confidence)
+    if from_means.low is None or from_means.high is None:
         return years
-    # A year that only one of them has finished is in its mean, but not in the difference.
-    moved = years.estimate - apart.estimate
-    low, high = max(years.low, apart.low + moved), min(years.high, apart.high + moved)
-    return replace(years, low=low, high=high, method=f"{years.method}; {apart.method}")
+    # A year that only one design finished is in its mean, but not in the difference.
+    shift = years.estimate - from_means.estimate
+    low, high = max(years.low, from_means.low + shift), min(years.high, from_means.high + shift)
+    return replace(years, low=low, high=high, method=f"{years.method}; {from_means.method}")
 
 
 def gaps(more: Floats, less: Floats) -> Floats:
-    """The differences year by year; 0 where sums of float numbers differ by rounding alone."""
-    found: Floats = np.where(np.isclose(more, less, rtol=_ROUNDING, atol=0.0), 0.0, more - less)
-    return found
+    """Return the annual differences, with 0 where the values differ only by rounding."""
+    differences: Floats = np.where(
+        np.isclose(more, less, rtol=_ROUNDING, atol=0.0), 0.0, more - less
+    )
+    return differences
 
 
-def turned(found: Interval) -> Interval:
-    """The difference as seen from the other design."""
-    low, high = (None if bound is None else -bound for bound in (found.high, found.low))
-    # Without the minus of a zero.
-    return replace(found, estimate=0.0 - found.estimate, low=low, high=high)
+def turned(interval: Interval) -> Interval:
+    """Return the interval of the opposite difference."""
+    low, high = (None if bound is None else -bound for bound in (interval.high, interval.low))
+    # Subtracting from 0.0 avoids a negative zero.
+    return replace(interval, estimate=0.0 - interval.estimate, low=low, high=high)
 
 
 def difference_of_means(
     more: Interval, less: Interval, *, correlation: float = 0.0, confidence: float = 0.95
 ) -> Interval:
-    """The difference of two means, from their 95 % intervals.
+    """Estimate the difference of two means from their 95 % intervals.
 
-    Each of its bounds is as far away as the two bounds that lead there are from their means, by the
-    root of the sum of squares, less what correlated means have in common (MOVER: G. Y. Zou and A.
-    Donner, "Construction of confidence limits about effect measures: a general approach",
-    Statistics in Medicine 27 (2008) 1693-1702). A negative ``correlation`` is taken for chance. For
-    another ``confidence`` the bounds move as those of a normal distribution.
+    The distances to the relevant bounds are added in quadrature, allowing for correlation (MOVER:
+    G. Y. Zou and A. Donner, "Construction of confidence limits about effect measures: a general
+    approach", Statistics in Medicine 27 (2008) 1693-1702). A negative ``correlation`` is treated as
+    0. For another ``confidence``, the bounds are scaled as for a normal distribution.
     """
     from scipy.special import ndtri
 
-    centre, alike = more.estimate - less.estimate, max(correlation, 0.0)
-    wider = 1.0 if confidence == 0.95 else float(ndtri((1 + confidence) / 2) / ndtri(0.975))
+    centre, rho = more.estimate - less.estimate, max(correlation, 0.0)
+    scale = 1.0 if confidence == 0.95 else float(ndtri((1 + confidence) / 2) / ndtri(0.975))
 
-    def reach(bound: float | None, others: float | None) -> float | None:
+    def margin(bound: float | None, other_bound: float | None) -> float | None:
         """The distance to a confidence bound; None if either mean has no bound."""
-        if bound is None or others is None:
+        if bound is None or other_bound is None:
             return None
-        one, other = abs(bound - more.estimate), abs(others - less.estimate)
-        return wider * math.sqrt(max(one**2 + other**2 - 2 * alike * one * other, 0.0))
+        first, second = abs(bound - more.estimate), abs(other_bound - less.estimate)
+        return scale * math.sqrt(max(first**2 + second**2 - 2 * rho * first * second, 0.0))
 
-    below, above = reach(more.low, less.high), reach(more.high, less.low)
+    below, above = margin(more.low, less.high), margin(more.high, less.low)
     return replace(
         more,
         estimate=centre,
@@ -184,39 +185,39 @@ def difference_of_means(
     )
 
 
-def _upper(sample: Floats, seen: int, confidence: float) -> float:
-    """The upper bound of the mean of a sample in which so many years differ."""
+def _upper_bound(sample: Floats, seen: int, confidence: float) -> float:
+    """Return the upper bound on the mean of a sample in which ``seen`` years differ."""
     from scipy.special import gammaincinv, ndtri
 
-    # In units of the greatest difference, whose cube may not be a number.
+    # Normalise by the largest difference, so that cubes cannot overflow.
     unit = float(np.abs(sample).max())
     scaled = sample / unit
-    unseen = _unseen(scaled, seen)
-    off = scaled - scaled.mean()
+    unseen = _unseen_difference(scaled, seen)
+    deviations = scaled - scaled.mean()
     total = float(scaled.sum()) + unseen
-    variance = float((off**2).sum()) * sample.size / (sample.size - 1) + unseen**2
-    skewness = (float((off**3).sum()) + unseen**3) / variance**1.5
+    variance = float((deviations**2).sum()) * sample.size / (sample.size - 1) + unseen**2
+    skewness = (float((deviations**3).sum()) + unseen**3) / variance**1.5
     share = (1 + confidence) / 2
-    if abs(skewness) < _STRAIGHT:
-        reach = float(ndtri(share))
+    if abs(skewness) < _MIN_SKEWNESS:
+        z = float(ndtri(share))
     else:
         shape = 4 / skewness**2
         tail = share if skewness > 0 else 1 - share
-        reach = skewness / 2 * (float(gammaincinv(shape, tail)) - shape)
-    upper = total + reach * math.sqrt(variance)
+        z = skewness / 2 * (float(gammaincinv(shape, tail)) - shape)
+    upper = total + z * math.sqrt(variance)
     return max(upper, float(scaled.sum())) * unit / sample.size
 
 
-def _unseen(scaled: Floats, seen: int) -> float:
-    """The positive difference not yet seen, where the greatest of either sign is 1."""
+def _unseen_difference(scaled: Floats, seen: int) -> float:
+    """Return the unseen positive difference, relative to the largest absolute difference."""
     positive = scaled[scaled > 0]
     counts = np.array([seen, max(1, positive.size)], dtype=np.float64)
-    of_all, of_sign = ROOM * unseen_factor(counts)
-    return float(min(of_all, of_sign * positive.max()) if positive.size else of_all)
+    overall, same_sign = ROOM * unseen_factor(counts)
+    return float(min(overall, same_sign * positive.max()) if positive.size else overall)
 
 
 _ROUNDING: Final = 1e-9
-"""Relative to the values: a year of seconds, added up in another order, differs by less."""
+"""The relative error of summing a year of seconds in a different order is below this."""
 
-_STRAIGHT: Final = 1e-3
-"""A gamma distribution that is less skewed is a normal one but for rounding."""
+_MIN_SKEWNESS: Final = 1e-3
+"""Below this skewness, the gamma distribution is replaced by a normal one."""

@@ -1,7 +1,7 @@
-"""One number with its uncertainty: the form in which every result leaves sengu.
+"""An estimate with its confidence interval, the type of every statistical result.
 
-A result is never a bare number, and an interval is never "0 +- 0" because nothing happened in the
-sample. Where a bound cannot be had from the sample, it is None and `method` says why.
+A sample without events never yields "0 +- 0". If the sample cannot provide a bound, the bound is
+None and `method` gives the reason.
 """
 
 from __future__ import annotations
@@ -15,16 +15,16 @@ THIN_EVENTS = 30
 """Chosen: a mean of fewer events is marked "rough", because repair times are heavily skewed."""
 
 KNOWN_LONGEST = "the longest known of beside them"
-"""In a method's text: the bound rests on something longer than the outages that were seen."""
+"""Marker in `Interval.method`: the bound assumes a longer outage than any observed."""
 
 UNKNOWN_RATES = "with what is not known of the rates"
-"""In a method's text: the bounds hold also how often things may fail (`unknown_rates.py`)."""
+"""Marker in `Interval.method`: the bounds include rate uncertainty (`unknown_rates.py`)."""
 
 UNMET_CAUSES = "with room for causes that were hardly sampled"
-"""In a method's text: the upper bound allows for rare faults (`study/rare_causes.py`)."""
+"""Marker in `Interval.method`: the upper bound allows for rare faults (`study/rare_causes.py`)."""
 
 INCIDENT = "incident"
-"""The period of a mean that single incidents have told."""
+"""The `Interval.period` of a mean that was estimated in incident mode."""
 
 _USELESS_FACTOR = 100.0
 """Chosen: nobody can act on an upper bound that is this many times the estimate."""
@@ -35,22 +35,22 @@ _NEGLIGIBLE = 1e-4
 
 @dataclass(frozen=True)
 class Interval:
-    """An estimate and the bounds that hold it with the stated confidence.
+    """An estimate and its confidence interval.
 
     Attributes:
-        estimate: the number itself, in the unit of the function that made it.
-        low: lower bound, None where the sample gives none.
-        high: upper bound, None where the sample gives none.
-        method: how the bounds were made, in words.
-        n: how many observations (years, runs, trials) stand behind the estimate.
-        events: how many events were seen in them, None where the question has no events.
-        thin: True when a mean rests on fewer than `THIN_EVENTS` events: `text` marks it rough.
-        p_any_high: for a sample of zeros only, the upper bound on the probability that an
-            observation is not zero; None otherwise.
-        period: what one observation is: "year", "run", or `INCIDENT`.
+        estimate: the point estimate, in the unit of the metric.
+        low: the lower bound, or None if the sample gives none.
+        high: the upper bound, or None if the sample gives none.
+        method: a description of how the bounds were computed.
+        n: the number of observations (years, runs or trials).
+        events: the number of events observed, or None if that does not apply.
+        thin: whether a mean is based on fewer than `THIN_EVENTS` events; `text` marks it rough.
+        p_any_high: for a sample of zeros, the upper bound on the probability of a non-zero
+            observation; otherwise None.
+        period: the name of one observation: "year", "run" or `INCIDENT`.
         confidence: the nominal coverage.
-        needed: how many observations would do, where it is known from elsewhere that these are too
-            few: the bounds hold less often than they promise, and no reader is told any number.
+        needed: the required sample size, if this sample is known to be too small. The interval
+            then undercovers, and `text` shows no estimate.
         life_runs: how many consecutive observations share a world, and may be correlated.
     """
 
@@ -78,28 +78,33 @@ class Interval:
         return self.thin and self.needed is None and self.p_any_high is None
 
     @property
-    def says_nothing(self) -> bool:
+    def is_too_wide(self) -> bool:
         """Whether the upper bound of a positive mean is too far above it to be worth printing."""
         is_positive = self.estimate > 0 and self.low is not None and self.low >= 0
         return is_positive and self.high is not None and self.high > _USELESS_FACTOR * self.estimate
 
     @property
-    def more_than_chance(self) -> bool:
-        """Of a difference: whether it lies beyond the sampling error, with 0 outside its bounds."""
-        return self.surely_more or (self.needed is None and self.high is not None and self.high < 0)
+    def is_significant(self) -> bool:
+        """Whether the interval excludes 0."""
+        is_negative = self.needed is None and self.high is not None and self.high < 0
+        return self.is_significantly_positive or is_negative
 
     @property
-    def surely_more(self) -> bool:
-        """Of a difference: whether it lies above 0, beyond the sampling error."""
+    def is_significantly_positive(self) -> bool:
+        """Whether the whole interval lies above 0."""
         return self.needed is None and self.low is not None and self.low > 0
 
+    # Released names.
+    more_than_chance = is_significant
+    surely_more = is_significantly_positive
+
     def scaled(self, factor: float) -> Interval:
-        """The same interval in another unit; ``factor`` is positive."""
+        """Return the interval multiplied by a positive factor."""
         low, high = (None if bound is None else factor * bound for bound in (self.low, self.high))
         return replace(self, estimate=factor * self.estimate, low=low, high=high)
 
     def text(self, number: Formatter = short_number, unit: str = "", *, brief: bool = False) -> str:
-        """The estimate and its interval: ``0.2 s (95 % CI 0.2 to 0.4 s)``.
+        """Format the estimate and its interval: ``0.2 s (95 % CI 0.2 to 0.4 s)``.
 
         A mean of few events reads ``7.5 min (rough, 95 % CI 20 s to 2 h)``, and a sample of zeros
         ``none seen (at most 3 min)``.
@@ -107,7 +112,7 @@ class Interval:
         Args:
             number: formats each number, such as `formatting.format_minutes`.
             unit: follows the estimate, such as ``" a year"``.
-            brief: omit "95 % CI", for a table whose caption says it.
+            brief: omit "95 % CI", for a table whose caption explains the intervals.
         """
         estimate, uncertainty = self.text_parts(number, unit, brief=brief)
         return f"{estimate} ({uncertainty})"
@@ -115,17 +120,17 @@ class Interval:
     def text_parts(
         self, number: Formatter = short_number, unit: str = "", *, brief: bool = False
     ) -> tuple[str, str]:
-        """The two halves of `text`, without the parentheses, for layouts that separate them."""
+        """Return the estimate and the uncertainty of `text` as separate strings."""
         if self.needed is not None:
             return f"too few {self.period}s", f"about {self.needed:,} needed"
         if self.p_any_high is not None:
             return "none seen", self.never_seen(lambda bound: number(bound) + unit)
-        if self.thin and self.says_nothing:
+        if self.thin and self.is_too_wide:
             return number(self.estimate) + unit, "rough"
         return number(self.estimate) + unit, "rough, " * self.thin + self.ci(number, brief=brief)
 
     def ci(self, number: Formatter = short_number, *, brief: bool = False) -> str:
-        """The confidence interval alone: ``95 % CI 0.2 to 0.4 s``."""
+        """Format the confidence interval alone: ``95 % CI 0.2 to 0.4 s``."""
         low = None if self.low is None or math.isinf(self.low) else self.low
         high = None if self.high is None or math.isinf(self.high) else self.high
         if high is None:
@@ -139,7 +144,7 @@ class Interval:
         return bounds if brief else f"{100 * self.confidence:g} % CI {bounds}"
 
     def never_seen(self, number: Formatter = short_number) -> str:
-        """The upper bound of a sample of zeros; empty text for any other sample."""
+        """Format the upper bound of a sample of zeros; return "" for any other sample."""
         if self.p_any_high is None:
             return ""
         # Without these methods, `high` only says that a year has at most a year of downtime.
@@ -153,6 +158,6 @@ class Interval:
 
 
 def require_confidence(confidence: float) -> None:
-    """Raises ValueError unless 0 < confidence < 1 (95 given for 95 % is the usual slip)."""
+    """Raise ValueError unless 0 < confidence < 1; passing 95 for 95 % is a common mistake."""
     if not 0.0 < confidence < 1.0:
         raise ValueError(f"confidence must be between 0 and 1, for example 0.95, not {confidence}")

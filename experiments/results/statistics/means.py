@@ -1,13 +1,12 @@
-"""The mean of observations that are not sums of outages: differences, work done, states of names.
+"""Confidence interval for the mean of observations that are not sums of outages.
 
-A plain t interval is too short on skewed samples, and it misses on the dangerous side: the truth
-lies above it. The interval here inverts Hall's cubic transformation of the t statistic, which takes
-out the skewness and is monotone, so that it always inverts, in closed form and without any random
-numbers (P. Hall, "On the removal of skewness by transformation", J. R. Statist. Soc. B 54 (1992)
-221-228).
+On skewed samples a plain t interval is too short, and it errs on the dangerous side: the true mean
+lies above it. This module inverts Hall's cubic transformation of the t statistic, which removes the
+skewness. The transformation is monotone, so its inverse always exists and has a closed form (P.
+Hall, "On the removal of skewness by transformation", J. R. Statist. Soc. B 54 (1992) 221-228).
 
-Measured share of nominal 95 % intervals that hold the true mean (Poisson outages a year, lognormal
-repair with shape s; 4,000 samples, 2,000 for n = 1000; Monte Carlo error about .005):
+Measured coverage of the nominal 95 % interval (Poisson outages, lognormal repair time with shape s;
+4,000 samples, 2,000 for n = 1000; Monte Carlo error about .005):
 
     outages/yr, s    n = 30               n = 100              n = 1000
                      t    Chen  Hall      t    Chen  Hall      t    Chen  Hall
@@ -19,8 +18,8 @@ repair with shape s; 4,000 samples, 2,000 for n = 1000; Monte Carlo error about 
 
 Johnson's modified t was within .016 of the plain t everywhere. Hall's interval costs up to 2.2
 times the length of the t interval on the worst rows and nothing on the first. It undercovers for
-heavy tails (.89 to .92 with s = 1.94), far more in rare-event studies: downtime and whatever else
-comes in outages goes to `rare_mean`.
+heavy tails (.89 to .92 with s = 1.94), and far more so for rare events: use `rare_mean` for
+downtime and other sums of outages.
 """
 
 from __future__ import annotations
@@ -47,13 +46,12 @@ def mean(
     largest: float | None = None,
     period: str = "year",
 ) -> Interval:
-    """The mean of independent observations, one a year or a run, with Hall's interval.
+    """Estimate the mean of independent observations with Hall's interval.
 
-    A sample of zeros only has low = 0 and `p_any_high` = 1 - (1 - confidence)^(1/n), about 3/n;
-    with `largest` known, high = p_any_high * largest, which bounds the mean because no observation
-    exceeds `largest`. A single observation, or equal
-    observations that are not zero, have no interval (None, None): no spread was seen, which is not
-    the same as none. Where no observation is negative, neither is `low`.
+    For a sample of zeros, low is 0 and `p_any_high` is 1 - (1 - confidence)^(1/n), about 3/n; high
+    is `p_any_high` * `largest`, if that is given. A single observation, or equal non-zero
+    observations, give no bounds, because they do not show the variance. If no observation is
+    negative, neither is `low`.
 
     Args:
         values: shape (n,), n >= 1, in any unit; the bounds are in the same unit.
@@ -61,7 +59,7 @@ def mean(
         events: events (outages) behind the values; by default the number of non-zero values. Fewer
             than `THIN_EVENTS` set `thin`.
         largest: the greatest value that an observation can take, if there is one.
-        period: what one observation is, for the text.
+        period: the name of one observation, for display.
 
     Raises:
         ValueError: for an empty sample, or one with a NaN or infinite value.
@@ -90,12 +88,12 @@ def mean(
 
 
 def finite_sample(values: Sequence[float] | NDArray[np.float64]) -> NDArray[np.float64]:
-    """The values as an array; ValueError if there are none, or some that have no mean."""
+    """Convert values to an array; raises ValueError if it is empty or not finite."""
     sample = np.asarray(values, dtype=np.float64)
     if sample.ndim != 1 or sample.size == 0:
         raise ValueError(f"need at least one value in one dimension, got shape {sample.shape}")
     if not np.isfinite(sample).all():
-        raise ValueError("a mean of NaN or infinite values says nothing; leave failed runs out")
+        raise ValueError("values must not be NaN or infinite; exclude failed runs")
     return sample
 
 
@@ -107,11 +105,11 @@ def never_seen(
     largest: float | None = None,
     period: str = "year",
 ) -> Interval:
-    """The mean of `n` zeros: low 0, and the lesser of the upper bounds that can be given.
+    """Return the interval for the mean of `n` zeros, with the smaller of two upper bounds.
 
-    P(any) <= 1 - (1 - confidence)^(1/n) times `largest`, the greatest possible observation, assumes
-    nothing. The exact Poisson bound of the rate, -ln((1 - confidence) / 2) / n, times `longest`
-    assumes that no outage exceeds `longest` on average.
+    The first, P(any) <= 1 - (1 - confidence)^(1/n) times the `largest` possible observation, needs
+    no assumption. The second, the exact Poisson bound on the rate, -ln((1 - confidence) / 2) / n,
+    times `longest`, assumes that the mean outage is no longer than `longest`.
     """
     p_any_high = 1.0 - (1.0 - confidence) ** (1.0 / n)
     high, bound = None, "no bound on the mean"
@@ -138,7 +136,7 @@ def never_seen(
 def _hall_bounds(
     sample: NDArray[np.float64], confidence: float
 ) -> tuple[float | None, float | None, str]:
-    """(low, high, method); None where the sample has no spread to speak of."""
+    """Return (low, high, method); the bounds are None if the sample has no variance."""
     from scipy.special import stdtrit
 
     n = sample.size
@@ -150,29 +148,30 @@ def _hall_bounds(
     if deviation <= 1e-12 * abs(centre):
         return None, None, "no interval: all observations are equal"
     error = deviation / math.sqrt(n)
-    reach = float(stdtrit(n - 1, (1 + confidence) / 2))
+    t_critical = float(stdtrit(n - 1, (1 + confidence) / 2))
     skewness = _skewness(sample)
-    low = centre - float(inverse_cubic(reach, skewness, n)) * error
-    high = centre - float(inverse_cubic(-reach, skewness, n)) * error
+    low = centre - float(inverse_cubic(t_critical, skewness, n)) * error
+    high = centre - float(inverse_cubic(-t_critical, skewness, n)) * error
     return low, high, "Hall's skewness-corrected t"
 
 
 def _skewness(sample: NDArray[np.float64]) -> float:
-    """The bias-corrected skewness, which takes three observations; 0 of fewer."""
+    """Return the bias-corrected skewness, or 0 for fewer than three observations."""
     n = sample.size
     if n < 3:
         return 0.0
-    off = sample - sample.mean()
-    biased = float((off**3).mean() / (off**2).mean() ** 1.5)
+    deviations = sample - sample.mean()
+    biased = float((deviations**3).mean() / (deviations**2).mean() ** 1.5)
     return biased * math.sqrt(n * (n - 1)) / (n - 2)
 
 
 def inverse_cubic(
     quantile: float, skewness: float | NDArray[np.float64], n: int
 ) -> NDArray[np.float64]:
-    """The t at which Hall's T + a T^2 / 3 + a^2 T^3 / 27 + a / 6 is `quantile`, a = skew / sqrt n.
+    """Solve Hall's T + a T^2 / 3 + a^2 T^3 / 27 + a / 6 = `quantile` for T; a = skew / sqrt n.
 
-    The cubic is ((1 + a T / 3)^3 - 1) / a + a / 6, hence the cube root. Shaped as `skewness`.
+    The cubic equals ((1 + a T / 3)^3 - 1) / a + a / 6, hence the cube root. The result has the
+    shape of `skewness`.
     """
     a = np.asarray(skewness, dtype=np.float64) / math.sqrt(n)
     flat = np.abs(a) < 1e-9

@@ -1,7 +1,7 @@
-"""Percentiles with bounds that assume nothing about the distribution: order statistics.
+"""Distribution-free confidence intervals for percentiles, from order statistics.
 
 The number of observations below the true p-quantile is binomial(n, p), so two ranks of the sorted
-sample hold it with known probability: for the p95 of 1,000 observations, ranks 936 and 964 (H. A.
+sample cover it with known probability: for the p95 of 1,000 observations, ranks 936 and 964 (H. A.
 David and H. N. Nagaraja, "Order Statistics", 3rd edition, section 7.1).
 """
 
@@ -17,17 +17,17 @@ from sengu.experiments.results.statistics.interval import Interval, require_conf
 
 
 def quantile_ranks(n: int, p: float, confidence: float = 0.95) -> tuple[int, int]:
-    """The ranks (1 is the smallest) that hold the p-quantile; 0 or n + 1 where n is too small."""
+    """Return the 1-based ranks that bracket the p-quantile; 0 or n + 1 if n is too small."""
     tail = (1.0 - confidence) / 2
     return _binomial_quantile(tail, n, p), _binomial_quantile(1 - tail, n, p) + 1
 
 
 def _binomial_quantile(share: float, n: int, p: float) -> int:
-    """The least number that a binomial(n, p) count exceeds with a chance of 1 - `share` at most."""
+    """Return the smallest k with P(X <= k) >= `share`, for a binomial(n, p) count X."""
     from scipy.special import bdtr, bdtrik
 
     number = math.ceil(bdtrik(share, n, p))
-    # The inverse is continuous: rounded up, it may be one too many.
+    # The inverse is continuous, so rounding up can overshoot by one.
     return number - 1 if number > 0 and bdtr(number - 1, n, p) >= share else number
 
 
@@ -38,17 +38,17 @@ def quantile(
     *,
     period: str = "year",
 ) -> Interval:
-    """The p-quantile of independent observations: the ceil(n p)-th smallest, and its bounds.
+    """Estimate the p-quantile of independent observations as the ceil(n p)-th smallest.
 
-    A side whose rank lies outside the sample is None, and `method` says so: a p99 needs about 370
-    observations before it has an upper bound at all. Equal bounds are possible and meant: if 80 %
-    of the years are without downtime, the median year is, and that is certain.
+    A bound whose rank lies outside the sample is None, and `method` says so: a p99 needs about 370
+    observations to have an upper bound. The bounds can be equal: if 80 % of the years have no
+    downtime, the median is 0 with near certainty.
 
     Args:
         values: shape (n,), n >= 1.
         p: 0 < p < 1.
         confidence: two-sided; the coverage is at least this.
-        period: what one observation is, for the text.
+        period: the name of one observation, for display.
 
     Raises:
         ValueError: for an empty sample, NaN, or p outside (0, 1).
@@ -58,7 +58,7 @@ def quantile(
     if sample.ndim != 1 or sample.size == 0:
         raise ValueError(f"need at least one value in one dimension, got shape {sample.shape}")
     if np.isnan(sample).any():
-        raise ValueError("a quantile of NaN says nothing; leave failed runs out")
+        raise ValueError("values must not be NaN; exclude failed runs")
     if not 0.0 < p < 1.0:
         raise ValueError(f"p must be between 0 and 1, for example 0.95, not {p}")
     n = int(sample.size)

@@ -1,4 +1,4 @@
-"""Counts: how often a year, and with what probability.
+"""Confidence intervals for event rates and probabilities.
 
 Exact methods throughout, because the interesting counts are 0, 1 and 3: F. Garwood, "Fiducial
 limits for the Poisson distribution", Biometrika 28 (1936) 437-442; C. J. Clopper and E. S. Pearson,
@@ -19,14 +19,14 @@ P_OVERDISPERSED = 0.05
 
 
 def poisson_rate(count: int, exposure: float, confidence: float = 0.95) -> Interval:
-    """Events per unit of exposure, with the exact (Garwood) Poisson interval.
+    """Estimate events per unit of exposure, with the exact (Garwood) Poisson interval.
 
     Bounds are the quantiles a/2 of gamma(k) and 1 - a/2 of gamma(k + 1), divided by the exposure.
     It assumes independent events; for counts that come in bursts use `count_rate`.
 
     Args:
         count: events seen.
-        exposure: what they were seen in, for example years; the estimate is per this unit.
+        exposure: the observation time, for example in years; the estimate is per this unit.
         confidence: two-sided nominal coverage.
 
     Raises:
@@ -54,7 +54,7 @@ def poisson_rate(count: int, exposure: float, confidence: float = 0.95) -> Inter
 
 
 def proportion(successes: int, n: int, confidence: float = 0.95) -> Interval:
-    """The probability behind `successes` of `n` independent trials: never too sure (exact).
+    """Estimate a probability from `n` independent trials, with the Clopper-Pearson interval.
 
     Raises:
         ValueError: unless 0 <= successes <= n and n >= 1.
@@ -81,12 +81,12 @@ def count_rate(
     years: Sequence[float] | np.ndarray[tuple[int], np.dtype[np.float64]],
     confidence: float = 0.95,
 ) -> Interval:
-    """Events per year from the counts of many runs, Poisson if they are, wider if they are not.
+    """Estimate events per year from the counts of many runs, allowing for overdispersion.
 
-    Failovers flap: one incident may bring five. The exact Poisson interval would then be too
-    short, so the counts are put to the index-of-dispersion test (Fisher: sum (k - m)^2 / m against
-    chi2 with n - 1 degrees of freedom, rejected at `P_OVERDISPERSED`) and, where they are more
-    scattered than Poisson, the skewness-aware `mean` over runs is used instead.
+    Failovers flap: one incident may cause five, and the exact Poisson interval is then too short.
+    If Fisher's index-of-dispersion test (sum (k - m)^2 / m against chi2 with n - 1 degrees of
+    freedom) rejects the Poisson model at `P_OVERDISPERSED`, the skewness-corrected `mean` over runs
+    is used instead.
 
     Args:
         counts: shape (n,), events of each run.
@@ -98,17 +98,17 @@ def count_rate(
     """
     from scipy.special import chdtrc
 
-    seen = np.asarray(counts, dtype=np.int64)
+    observed = np.asarray(counts, dtype=np.int64)
     lengths = np.asarray(years, dtype=np.float64)
-    if seen.size == 0 or seen.shape != lengths.shape:
-        raise ValueError(f"need as many counts as years, got {seen.shape} and {lengths.shape}")
-    total = int(seen.sum())
-    exact = replace(poisson_rate(total, float(lengths.sum()), confidence), n=int(seen.size))
-    if total == 0 or seen.size < 2:
+    if observed.size == 0 or observed.shape != lengths.shape:
+        raise ValueError(f"need as many counts as years, got {observed.shape} and {lengths.shape}")
+    total = int(observed.sum())
+    exact = replace(poisson_rate(total, float(lengths.sum()), confidence), n=int(observed.size))
+    if total == 0 or observed.size < 2:
         return exact
     expected = exact.estimate * lengths
-    scatter = float(np.sum((seen - expected) ** 2 / expected))
-    if float(chdtrc(seen.size - 1, scatter)) >= P_OVERDISPERSED:
+    dispersion = float(np.sum((observed - expected) ** 2 / expected))
+    if float(chdtrc(observed.size - 1, dispersion)) >= P_OVERDISPERSED:
         return exact
-    spread = mean(seen / lengths, confidence, events=total)
-    return replace(spread, method=f"{spread.method}; counts more scattered than Poisson")
+    interval = mean(observed / lengths, confidence, events=total)
+    return replace(interval, method=f"{interval.method}; counts more scattered than Poisson")

@@ -1,22 +1,21 @@
 """Sequential stopping rule: end a study when its confidence interval is narrow enough.
 
-The rule is that of A. M. Law, "Simulation Modeling and Analysis", section 9.4.1, for a relative
-error g: look at sample sizes that were fixed beforehand, and stop at the first at which the
-interval reaches no further from the estimate, on either side, than g' = g / (1 + g) of it. If it
-holds the truth, the estimate is then within g of the truth. Sizes grow by `GROWTH`, from 100
-observations on, and fewer than `LEAST_EVENTS` events never stop a study.
+The rule for a relative error g follows A. M. Law, "Simulation Modeling and Analysis", section
+9.4.1: check at predetermined sample sizes, and stop when both half-widths are at most
+g' = g / (1 + g) of the estimate. If the interval covers the true value, the relative error is then
+at most g. Sizes start at 100 and grow by `GROWTH`; stopping needs at least `LEAST_EVENTS` events.
 
-Stopping as soon as an interval looks narrow could make it too optimistic: a sample that happens to
-have only short outages looks precise, and lies low. That effect is small, so nothing corrects for
-it. The rule asks how wide the interval is and not where it lies, so it stops near a sample size
-that the distribution decides (Y. S. Chow and H. Robbins, "On the asymptotic theory of fixed-width
-sequential confidence intervals for the mean", Ann. Math. Statist. 36 (1965) 457-462). What is left
-is covered by the room that the interval has for an outage not yet seen (`compound_poisson.py`).
+Stopping at the first narrow interval could bias the result: a sample with only short outages looks
+precise, and is too low. The effect is small and is not corrected. The rule tests the interval's
+width, not its position, so it stops near a size that the distribution determines (Y. S. Chow and H.
+Robbins, "On the asymptotic theory of fixed-width sequential confidence intervals for the mean",
+Ann. Math. Statist. 36 (1965) 457-462). The allowance for an unseen outage (`compound_poisson.py`)
+covers the remainder.
 
 Measured at the stop, for exponential outages and lognormal ones with log-sd s (`python -m
 tests.validation.coverage.stopping`, 2,000 studies a row, error .005):
 
-    a year  distribution           error  studies   holds  within     years      least
+    a year  distribution   error  studies  covers  within     years      least
          6  exponential    50 %    2,000   0.978   1.000       100         12
          6  exponential    10 %    2,000   0.964   0.993       283        155
          6  s = 1.4        50 %    2,000   0.984   1.000       142         41
@@ -28,11 +27,11 @@ tests.validation.coverage.stopping`, 2,000 studies a row, error .005):
       0.02  s = 1.94       50 %    1,789   0.970   1.000   144,816     74,514
       0.02  s = 1.94       10 %      133   0.970   0.992 2,317,048  1,001,794
 
-The years are the median at the stop; `least` is what it takes if all is known but the mean. The
-lowest of all 28 rows, of 36 studies, holds .944.
+`years` is the median at the stop, and `least` the size needed if only the mean were unknown. The
+lowest coverage of all 28 rows is .944, in a row of 36 studies.
 
-Halving the error at each look from the first that could stop (Bonferroni) holds .99 to 1.00 and
-costs 2 to 4 times the years. Sizes that double hold the same, and overshoot more.
+Halving the error rate at each check that could stop (Bonferroni) gives a coverage of .99 to 1.00,
+but needs 2 to 4 times the years. Doubling the sizes gives the same coverage with more overshoot.
 """
 
 from __future__ import annotations
@@ -44,17 +43,17 @@ from typing import Final
 from sengu.experiments.results.statistics.interval import THIN_EVENTS, Interval
 
 FIRST_LOOK: Final = 100
-"""The fewest observations: 10 in the source, and more because years are skewed."""
+"""The first sample size. Law uses 10; annual downtime is skewed and needs more."""
 
 GROWTH: Final = math.sqrt(2.0)
-"""Assumed: sizes double every second look, so a study does at most 1.4 times what it must."""
+"""Chosen: the size doubles every second check, so a study overshoots by at most 1.4 times."""
 
 LEAST_EVENTS: Final = THIN_EVENTS
-"""With fewer events than these, no mean is printed."""
+"""The minimum number of events for a mean that is not rough."""
 
 
 def look_sizes(first: int, last: int, growth: float = GROWTH) -> Iterator[int]:
-    """The numbers of observations to look at: ``first``, growing, and in the end ``last``."""
+    """Yield the sample sizes of the interim checks, from ``first`` up to and including ``last``."""
     number = 0
     while (size := math.ceil(first * growth**number - 1e-9)) < last:
         yield size
@@ -70,7 +69,7 @@ def bound_share(error_share: float) -> float:
 def reach_share(interval: Interval) -> float:
     """Return an interval's half-width relative to its estimate; inf if it is uninformative.
 
-    It says nothing if a bound is missing, if nothing was seen, or too few events for a mean.
+    It is uninformative if a bound is missing, or if there are too few events for a mean.
     """
     low, high, centre = interval.low, interval.high, interval.estimate
     if low is None or high is None or centre == 0:

@@ -1,27 +1,26 @@
-"""A mean of a year with all that is not known: how often things fail, and what few years can tell.
+"""Intervals that combine sampling error with the uncertainty of the failure rates.
 
-Years are simulated as if the rates of a profile were true. Many are counts of a few events, or
-guesses. The mean of a design is close to a sum over causes, rate x harm of a fault. So other rates
-need no other years: what each cause has added is taken as many times as it may strike more often.
+The simulation treats a profile's rates as exact, but many are based on a few events or on guesses.
+A design's mean is approximately a sum over causes of rate x harm per fault. Other rates therefore
+need no new simulation: each cause's contribution is multiplied by the ratio of the rates.
 
     counted, k events in T years    true rate ~ Gamma(k + 1/2, 1 / T), from Jeffreys' prior
     a mean with its range           lognormal, with 95 % between the ends
 
-Bounds are quantiles of `DRAWS` such sums. A cause has the same draws wherever it is asked for, so
-that two designs are compared under one truth. If all rates are certain, the bounds are those of the
-years.
+The bounds are quantiles of `DRAWS` such sums. A cause always gets the same draws, so two designs
+are compared under the same rates. If all rates are exact, only the sampling error remains.
 
-Share of 1,000 nominal 95 % ranges that hold the truth, if rates come from records of so many years
-(`tests/validation/coverage/unknown_rates.py`; Monte Carlo error .007). "certain": the downtime with
-the rates of the record taken for true:
+Coverage of 1,000 nominal 95 % intervals, by the length of the record that the rates come from
+(`tests/validation/coverage/unknown_rates.py`; Monte Carlo error .007). "certain" is the downtime
+interval that treats the recorded rates as exact:
 
                 rate   downtime   difference of two designs   certain
     1 year      .978   .955       .953                        .043
     3 years     .950   .976       .973                        .748
     10 years    .960   .959       .931                        .762
 
-Two faults that must meet come as often as the product of their rates, and only the first of them is
-scaled here: docs/profiles.md tells how far that leads.
+The rate of a double fault is the product of two rates, but only the first is scaled here. See
+docs/profiles.md for the size of that error.
 """
 
 from __future__ import annotations
@@ -41,20 +40,21 @@ from sengu.sim.streams import Streams
 
 Floats = NDArray[np.float64]
 Parts = Mapping[str, Interval]
-"""What each cause has added to a mean."""
+"""Each cause's contribution to a mean."""
 
 DRAWS: Final = 4001
 
-_LEAST_SHARE: Final = 1e-4
-"""Of a mean: a lower bound of 0 is taken for this, as a lognormal distribution has none."""
+_MIN_LOW_SHARE: Final = 1e-4
+"""The minimum lower bound, as a share of the mean; a lognormal distribution excludes 0."""
 
 
 @dataclass(frozen=True)
 class Unmet:
-    """A cause that the years may not have met often enough.
+    """A cause that the simulated years may have undersampled.
 
-    ``most_per_year``: what it would add to a mean if each strike did the greatest harm;
-    ``strikes``: how many the years had, on average.
+    Attributes:
+        most_per_year: its contribution to the mean if every fault did the maximum harm.
+        strikes: the expected number of its faults in the simulated years.
     """
 
     cause: str
@@ -66,37 +66,42 @@ class Unmet:
 class Unknown:
     """The uncertainty of the failure rates behind a design's years under a profile.
 
-    ``rates``: by cause, the distributions that say how surely their mean is known.
+    ``rates`` maps causes to distributions that specify the uncertainty of their mean.
     """
 
     rates: dict[str, Distribution]
     unmet: tuple[Unmet, ...] = ()
 
     def times(self, cause: str) -> Floats | float:
-        """Draws of how many times as often a cause may strike as the profile says."""
-        law = self.rates.get(cause)
-        return 1.0 if law is None else _times_at(law, _shares(f"rate of {cause}"))
+        """Return draws of the ratio of a cause's true rate to its rate in the profile."""
+        distribution = self.rates.get(cause)
+        return (
+            1.0
+            if distribution is None
+            else _rate_ratio_quantiles(distribution, _stratified_uniforms(f"rate of {cause}"))
+        )
 
 
-def says_how_sure(law: Distribution | None) -> bool:
-    """Whether a distribution says how surely its mean is known."""
-    return isinstance(law, (Counted, Ranged))
+def says_how_sure(distribution: Distribution | None) -> bool:
+    """Return whether a distribution specifies the uncertainty of its mean."""
+    return isinstance(distribution, (Counted, Ranged))
 
 
-def rate_bounds(law: Distribution, confidence: float = 0.95) -> tuple[float, float]:
-    """How often a year it may strike, at least and at most."""
+def rate_bounds(distribution: Distribution, confidence: float = 0.95) -> tuple[float, float]:
+    """Return the confidence bounds of a fault's rate per year."""
     tail = (1 - confidence) / 2
-    low, high = _times_at(law, np.array([tail, 1 - tail])) * YEAR_S / law.mean_s
+    low, high = (
+        _rate_ratio_quantiles(distribution, np.array([tail, 1 - tail]))
+        * YEAR_S
+        / distribution.mean_s
+    )
     return float(low), float(high)
 
 
 def with_unknown_rates(mean: Interval, parts: Parts, unknown: Unknown) -> Interval:
-    """The mean of some years, with bounds that hold also what is not known of the rates.
-
-    They are as sure as those that the mean has.
-    """
-    drawn = _sampled(mean, "the mean") * _average(parts, unknown)
-    return _between(mean, drawn, drawn + _missed(unknown))
+    """Widen the interval of a mean to include rate uncertainty, at the same confidence level."""
+    draws = _sample_mean(mean, "the mean") * _sample_rate_ratio(parts, unknown)
+    return _with_quantile_bounds(mean, draws, draws + _sample_missed_harm(unknown))
 
 
 def difference_with_unknown_rates(
@@ -104,26 +109,29 @@ def difference_with_unknown_rates(
     parts: tuple[Parts, Parts],
     unknown: tuple[Unknown, Unknown],
 ) -> Interval:
-    """The same of a difference of two means under the same rates; the second is subtracted."""
+    """Like `with_unknown_rates`, for the first mean minus the second under shared rates."""
     more, less = parts
-    moved, gaps, whole, known = np.zeros(DRAWS), np.zeros(DRAWS), 0.0, 0.0
+    rescaled, gaps, total_gap, explained = np.zeros(DRAWS), np.zeros(DRAWS), 0.0, 0.0
     for cause in {**more, **less}:
-        apart = sum(
-            sign * one[cause].estimate for sign, one in ((1, more), (-1, less)) if cause in one
+        gap = sum(
+            sign * by_cause[cause].estimate
+            for sign, by_cause in ((1, more), (-1, less))
+            if cause in by_cause
         )
-        known += apart
-        moved += apart * unknown[0].times(cause)
-        gaps += abs(apart) * unknown[0].times(cause)
-        whole += abs(apart)
-    # What the years leave open grows with what is more frequent, and so does what single incidents
-    # have found beyond them.
-    average = gaps / whole if whole else 1.0
-    drawn = moved + average * (difference.estimate - known + _scattered(difference))
-    return _between(difference, drawn - _missed(unknown[1]), drawn + _missed(unknown[0]))
+        explained += gap
+        rescaled += gap * unknown[0].times(cause)
+        gaps += abs(gap) * unknown[0].times(cause)
+        total_gap += abs(gap)
+    # The sampling error, and any part that only incident mode found, scale with the average rate.
+    average = gaps / total_gap if total_gap else 1.0
+    draws = rescaled + average * (difference.estimate - explained + _sample_error(difference))
+    return _with_quantile_bounds(
+        difference, draws - _sample_missed_harm(unknown[1]), draws + _sample_missed_harm(unknown[0])
+    )
 
 
 def least_known(parts: Parts, unknown: Unknown) -> str:
-    """The cause whose unknown rate makes the range of a mean widest; empty text if none does."""
+    """Return the cause whose rate uncertainty widens the interval most, or "" if none does."""
     widths = {
         cause: parts[cause].estimate
         * float(np.ptp(np.quantile(unknown.times(cause), (0.025, 0.975))))
@@ -133,86 +141,93 @@ def least_known(parts: Parts, unknown: Unknown) -> str:
     return max(widths, key=lambda cause: widths[cause], default="")
 
 
-def _between(found: Interval, lows: Floats, highs: Floats) -> Interval:
-    """The estimate with its new bounds."""
-    tail = (1 - found.confidence) / 2
+def _with_quantile_bounds(interval: Interval, lows: Floats, highs: Floats) -> Interval:
+    """Return the interval with its bounds replaced by quantiles of the draws."""
+    tail = (1 - interval.confidence) / 2
     return replace(
-        found,
-        low=min(float(np.quantile(lows, tail)), found.estimate),
-        high=max(float(np.quantile(highs, 1 - tail)), found.estimate),
-        method=f"{found.method}; {UNKNOWN_RATES}",
+        interval,
+        low=min(float(np.quantile(lows, tail)), interval.estimate),
+        high=max(float(np.quantile(highs, 1 - tail)), interval.estimate),
+        method=f"{interval.method}; {UNKNOWN_RATES}",
         needed=None,
     )
 
 
-def _times_at(law: Distribution, shares: Floats) -> Floats:
-    """Quantiles of the true rate over the one that the distribution has."""
+def _rate_ratio_quantiles(distribution: Distribution, shares: Floats) -> Floats:
+    """Return quantiles of the ratio of the true rate to the distribution's nominal rate."""
     from scipy.special import gammaincinv
 
-    if isinstance(law, Counted):
-        rates = gammaincinv(law.events + 0.5, shares) / (law.years * YEAR_S)
-    elif isinstance(law, Ranged):
-        middle, reach = np.log(law.low_s * law.high_s) / 2, np.log(law.high_s / law.low_s) / 2
-        rates = np.exp(reach * _steps(shares) - middle)
+    if isinstance(distribution, Counted):
+        rates = gammaincinv(distribution.events + 0.5, shares) / (distribution.years * YEAR_S)
+    elif isinstance(distribution, Ranged):
+        middle, half_width = (
+            np.log(distribution.low_s * distribution.high_s) / 2,
+            np.log(distribution.high_s / distribution.low_s) / 2,
+        )
+        rates = np.exp(half_width * _normal_quantiles(shares) - middle)
     else:
-        raise TypeError(f"{law} has no uncertainty for its mean")
-    return np.asarray(rates * law.mean_s, dtype=np.float64)
+        raise TypeError(f"{distribution} has no uncertainty for its mean")
+    return np.asarray(rates * distribution.mean_s, dtype=np.float64)
 
 
-def _steps(shares: Floats, confidence: float = 0.95) -> Floats:
-    """Quantiles of the normal law whose middle part of that probability is from -1 to 1."""
+def _normal_quantiles(shares: Floats, confidence: float = 0.95) -> Floats:
+    """Return normal quantiles, scaled so that [-1, 1] has probability ``confidence``."""
     from scipy.special import ndtri
 
     return np.asarray(ndtri(shares) / ndtri((1 + confidence) / 2), dtype=np.float64)
 
 
 @lru_cache(maxsize=256)
-def _shares(name: str) -> Floats:
-    """`DRAWS` shares, evenly spread, in an order that the name decides."""
+def _stratified_uniforms(name: str) -> Floats:
+    """Return `DRAWS` evenly spaced probabilities, shuffled deterministically by name."""
     stream = Streams(0, 0).stream("unknown rates", name)
     order = np.argsort([stream.uniform() for _ in range(DRAWS)])
     return np.asarray((order + 0.5) / DRAWS, dtype=np.float64)
 
 
-def _average(parts: Parts, unknown: Unknown) -> Floats:
-    """Sample the factor on the total of all causes, given what the years show of each."""
-    added, whole = np.zeros(DRAWS), np.zeros(DRAWS)
+def _sample_rate_ratio(parts: Parts, unknown: Unknown) -> Floats:
+    """Sample the average rate ratio, weighted by each cause's contribution."""
+    rescaled, total = np.zeros(DRAWS), np.zeros(DRAWS)
     for cause, part in parts.items():
         if part.estimate:
-            drawn = _sampled(part, cause)
-            added += drawn * unknown.times(cause)
-            whole += drawn
-    return np.divide(added, whole, out=np.ones(DRAWS), where=whole > 0)
+            draws = _sample_mean(part, cause)
+            rescaled += draws * unknown.times(cause)
+            total += draws
+    return np.divide(rescaled, total, out=np.ones(DRAWS), where=total > 0)
 
 
-def _sampled(mean: Interval, name: str) -> Floats:
+def _sample_mean(mean: Interval, name: str) -> Floats:
     """Sample the true mean, so that its confidence bounds are the sample's quantiles."""
-    shares = _shares(f"years of {name}")
+    shares = _stratified_uniforms(f"years of {name}")
     if not mean.estimate:
-        # Never seen: the more, the less likely.
+        # No events were observed, so use an exponential distribution.
         tail = (1 - mean.confidence) / 2
         return np.asarray(np.log1p(-shares) / np.log(tail) * (mean.high or 0.0))
-    low = max(mean.low or 0.0, _LEAST_SHARE * mean.estimate)
+    low = max(mean.low or 0.0, _MIN_LOW_SHARE * mean.estimate)
     high = mean.estimate if mean.high is None else mean.high
-    reach = np.where(shares < 0.5, np.log(mean.estimate / low), np.log(high / mean.estimate))
-    drawn = mean.estimate * np.exp(reach * _steps(shares, mean.confidence))
-    return np.asarray(drawn, dtype=np.float64)
+    half_width = np.where(shares < 0.5, np.log(mean.estimate / low), np.log(high / mean.estimate))
+    draws = mean.estimate * np.exp(half_width * _normal_quantiles(shares, mean.confidence))
+    return np.asarray(draws, dtype=np.float64)
 
 
-def _scattered(difference: Interval) -> Floats:
-    """Draws of how far the true difference, which may have any sign, is from its estimate."""
-    shares, centre = _shares("years of the difference"), difference.estimate
+def _sample_error(difference: Interval) -> Floats:
+    """Sample the error of an estimated difference."""
+    shares, centre = _stratified_uniforms("years of the difference"), difference.estimate
     low, high = (centre if bound is None else bound for bound in (difference.low, difference.high))
-    reach = np.where(shares < 0.5, centre - low, high - centre)
-    return np.asarray(reach * _steps(shares, difference.confidence), dtype=np.float64)
+    half_width = np.where(shares < 0.5, centre - low, high - centre)
+    return np.asarray(
+        half_width * _normal_quantiles(shares, difference.confidence), dtype=np.float64
+    )
 
 
-def _missed(unknown: Unknown) -> Floats:
-    """Draws of what the years may have missed: which share of the strikes does all the harm."""
+def _sample_missed_harm(unknown: Unknown) -> Floats:
+    """Sample the harm that undersampled causes may add, from the share of faults that do it."""
     from scipy.special import betaincinv
 
     missed = np.zeros(DRAWS)
-    for one in unknown.unmet:
-        share = betaincinv(0.5, one.strikes + 0.5, _shares(f"strikes of {one.cause}"))
-        missed += one.most_per_year * share * unknown.times(one.cause)
+    for rare in unknown.unmet:
+        share = betaincinv(
+            0.5, rare.strikes + 0.5, _stratified_uniforms(f"strikes of {rare.cause}")
+        )
+        missed += rare.most_per_year * share * unknown.times(rare.cause)
     return missed

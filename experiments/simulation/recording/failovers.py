@@ -1,8 +1,9 @@
-"""Counts failovers against the truth, which only a simulator knows.
+"""Classify and count failovers, using the ground truth that only a simulator has.
 
-*True*: the master could not serve when it was replaced. *False*: it could. *Missed*: no server
-accepted writes for so long that a failover should have come, and none did. *Needless*: without any
-failover the master would have been back soon, whether it could serve meanwhile or not.
+- *True*: the master could not serve when it was replaced.
+- *False*: the master could still serve.
+- *Missed*: no server accepted writes for longer than a failover should take.
+- *Needless*: the master would soon have recovered without a failover.
 """
 
 from __future__ import annotations
@@ -31,27 +32,27 @@ SILENCES: Final = (
     *("hang", "slow", "disk-stall", "isolate", "cut", "loss", "delay", "starve", "detour"),
     *("partition", "flap"),
 )
-"""The kinds of fault after which everything goes on as before: nothing has died."""
+"""The transient kinds of fault: no process dies, and the system resumes afterwards."""
 
 SHORT_NS: Final = from_seconds(120)
-"""Chosen: a failover was needless if it followed a silence that was over within this time."""
+"""Chosen: a failover was needless if it followed a transient fault no longer than this."""
 
-Heard: TypeAlias = Callable[[Store, Server | None], object]
-"""``heard(store, served)``: of each failover, with the old master if it could serve."""
+FailoverCallback: TypeAlias = Callable[[Store, Server | None], object]
+"""Called for each failover with the store, and the old master if it could still serve."""
 
 
 class FailoverCounter:
     """Counts promotions as true or false, and failures without one as missed, over all stores."""
 
-    def __init__(self, world: World, heard: Heard) -> None:
+    def __init__(self, world: World, on_failover: FailoverCallback) -> None:
         self.silences = Silences(world)
 
-        def hear(store: Store, served: Server | None) -> None:
+        def notify(store: Store, old_master: Server | None) -> None:
             self.silences.failover()
-            heard(store, served)
+            on_failover(store, old_master)
 
-        self._of = [
-            _StoreFailovers(world.kernel, manager, world.runbooks[name], hear)
+        self._counters = [
+            _StoreFailovers(world.kernel, manager, world.runbooks[name], notify)
             for name, manager in sorted(world.managers.items())
         ]
 
@@ -63,73 +64,77 @@ class FailoverCounter:
     @property
     def true(self) -> int:
         """Failovers of a master that could not serve."""
-        return sum(one.true for one in self._of)
+        return sum(counter.true for counter in self._counters)
 
     @property
     def false(self) -> int:
         """Failovers of a master that could serve."""
-        return sum(one.false for one in self._of)
+        return sum(counter.false for counter in self._counters)
 
     @property
     def missed(self) -> int:
-        """Failures that no failover answered."""
-        return sum(one.missed for one in self._of)
+        """Failures that did not lead to a failover in time."""
+        return sum(counter.missed for counter in self._counters)
 
 
 class Silences:
-    """Charges each failover to the latest fault, and counts those that it did not need.
+    """Counter of needless failovers; each failover is attributed to the latest fault.
 
-    How long a fault lasts is known when it ends, and then counts for the failovers before, too.
+    A fault's duration is known only when it ends, so its failovers are classified then.
     """
 
     def __init__(self, world: World) -> None:
         self.needless = 0
         self._latest, self._was_short = 0, False
-        self._since = dict[int, int]()
-        """Failovers by the number of the fault that they follow, while it stands."""
+        self._pending = dict[int, int]()
+        """Failover counts by the number of the active fault that they follow."""
         self._kernel = world.kernel
-        world.board.listen(self._fault)
+        world.board.listen(self._on_fault)
 
-    def _fault(self, fault: Fault, began: bool) -> None:
+    def _on_fault(self, fault: Fault, began: bool) -> None:
         if began:
             self._latest, self._was_short = fault.number, False
-            self._since[fault.number] = 0
+            self._pending[fault.number] = 0
             return
         is_short = fault.kind in SILENCES and self._kernel.now - fault.start_ns <= SHORT_NS
-        failovers = self._since.pop(fault.number, 0)
+        failovers = self._pending.pop(fault.number, 0)
         self.needless += failovers * is_short
         if fault.number == self._latest:
             self._was_short = is_short
 
     def failover(self) -> None:
-        """Hear of one."""
-        if self._latest in self._since:
-            self._since[self._latest] += 1
+        """Record a failover."""
+        if self._latest in self._pending:
+            self._pending[self._latest] += 1
         else:
             self.needless += self._was_short
 
 
 class _StoreFailovers:
-    """The failovers of one store; a planned swap is none."""
+    """The failover counts of one store, excluding planned switchovers."""
 
-    def __init__(self, kernel: Kernel, manager: Manager, runbook: Runbook, heard: Heard) -> None:
+    def __init__(
+        self, kernel: Kernel, manager: Manager, runbook: Runbook, on_failover: FailoverCallback
+    ) -> None:
         self.store = store = manager.store
-        self.heard = heard
+        self.on_failover = on_failover
         self.runbook = runbook
         self.true = self.false = self.missed = 0
         self.kernel = kernel
         self._limit_ns = _GRACE_NS + manager.detection_ns
         path = f"meter/{store.name}"
-        self._patience = Alarm(kernel, f"{path}/missed")
-        store.on_role_change(self._role_changed)
+        self._deadline = Alarm(kernel, f"{path}/missed")
+        store.on_role_change(self._on_role_change)
         self._masters = store.masters
-        Watch(kernel, f"{path}/nobody", self._unserved, self._nobody, initial=False)
-        Watch(kernel, f"{path}/too-long", lambda: self._patience.due, self._too_long, initial=False)
+        Watch(kernel, f"{path}/nobody", self._is_unserved, self._on_unserved, initial=False)
+        Watch(
+            kernel, f"{path}/too-long", lambda: self._deadline.due, self._on_deadline, initial=False
+        )
 
-    def _unserved(self) -> bool:
+    def _is_unserved(self) -> bool:
         return not self.store.accepting and not self.runbook.planned
 
-    def _role_changed(self) -> None:
+    def _on_role_change(self) -> None:
         before, self._masters = self._masters, self.store.masters
         if self.runbook.planned:
             return
@@ -142,14 +147,14 @@ class _StoreFailovers:
                 self.false += 1
             else:
                 self.true += 1
-            self.heard(self.store, served)
+            self.on_failover(self.store, served)
 
-    def _nobody(self, nobody: bool) -> None:
-        if nobody:
-            self._patience.arm(self.kernel.now + self._limit_ns)
+    def _on_unserved(self, is_unserved: bool) -> None:
+        if is_unserved:
+            self._deadline.arm(self.kernel.now + self._limit_ns)
         else:
-            self._patience.disarm()
+            self._deadline.disarm()
 
-    def _too_long(self, too_long: bool) -> None:
+    def _on_deadline(self, too_long: bool) -> None:
         if too_long:
             self.missed += 1

@@ -6,11 +6,11 @@ import gc
 from typing import Final
 
 _OBJECTS_OF_MANY_RUNS: Final = 1_000_000
-"""So many new objects before Python collects garbage by itself; a world has some ten thousand."""
+"""The allocation threshold for automatic collection; a world has tens of thousands of objects."""
 
 
 def freeze_modules() -> None:
-    """Keep what has been imported out of every further garbage collection of this process.
+    """Exclude all existing objects, mainly imported modules, from future garbage collections.
 
     A run makes and drops a hundred thousand objects, and each full collection would examine the
     modules again: measured 4 to 18 % of a year's CPU.
@@ -20,9 +20,9 @@ def freeze_modules() -> None:
 
 
 def collect_between_runs() -> None:
-    """From now on collect garbage after each run of this process, and not in the middle of one.
+    """Collect garbage only between runs from now on.
 
-    During a run there is next to nothing to collect: measured 6 % of a year's CPU.
+    A run creates almost no garbage until it ends; collecting during it cost 6 % of the CPU time.
     """
     gc.set_threshold(_OBJECTS_OF_MANY_RUNS, *gc.get_threshold()[1:])
 
@@ -40,9 +40,9 @@ def collect_after_run() -> None:
 
 
 def collect_after_trial() -> None:
-    """Free what has come since the last collection, and leave worlds alone that are kept.
+    """Collect only the youngest generation, which spares the worlds that are reused.
 
-    Does nothing before :func:`collect_between_runs`, as above.
+    Does nothing before :func:`collect_between_runs`.
     """
     if gc.get_threshold()[0] == _OBJECTS_OF_MANY_RUNS:
         gc.collect(0)

@@ -1,4 +1,4 @@
-"""Follows a run and keeps what its tables will say: seconds by class and stage, incidents."""
+"""Record a run for its tables: time by class and stage, and incidents."""
 
 from __future__ import annotations
 
@@ -25,13 +25,13 @@ from sengu.sim.watch import Watch
 
 @dataclass
 class Incident:
-    """From the first fault out of the nominal state until the world is nominal again."""
+    """The period from a fault in the nominal state until that state is restored."""
 
     start_ns: int
     cause: str
     target: str
     writes_lost_before: float
-    lost_before_of: dict[str, float]
+    lost_before_by_store: dict[str, float]
     true_before: int
     false_before: int
     end_ns: int = 0
@@ -60,7 +60,7 @@ class FaultCount(Entity):
 class RecoveryDebt(Entity):
     """Meter of the time in which a design serves again but lacks its redundancy.
 
-    ``owed``: the last outage is over, and no second has been good since.
+    ``owed`` is true from the end of an outage until the class is good again.
     """
 
     owed: bool = state(False)
@@ -69,8 +69,8 @@ class RecoveryDebt(Entity):
     def __init__(self, kernel: Kernel) -> None:
         super().__init__(kernel, "meter/recovery-debt")
 
-    def turn(self, second: SecondClass) -> None:
-        """Hear of the class of the second that begins."""
+    def update(self, second: SecondClass) -> None:
+        """Update the meter for a new service class."""
         if second in ("down", "split-brain"):
             self.outage_seen, self.owed = True, False
         elif second == "good":
@@ -88,20 +88,22 @@ class BackendLoad(NamedTuple):
     takeover: StateMeter[float]
 
 
-def _is_double(store: Store) -> bool:
+def _has_two_masters(store: Store) -> bool:
     return len(store.accepting) >= 2
 
 
 def backend_loads(world: World) -> tuple[BackendLoad, ...]:
     """Return meters for every instance that others call."""
-    return tuple(_metered(world, one) for one in world.instances if one.callers)
+    return tuple(
+        _meter_backend(world, instance) for instance in world.instances if instance.callers
+    )
 
 
-def _metered(world: World, backend: Application) -> BackendLoad:
+def _meter_backend(world: World, backend: Application) -> BackendLoad:
     path = f"meter/{backend.process.path}"
 
-    def meter(what: str, read: Callable[[Application], float]) -> Integral:
-        return Integral(world.kernel, f"{path}/{what}", partial(read, backend))
+    def meter(name: str, read: Callable[[Application], float]) -> Integral:
+        return Integral(world.kernel, f"{path}/{name}", partial(read, backend))
 
     def takeover_per_s() -> float:
         peers = world.service.applications[backend.name]
@@ -109,14 +111,14 @@ def _metered(world: World, backend: Application) -> BackendLoad:
 
     return BackendLoad(
         backend,
-        meter("requests", lambda one: one.load_per_s),
-        meter("overload", lambda one: float(one.overloaded)),
+        meter("requests", lambda instance: instance.load_per_s),
+        meter("overload", lambda instance: float(instance.overloaded)),
         StateMeter(world.kernel, f"{path}/takeover", takeover_per_s, 0.0),
     )
 
 
 class Recorder:
-    """Meters of one world; read them after :meth:`close`."""
+    """The meters of one world; read them after :meth:`close`."""
 
     def __init__(self, world: World) -> None:
         self.world = world
@@ -126,12 +128,12 @@ class Recorder:
         self.split_brains = 0
         self.incidents: list[Incident] = []
         self.open: Incident | None = None
-        at_first: SecondClass = "good"
-        self.classes = StateMeter(kernel, "meter/class", lambda: service.second, at_first)
-        self.classes.listen(self._class_held)
+        initial_class: SecondClass = "good"
+        self.classes = StateMeter(kernel, "meter/class", lambda: service.second, initial_class)
+        self.classes.listen(self._add_class_time)
         not_down: Stage | None = None
         self.stages = StateMeter(kernel, "meter/stage", stage.now, not_down)
-        self.stages.listen(self._stage_held)
+        self.stages.listen(self._add_stage_time)
         self.names = StateMeter(kernel, "meter/name", lambda: service.names, service.names)
         self.written = StateMeter(
             kernel, "meter/written", lambda: service.split_written, initial=False
@@ -142,22 +144,30 @@ class Recorder:
             lambda: service.second == "split-brain" and bool(service.failing),
             initial=False,
         )
-        self.unserved.listen(self._split_unserved_held)
+        self.unserved.listen(self._add_split_unserved_time)
         self.two_masters = {
-            name: StateMeter(kernel, f"meter/{name}/two-masters", partial(_is_double, store), False)
+            name: StateMeter(
+                kernel, f"meter/{name}/two-masters", partial(_has_two_masters, store), False
+            )
             for name, store in world.stores.items()
         }
         for name, double in self.two_masters.items():
-            double.listen(partial(self._split_held, name))
+            double.listen(partial(self._add_split_time, name))
         self.success = Integral(kernel, "meter/success", lambda: service.success_share)
         self.loads = backend_loads(world)
         self.owing = RecoveryDebt(kernel)
-        Watch(kernel, "meter/second", lambda: service.second, self._turned, initial=at_first)
+        Watch(
+            kernel,
+            "meter/second",
+            lambda: service.second,
+            self._on_class_change,
+            initial=initial_class,
+        )
         self.debt = StateMeter(kernel, "meter/debt", lambda: self.owing.owed, initial=False)
         self.acked = Integral(kernel, "meter/acked", self._acked_per_s)
         self.counts = FaultCount(kernel, "meter/faults")
-        Watch(kernel, "meter/nominal", self._standing, self._changed, initial=(True, 0))
-        world.board.listen(self._fault)
+        Watch(kernel, "meter/nominal", self._status, self._on_status_change, initial=(True, 0))
+        world.board.listen(self._on_fault)
         self.start_ns = kernel.now
         self.earlier_runs = 0
         self._baseline: dict[str, float] = {}
@@ -185,7 +195,7 @@ class Recorder:
             load.takeover.close()
             load.takeover.totals_ns.clear()
         previous, self.incidents = self.incidents, []
-        if previous and not self._nominal():
+        if previous and not self._is_nominal():
             self._begin_incident(previous[-1].cause, previous[-1].target)
 
     def totals(self) -> dict[str, float]:
@@ -235,7 +245,7 @@ class Recorder:
         return counters
 
     def close(self) -> None:
-        """Finish what is open at the end of the run."""
+        """Close the meters and any open incident at the end of the run."""
         for store in self.world.stores.values():
             store.close()
         for meter in (self.names, self.written, self.debt):
@@ -254,24 +264,27 @@ class Recorder:
 
     # Incidents -------------------------------------------------------------------------------
 
-    def _standing(self) -> tuple[bool, int]:
-        """Also the number of faults: one that is over at once must not leave an incident open."""
-        return self._nominal(), self.counts.begun
+    def _status(self) -> tuple[bool, int]:
+        """Return whether the world is nominal, and the number of faults so far.
 
-    def _turned(self, second: SecondClass) -> None:
-        self.owing.turn(second)
+        The count makes the watch fire even for an instantaneous fault, which closes its incident.
+        """
+        return self._is_nominal(), self.counts.begun
+
+    def _on_class_change(self, second: SecondClass) -> None:
+        self.owing.update(second)
         self.split_brains += second == "split-brain"
 
-    def _nominal(self) -> bool:
-        """No fault is active, and users are served as they should be.
+    def _is_nominal(self) -> bool:
+        """Return whether no fault is active and all requests are served.
 
-        A design that has lost its redundancy (*unprotected*) is nominal in this sense: it may stay
-        so for good, and the incident is over for the users.
+        An *unprotected* design counts as nominal: it may never regain its redundancy, and for users
+        the incident is over.
         """
         service = self.world.service
         return self.world.board.active == 0 and service.second in ("good", "unprotected")
 
-    def _fault(self, fault: Fault, began: bool) -> None:
+    def _on_fault(self, fault: Fault, began: bool) -> None:
         if not began:
             return
         self.counts.begun += 1
@@ -294,18 +307,18 @@ class Recorder:
             cause,
             target,
             self._charge_losses(),
-            self._lost_of(),
+            self._lost_by_store(),
             self.failovers.true,
             self.failovers.false,
         )
 
-    def _changed(self, standing: tuple[bool, int]) -> None:
-        nominal, _ = standing
+    def _on_status_change(self, status: tuple[bool, int]) -> None:
+        nominal, _ = status
         if nominal:
             self._end_incident()
         elif self.open is None:
-            # A swap, or an old fault's late consequence (a returned master's check, a stale name).
-            swapped = [name for name, one in self.world.runbooks.items() if one.planned]
+            # A switchover, or a late effect of an earlier fault, such as a stale DNS record.
+            swapped = [name for name, runbook in self.world.runbooks.items() if runbook.planned]
             if swapped:
                 self._begin_incident("planned-swap", swapped[0])
             else:
@@ -322,39 +335,40 @@ class Recorder:
         self.incidents.append(incident)
 
     def _charge_losses(self) -> float:
-        """Charge the last incident with all writes lost since it began; return those of the run.
+        """Attribute all writes lost since the last incident began to it; return the total.
 
-        Some are lost after its end: service is back before an old master drops what it wrote.
+        Some are lost after it ends, because service resumes before an old master discards its
+        writes.
         """
         lost = self.writes_lost
         if self.incidents:
             last = self.incidents[-1]
             last.writes_lost = lost - last.writes_lost_before
-            before = last.lost_before_of
+            before = last.lost_before_by_store
             last.writes_lost_of = {
-                name: now - before[name] for name, now in self._lost_of().items()
+                name: now - before[name] for name, now in self._lost_by_store().items()
             }
         return lost
 
-    def _lost_of(self) -> dict[str, float]:
+    def _lost_by_store(self) -> dict[str, float]:
         return {name: store.lost for name, store in self.world.stores.items()}
 
-    def _class_held(self, second: SecondClass, start_ns: int, end_ns: int) -> None:
+    def _add_class_time(self, second: SecondClass, start_ns: int, end_ns: int) -> None:
         if self.open is not None:
-            held = self.open.seconds_ns
-            held[second] = held.get(second, 0) + end_ns - start_ns
+            totals_ns = self.open.seconds_ns
+            totals_ns[second] = totals_ns.get(second, 0) + end_ns - start_ns
 
-    def _stage_held(self, stage: Stage | None, start_ns: int, end_ns: int) -> None:
+    def _add_stage_time(self, stage: Stage | None, start_ns: int, end_ns: int) -> None:
         if self.open is not None and stage is not None:
-            held = self.open.stages_ns
-            held[stage] = held.get(stage, 0) + end_ns - start_ns
+            totals_ns = self.open.stages_ns
+            totals_ns[stage] = totals_ns.get(stage, 0) + end_ns - start_ns
 
-    def _split_held(self, store: str, double: bool, start_ns: int, end_ns: int) -> None:
+    def _add_split_time(self, store: str, double: bool, start_ns: int, end_ns: int) -> None:
         if self.open is not None and double:
-            held = self.open.split_ns
-            held[store] = held.get(store, 0) + end_ns - start_ns
+            totals_ns = self.open.split_ns
+            totals_ns[store] = totals_ns.get(store, 0) + end_ns - start_ns
 
-    def _split_unserved_held(self, unserved: bool, start_ns: int, end_ns: int) -> None:
+    def _add_split_unserved_time(self, unserved: bool, start_ns: int, end_ns: int) -> None:
         if self.open is not None and unserved:
             self.open.split_unserved_ns += end_ns - start_ns
 
@@ -382,9 +396,11 @@ class Recorder:
 
     def name_seconds(self, state: NameState) -> float:
         """Return how long any published name was in a state, s."""
-        held = (held_ns for states, held_ns in self.names.totals_ns.items() if state in states)
-        return to_seconds(sum(held))
+        durations_ns = (
+            duration_ns for states, duration_ns in self.names.totals_ns.items() if state in states
+        )
+        return to_seconds(sum(durations_ns))
 
     def seconds(self, second: SecondClass) -> float:
-        """Return how long this class held, s."""
+        """Return the seconds spent in a class."""
         return to_seconds(self.classes.totals_ns.get(second, 0))

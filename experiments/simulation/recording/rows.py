@@ -24,7 +24,7 @@ class Point(NamedTuple):
     replication: int
 
     def columns(self) -> Row:
-        """Return the columns that open every table."""
+        """Return the key columns that every table starts with."""
         return {"design": self.design, "profile": self.profile, "replication": self.replication}
 
 
@@ -77,13 +77,13 @@ def load_rows(point: Point, recorder: Recorder) -> list[Row]:
 def incident_rows(point: Point, recorder: Recorder) -> list[Row]:
     """Return the rows of ``incidents``, in order of time."""
     return [
-        _incident(point, number, incident, recorder.start_ns)
+        _incident_row(point, number, incident, recorder.start_ns)
         for number, incident in enumerate(recorder.incidents)
     ]
 
 
-def _incident(point: Point, number: int, incident: Incident, origin_ns: int) -> Row:
-    held = incident.seconds_ns
+def _incident_row(point: Point, number: int, incident: Incident, origin_ns: int) -> Row:
+    class_ns = incident.seconds_ns
     return {
         **point.columns(),
         "incident": number,
@@ -94,10 +94,10 @@ def _incident(point: Point, number: int, incident: Incident, origin_ns: int) -> 
         "cause": incident.cause,
         "target": incident.target,
         "faults": incident.faults,
-        "downtime_s": to_seconds(held.get("down", 0)),
-        "split_brain_s": to_seconds(held.get("split-brain", 0)),
-        "degraded_s": to_seconds(held.get("degraded", 0)),
-        "unprotected_s": to_seconds(held.get("unprotected", 0)),
+        "downtime_s": to_seconds(class_ns.get("down", 0)),
+        "split_brain_s": to_seconds(class_ns.get("split-brain", 0)),
+        "degraded_s": to_seconds(class_ns.get("degraded", 0)),
+        "unprotected_s": to_seconds(class_ns.get("unprotected", 0)),
         "writes_lost": incident.writes_lost,
         "failovers_true": incident.failovers_true,
         "failovers_false": incident.failovers_false,
@@ -119,30 +119,32 @@ def cause_rows(point: Point, recorder: Recorder) -> list[Row]:
 
 
 def store_rows(point: Point, recorder: Recorder) -> list[Row]:
-    """Return the rows of ``stores``: what each has suffered, charged as in ``causes``."""
+    """Return the rows of ``stores``: the harm to each store, attributed as in ``causes``."""
     rows = []
     for store in recorder.world.stores:
         sums: dict[str, Row] = {}
         for incident in recorder.incidents:
             split_ns, lost = incident.split_ns.get(store, 0), incident.writes_lost_of[store]
             if split_ns or lost:
-                row = sums.setdefault(incident.cause, _unharmed(point, store, incident.cause))
+                row = sums.setdefault(
+                    incident.cause, _empty_store_row(point, store, incident.cause)
+                )
                 row["split_brain_s"] += to_seconds(split_ns)
                 row["writes_lost"] += lost
-        # A row says that the run was watched: years of earlier versions have none.
-        rows += [sums[cause] for cause in sorted(sums)] or [_unharmed(point, store, "")]
+        # An empty row distinguishes an unharmed store from a run of an earlier version.
+        rows += [sums[cause] for cause in sorted(sums)] or [_empty_store_row(point, store, "")]
     return rows
 
 
-def _unharmed(point: Point, store: str, cause: str) -> Row:
-    named = {**point.columns(), "store": store, "cause": cause}
-    return {**named, "split_brain_s": 0.0, "writes_lost": 0.0}
+def _empty_store_row(point: Point, store: str, cause: str) -> Row:
+    key = {**point.columns(), "store": store, "cause": cause}
+    return {**key, "split_brain_s": 0.0, "writes_lost": 0.0}
 
 
 def control_rows(point: Point, recorder: Recorder) -> list[Row]:
     """Return the rows of ``controls``, by name."""
     values = recorder.controls()
-    return [{**point.columns(), "control": name, "value": one} for name, one in values.items()]
+    return [{**point.columns(), "control": name, "value": value} for name, value in values.items()]
 
 
 def stage_rows(point: Point, recorder: Recorder) -> list[Row]:
@@ -153,25 +155,25 @@ def stage_rows(point: Point, recorder: Recorder) -> list[Row]:
     """
     rows: list[Row] = []
     for number, incident in enumerate(recorder.incidents):
-        held = incident.stages_ns
-        _check_sum(f"incident {number}", held.values(), incident.seconds_ns.get("down", 0))
+        stage_ns = incident.stages_ns
+        _check_sum(f"incident {number}", stage_ns.values(), incident.seconds_ns.get("down", 0))
         rows += [
             {
                 **point.columns(),
                 "incident": number,
                 "stage": stage,
-                "downtime_ns": held[stage],
-                "downtime_s": to_seconds(held[stage]),
+                "downtime_ns": stage_ns[stage],
+                "downtime_s": to_seconds(stage_ns[stage]),
             }
             for stage in STAGES
-            if stage in held
+            if stage in stage_ns
         ]
     down_ns = recorder.classes.totals_ns.get("down", 0)
     _check_sum("the run", (row["downtime_ns"] for row in rows), down_ns)
     return rows
 
 
-def _check_sum(what: str, parts_ns: Iterable[int], whole_ns: int) -> None:
-    found_ns = sum(parts_ns)
-    if found_ns != whole_ns:
-        raise AssertionError(f"{what}: stages of {found_ns} ns, downtime of {whole_ns} ns")
+def _check_sum(label: str, parts_ns: Iterable[int], total_ns: int) -> None:
+    sum_ns = sum(parts_ns)
+    if sum_ns != total_ns:
+        raise AssertionError(f"{label}: stages of {sum_ns} ns, downtime of {total_ns} ns")

@@ -1,4 +1,4 @@
-"""One run: a design under a profile for a horizon, under one replication number."""
+"""Simulate runs of a design under a profile, and return their table rows."""
 
 from __future__ import annotations
 
@@ -31,7 +31,7 @@ class RunRecord(NamedTuple):
 
     @property
     def run(self) -> Row:
-        """Its row of ``runs``."""
+        """The row of ``runs``."""
         return self.rows["runs"][0]
 
 

@@ -1,21 +1,21 @@
-"""Comparison, sweep, sensitivity, and means that are adjusted.
+"""Analyses of a finished study: comparisons, sweeps, sensitivity and SLOs.
 
-paired_comparison.py   designs ranked by their differences in the same years
+paired_comparison.py   designs ranked by their paired differences
 comparison_table.py    rankings for the terminal and as JSON
-pareto.py              designs that no other one beats in everything
+pareto.py              the designs that no other design dominates
 sweep.py               one design with some values varied, every combination
 sweep_metrics.py       the metrics of a sweep, with detection time and load
 sweep_conclusion.py    one sentence on the significant effects of a varied value
 no_effect.py           varied values that change nothing, and the reason
 stages.py              detection time, and clients stuck on the old master
 loads.py               the share of each instance, and its load after another one dies
-ranges.py              a range of values, as text: numbers, times
+ranges.py              ranges of numbers or durations
 one_at_a_time.py       each value at the two ends of its range: the tornado's table
 global_sensitivity.py  all values varied at once: Morris and Sobol
-assumed_rates.py       the kind of sites and links that a design has, and which assumed rate decides
+assumed_rates.py       the kind of sites and links in a design, and the dominant failure rate
 periods.py             months, weeks and days, and how likely a bad one is
-promise.py             how often a month breaks an SLO
+promise.py             how often a month misses an SLO
 verdict.py             two designs compared by one metric, in the sentences that all commands use
 recommendation.py      the rule that recommends a design, or states the trade-off
-adjusted_means.py      means with the luck of the draw taken out: `sengu adjust`
+adjusted_means.py      means adjusted by control variates: `sengu adjust`
 """

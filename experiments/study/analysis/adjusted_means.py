@@ -1,8 +1,8 @@
-"""Means a year of a stored study, as simulated and adjusted by control variates.
+"""Annual means of a stored study, as simulated and adjusted by control variates.
 
-They are given of each design, and of its difference from the first design of its profile in the
-same years. Designs that share hosts draw much the same, so these differences are small already;
-what only one of the two drew is taken out in the same way.
+They are computed for each design, and for its paired difference from the first design of its
+profile. Designs that share hosts share most random draws, so the differences already vary little;
+the draws that only one design made are adjusted for in the same way.
 """
 
 from __future__ import annotations
@@ -33,22 +33,21 @@ if TYPE_CHECKING:
 Floats = NDArray[np.float64]
 
 _ROUNDING: Final = 1e-12
-"""What is left of years that are explained in full, relative to their values: rounding errors."""
+"""Residuals below this share of the values are rounding errors."""
 
 _RUNS: Final = ("design", "profile", "replication", "status", "horizon_s")
 
 
 @dataclass(frozen=True)
 class AdjustedMean:
-    """A mean a year of one design, or of its difference from another in the same years.
+    """The annual mean of one design, or of its paired difference from another.
 
     Attributes:
-        against: the design that is subtracted; empty for a design by itself.
-        plain: the mean of the years as simulated, with the interval that summaries and rankings
-            give it.
-        adjusted: the same with the luck of the draw taken out, if that makes the years vary less.
-        factor: how many times smaller their variance is then, infinite if the draws explain all of
-            it; None if nothing varies.
+        against: the design that is subtracted, if any.
+        plain: the unadjusted mean, with the same interval as in summaries and rankings.
+        adjusted: the adjusted mean, or ``plain`` if adjusting does not reduce the variance.
+        factor: the variance reduction factor; infinite if the variates explain all variance, and
+            None if there is no variance.
     """
 
     design: str
@@ -62,7 +61,7 @@ class AdjustedMean:
 
 @dataclass(frozen=True)
 class _Years:
-    """The finished years of one point: values and their means by metric, and controls by name."""
+    """The successful years of one point: values and means by metric, and variates by name."""
 
     replications: NDArray[np.int64]
     values: dict[Metric, Floats]
@@ -71,42 +70,42 @@ class _Years:
 
 
 def adjusted_means(directory: Path, metrics: Sequence[Metric] = ADJUSTED) -> list[AdjustedMean]:
-    """All means of the complete study in ``directory``, point by point in the study's order.
+    """Return the adjusted means of the complete study in ``directory``, in point order.
 
-    Metrics of which a point has seen nothing are left out. Raises StudyRefused for a study without
-    control variates, as earlier versions wrote them.
+    Metrics that are always 0 for a point are omitted. Raises StudyRefused for a study from an
+    earlier version that has no control variates.
     """
     if not (directory / "controls.parquet").is_file():
         raise StudyRefused(
-            f"{directory}: does not say what its runs drew (there is no controls.parquet); run the "
+            f"{directory}: has no control variates (there is no controls.parquet); run the "
             "study again"
         )
     runs = read_columns(directory, "runs", [*_RUNS, *(metric.column for metric in metrics)])
     places = places_of(directory, "controls")
     summaries = summarise_stored(directory)
-    found: list[AdjustedMean] = []
-    for profile, under in runs.groupby("profile", sort=False):
+    means: list[AdjustedMean] = []
+    for profile, profile_runs in runs.groupby("profile", sort=False):
         first: tuple[str, _Years] | None = None
-        for design, of_point in under.groupby("design", sort=False):
+        for design, point_runs in profile_runs.groupby("design", sort=False):
             point = (str(design), str(profile))
-            where = places.get(point)
+            row_range = places.get(point)
             pieces = (
-                batches(directory, "controls", ("replication", "control", "value"), *where)
-                if where is not None
+                batches(directory, "controls", ("replication", "control", "value"), *row_range)
+                if row_range is not None
                 else ()
             )
-            own = [one for one in summaries if (one.design, one.profile) == point]
-            years = _years(of_point[of_point["status"] == "ok"], pieces, own, metrics)
+            own = [summary for summary in summaries if (summary.design, summary.profile) == point]
+            years = _read_years(point_runs[point_runs["status"] == "ok"], pieces, own, metrics)
             controls = list(years.controls.values())
-            found += _means(*point, "", years.values, years.means, controls)
+            means += _adjust_means(*point, "", years.values, years.means, controls)
             if first is None:
                 first = (point[0], years)
             else:
-                found += _differences(point, years, *first)
-    return found
+                means += _differences(point, years, *first)
+    return means
 
 
-def _years(
+def _read_years(
     runs: pd.DataFrame,
     pieces: Iterable[Any],
     summaries: Sequence[DesignSummary],
@@ -122,17 +121,17 @@ def _years(
     for piece in pieces:
         rows = piece.to_pandas()
         numbers = rows["replication"].to_numpy(dtype=np.int64)
-        # Replications ascend; a run that failed has no measurements, and its draws count nowhere.
+        # Replications are sorted. Variates of failed runs are dropped.
         place = np.minimum(np.searchsorted(replications, numbers), max(replications.size - 1, 0))
         rows = rows.assign(place=place)[np.isin(numbers, replications)]
-        for name, of_control in rows.groupby("control", sort=False):
+        for name, control_rows in rows.groupby("control", sort=False):
             column = controls.setdefault(str(name), np.zeros(replications.size))
-            column[of_control["place"]] = of_control["value"]
+            column[control_rows["place"]] = control_rows["value"]
     means = {
-        metric: means_of({one.design: values[metric]}, summaries, metric)[one.design]
+        metric: means_of({summary.design: values[metric]}, summaries, metric)[summary.design]
         for metric in metrics
-        for one in summaries
-        if one.runs
+        for summary in summaries
+        if summary.runs
     }
     return _Years(replications, values, dict(sorted(controls.items())), means)
 
@@ -140,25 +139,25 @@ def _years(
 def _differences(
     point: tuple[str, str], years: _Years, against: str, others: _Years
 ) -> list[AdjustedMean]:
-    """The design of a point less another in the years that both have finished."""
-    shared, here, there = np.intersect1d(
+    """Return the means of a design minus another, over the years that both finished."""
+    shared, own_rows, other_rows = np.intersect1d(
         years.replications, others.replications, assume_unique=True, return_indices=True
     )
     if not shared.size:
         return []
     values, means = {}, {}
-    for metric, of_design in years.values.items():
-        more, less = of_design[here], others.values[metric][there]
+    for metric, own_values in years.values.items():
+        more, less = own_values[own_rows], others.values[metric][other_rows]
         both = years.means[metric], others.means[metric]
         values[metric] = gaps(more, less)
         means[metric] = difference_of_designs(more, less, both)
-    # What both drew alike explains nothing of a difference by its sum, but by its two parts it may.
-    controls = [column[here] for column in years.controls.values()]
-    controls += [column[there] for column in others.controls.values()]
-    return _means(*point, against, values, means, controls)
+    # Use both designs' variates: even a shared draw can affect them differently.
+    controls = [column[own_rows] for column in years.controls.values()]
+    controls += [column[other_rows] for column in others.controls.values()]
+    return _adjust_means(*point, against, values, means, controls)
 
 
-def _means(
+def _adjust_means(
     design: str,
     profile: str,
     against: str,
@@ -166,39 +165,39 @@ def _means(
     means: dict[Metric, Interval],
     controls: Sequence[Floats],
 ) -> list[AdjustedMean]:
-    found = []
+    results = []
     for metric, sample in values.items():
         if not sample.any():
             continue
         matrix = np.column_stack(controls) if controls else np.zeros((sample.size, 0))
-        left = adjusted(sample, matrix)
-        before, after = float(sample.var()), float(left.var())
+        residuals = adjusted(sample, matrix)
+        before, after = float(sample.var()), float(residuals.var())
         if after <= (_ROUNDING * np.abs(sample).max()) ** 2:
             after = 0.0
-        plain = better = means[metric]
+        plain = improved = means[metric]
         if after < before:
             events = int(np.count_nonzero(sample))
-            better = (difference if against else mean)(left, events=events)
-            better = _no_wider(better, plain)
+            improved = (difference if against else mean)(residuals, events=events)
+            improved = _limit_width(improved, plain)
         else:
-            # A few extreme years have taught weights that other years do not bear out.
+            # The weights were overfitted to a few extreme years.
             after = before
-        factor = _times_smaller(before, after)
-        found.append(AdjustedMean(design, profile, against, metric, plain, better, factor))
-    return found
+        factor = _variance_ratio(before, after)
+        results.append(AdjustedMean(design, profile, against, metric, plain, improved, factor))
+    return results
 
 
-def _no_wider(better: Interval, plain: Interval) -> Interval:
-    """The interval of a mean whose years vary less than before: it is known at least as well."""
-    centre, low, high = better.estimate, better.low, better.high
+def _limit_width(improved: Interval, plain: Interval) -> Interval:
+    """Limit an adjusted interval's half-widths to those of the plain interval."""
+    centre, low, high = improved.estimate, improved.low, improved.high
     if plain.low is not None and low is not None:
         low = max(low, centre - (plain.estimate - plain.low))
     if plain.high is not None and high is not None:
         high = min(high, centre + (plain.high - plain.estimate))
-    return replace(better, low=low, high=high)
+    return replace(improved, low=low, high=high)
 
 
-def _times_smaller(before: float, after: float) -> float | None:
+def _variance_ratio(before: float, after: float) -> float | None:
     if after > 0:
         return before / after
     return math.inf if before > 0 else None

@@ -1,10 +1,9 @@
 """Global sensitivity: all values varied at once, by Morris's screening or Sobol's indices (SALib).
 
-Points come in blocks that belong together: a trajectory of Morris, or a base sample of Sobol with
-its exchanges. SALib cannot handle missing results, so a block with a point without a finished run
-is left out as a whole, and counted. All points are simulated in the same years, so what the years
-do to all of them cancels. The rest is noise, and :attr:`Indices.noise_share` says how much of the
-spread of the results it may be.
+Points come in blocks: a Morris trajectory, or a Sobol base sample with its variations. SALib cannot
+handle missing results, so a block is dropped, and counted, if any of its points has no successful
+run. All points use common random numbers, which cancels their shared sampling error.
+:attr:`Indices.noise_share` estimates how much of the remaining variance is noise.
 
 Sources: Morris, Technometrics 33 (1991); Campolongo et al., Environmental Modelling & Software 22
 (2007) for mu_star; Saltelli et al., Computer Physics Communications 181 (2010) for the estimators
@@ -35,14 +34,14 @@ LEVELS: Final = 4
 """Morris's grid; the usual choice, with steps of 2/3 of the range (Morris 1991, section 3)."""
 
 _FOR_SEED_0: Final = 2**32 - 1
-"""The largest seed that numpy takes everywhere: nobody else's, as good as surely."""
+"""The substitute for seed 0: the largest seed that NumPy accepts, so unlikely to be in use."""
 
 LEAST_BLOCKS: Final = 4
-"""Fewer say nothing; an interval by resampling needs a few to draw from."""
+"""The minimum number of blocks for a bootstrap interval."""
 
 
 class NotInstalled(Exception):
-    """SALib is not there; the message says how to get it."""
+    """SALib is not installed; the message says how to install it."""
 
 
 @dataclass(frozen=True)
@@ -50,12 +49,12 @@ class Indices:
     """The sensitivity indices of each value under one method.
 
     Attributes:
-        table: a row a path, in the order given. Morris: mu_star (mean size of the effect of a step
-            across the range, in the metric's unit), its half interval mu_star_conf, and sigma
-            (spread of the effects: interactions, or an effect that is not straight). Sobol: S1
-            (share of the spread that goes with it alone), ST (with all that it takes part in), and
-            their half intervals.
-        blocks: how many blocks of points; ``left_out``: those with a point that failed.
+        table: one row per path, in the given order. Morris: mu_star (the mean absolute elementary
+            effect, in the metric's unit), its half-width mu_star_conf, and sigma (the spread of the
+            effects, from interactions or non-linearity). Sobol: the first-order index S1, the
+            total-order index ST, and their half-widths.
+        blocks: the number of blocks used.
+        left_out: the number of blocks dropped because a point failed.
         noise_share: the mean squared standard error of a point over the variance of all points.
     """
 
@@ -66,29 +65,29 @@ class Indices:
 
 
 def sample(method: Method, ranges: Sequence[Range], blocks: int, seed: int) -> Floats:
-    """Points of the unit cube, shape (blocks * block_size, paths); raises NotInstalled."""
+    """Sample the unit cube, shape (blocks * block_size, paths); raises NotInstalled."""
     _require_salib()
     problem = _problem(ranges)
     if method == "morris":
         from SALib.sample import morris
 
-        found = morris.sample(problem, blocks, num_levels=LEVELS, seed=seed)
+        points = morris.sample(problem, blocks, num_levels=LEVELS, seed=seed)
     else:
         from SALib.sample import sobol
 
-        found = sobol.sample(problem, blocks, calc_second_order=False, seed=seed)
-    return np.asarray(found, dtype=np.float64)
+        points = sobol.sample(problem, blocks, calc_second_order=False, seed=seed)
+    return np.asarray(points, dtype=np.float64)
 
 
 def block_size(method: Method, paths: int) -> int:
-    """How many points belong together."""
+    """Return the number of points in a block."""
     return paths + (1 if method == "morris" else 2)
 
 
 def point_means(result: StudyResult, metric: str, points: int) -> tuple[Floats, Floats]:
-    """The mean a year of each point of a study, and its standard error; shape (points,).
+    """Return each point's annual mean and standard error, each of shape (points,).
 
-    NaN where no run has finished; the standard error of a single run is unknown: 0.
+    The mean is NaN if no run succeeded. The standard error of a single run is reported as 0.
     """
     runs = result.tables.runs
     order = list(dict.fromkeys(runs["design"]))
@@ -108,34 +107,34 @@ def analyse(
     errors: Floats,
     seed: int,
 ) -> Indices:
-    """Indices of the results of points.
+    """Compute the sensitivity indices from the results at the sampled points.
 
     Args:
         method, ranges, seed: as for `sample`.
-        points: what `sample` gave, shape (n, paths).
+        points: the output of `sample`, shape (n, paths).
         results: the metric at each, shape (n,); NaN where no run has finished.
         errors: the standard error of each result, shape (n,).
 
-    Raises ValueError if fewer than `LEAST_BLOCKS` blocks are whole, or all results are equal.
+    Raises ValueError if fewer than `LEAST_BLOCKS` blocks are complete, or all results are equal.
     """
     size = block_size(method, len(ranges))
-    whole = np.isfinite(results).reshape(-1, size).all(axis=1)
-    kept = np.repeat(whole, size)
-    blocks, left = int(whole.sum()), int((~whole).sum())
+    is_complete = np.isfinite(results).reshape(-1, size).all(axis=1)
+    is_used = np.repeat(is_complete, size)
+    blocks, dropped = int(is_complete.sum()), int((~is_complete).sum())
     if blocks < LEAST_BLOCKS:
         raise ValueError(
-            f"only {blocks} of {whole.size} samples have finished; nothing can be said"
+            f"only {blocks} of {is_complete.size} samples have finished, which is too few"
         )
-    values = results[kept]
-    spread = float(np.var(values))
-    if spread == 0.0:
-        raise ValueError("all points came out equal: none of the values matters, or years are few")
-    noise = float(np.mean(errors[kept] ** 2)) / spread
-    found = _analysed(method, ranges, points[kept], values, seed)
-    return Indices(found, blocks, left, noise)
+    values = results[is_used]
+    variance = float(np.var(values))
+    if variance == 0.0:
+        raise ValueError("all points gave equal results: no parameter matters, or too few years")
+    noise = float(np.mean(errors[is_used] ** 2)) / variance
+    table = _compute_indices(method, ranges, points[is_used], values, seed)
+    return Indices(table, blocks, dropped, noise)
 
 
-def _analysed(
+def _compute_indices(
     method: Method, ranges: Sequence[Range], points: Floats, values: Floats, seed: int
 ) -> pd.DataFrame:
     import pandas as pd
@@ -144,22 +143,22 @@ def _analysed(
     if method == "morris":
         from SALib.analyze import morris
 
-        found = morris.analyze(problem, points, values, num_levels=LEVELS, seed=seed)
+        indices = morris.analyze(problem, points, values, num_levels=LEVELS, seed=seed)
         columns = ["mu_star", "mu_star_conf", "sigma"]
     else:
         from SALib.analyze import sobol
 
-        # SALib takes 0 for no seed, and would resample otherwise each time.
-        found = sobol.analyze(problem, values, calc_second_order=False, seed=seed or _FOR_SEED_0)
+        # SALib treats 0 as no seed, which would make the bootstrap irreproducible.
+        indices = sobol.analyze(problem, values, calc_second_order=False, seed=seed or _FOR_SEED_0)
         columns = ["S1", "S1_conf", "ST", "ST_conf"]
-    rows: dict[str, Any] = {"parameter": [one.path for one in ranges]}
-    rows |= {"low": [one.low for one in ranges], "high": [one.high for one in ranges]}
-    rows |= {name: np.asarray(found[name], dtype=np.float64) for name in columns}
+    rows: dict[str, Any] = {"parameter": [span.path for span in ranges]}
+    rows |= {"low": [span.low for span in ranges], "high": [span.high for span in ranges]}
+    rows |= {name: np.asarray(indices[name], dtype=np.float64) for name in columns}
     return pd.DataFrame(rows)
 
 
 def _problem(ranges: Sequence[Range]) -> dict[str, Any]:
-    paths = [one.path for one in ranges]
+    paths = [span.path for span in ranges]
     return {"num_vars": len(paths), "names": paths, "bounds": [[0.0, 1.0]] * len(paths)}
 
 
@@ -167,6 +166,4 @@ def _require_salib() -> None:
     try:
         import SALib  # noqa: F401
     except ImportError:
-        raise NotInstalled(
-            "SALib is not installed here; pip install 'sengu[sensitivity]' brings it"
-        ) from None
+        raise NotInstalled("SALib is not installed; run pip install 'sengu[sensitivity]'") from None

@@ -89,15 +89,15 @@ def _balances(summary: DesignSummary, rows: Any) -> Iterator[Balance]:
 
 
 def _mean_level(values: NDArray[np.float64], period: str, largest: float = math.inf) -> Interval:
-    """The mean of a level that each run has. It is no sum of rare outages, so it is never thin."""
-    found = replace(mean(values, period=period), thin=False)
-    if found.low is None and len(values) > 1:
-        return replace(found, low=found.estimate, high=found.estimate)
-    return replace(found, high=found.high and min(found.high, largest))
+    """Estimate the mean of a level that every run has; it is never marked as rough."""
+    interval = replace(mean(values, period=period), thin=False)
+    if interval.low is None and len(values) > 1:
+        return replace(interval, low=interval.estimate, high=interval.estimate)
+    return replace(interval, high=interval.high and min(interval.high, largest))
 
 
 def differ(balances: Sequence[Balance]) -> bool:
-    """Whether the points of a study differ in an instance's share by 1 %, or any is overloaded."""
+    """Return whether an instance's share differs by 1 % between points, or any is overloaded."""
     first: dict[str, Mapping[str, float]] = {}
     for balance in balances:
         others = first.setdefault(balance.application, balance.shares)
@@ -108,12 +108,12 @@ def differ(balances: Sequence[Balance]) -> bool:
 
 
 def render_balances(balances: Sequence[Balance], points: Sequence[StudyPoint]) -> Iterator[Table]:
-    """Yield a table for each application, a row a point; ``points`` give the capacities."""
+    """Yield a table per application, with one row per point; ``points`` give the capacities."""
     designs = {(point.design_name, point.profile_name): point.design for point in points}
     several_profiles = len({balance.profile for balance in balances}) > 1
     for application in dict.fromkeys(balance.application for balance in balances):
         table = number_table(f"Load on the instances of {application}", _HEADS)
-        for balance in (each for each in balances if each.application == application):
+        for balance in (item for item in balances if item.application == application):
             design = designs.get((balance.design, balance.profile))
             capacity_per_s = design.applications[application].capacity if design else None
             overload = balance.overload_minutes
@@ -134,7 +134,7 @@ def _shares_cell(shares: Mapping[str, float]) -> str:
 
 
 def _level_cell(level: Interval, unit: str) -> str:
-    """A level with its interval, or alone where the bounds would read the same."""
+    """Format a level, omitting the interval if both bounds round to the same text."""
     if level.low is None or short_number(level.low) == short_number(level.high or 0.0):
         return f"{short_number(level.estimate)}{unit}"
     return number_cell(level, unit)

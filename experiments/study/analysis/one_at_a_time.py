@@ -1,7 +1,7 @@
-"""One-at-a-time sensitivity: what each value changes if it alone goes to the ends of its range.
+"""One-at-a-time sensitivity: the effect of moving each parameter to the ends of its range.
 
-All points are simulated in the same years: first the design as it is, then each path at its two
-ends. It says nothing about two values together.
+All points use common random numbers: first the baseline, then each parameter at both ends. The
+method does not reveal interactions.
 """
 
 from __future__ import annotations
@@ -37,7 +37,7 @@ if TYPE_CHECKING:
 AS_IT_IS: Final = "as it is"
 
 SENSITIVITY: Final = "sensitivity.csv"
-"""The file with the table, beside those of its study."""
+"""The name of the table's file in the study directory."""
 
 MEASURES: Final[dict[str, Metric]] = {
     "downtime": DOWNTIME,
@@ -48,27 +48,27 @@ MEASURES: Final[dict[str, Metric]] = {
     "needless-failovers": FAILOVERS_NEEDLESS,
     "pages": PAGES,
 }
-"""Metrics by the words for them."""
+"""Metrics by command-line name."""
 
 
 def yearly_words(metric: str) -> str:
-    """A metric with its unit, for a heading: ``downtime, min a year``."""
+    """Return a heading for a metric with its unit: ``downtime, min a year``."""
     unit = MEASURES[metric].unit
     return f"{metric}{f',{unit}' if unit else ''} a year"
 
 
 def end_points(ranges: Sequence[Range]) -> list[tuple[str, str | None]]:
-    """The points of the study: their names, and what each sets (None: nothing)."""
+    """Return the name and override of each point; the baseline's override is None."""
     ends = [
-        (f"{one.path}={value}", f"{one.path}={value}")
-        for one in ranges
-        for value in (one.low, one.high)
+        (f"{span.path}={value}", f"{span.path}={value}")
+        for span in ranges
+        for value in (span.low, span.high)
     ]
     return [(AS_IT_IS, None), *ends]
 
 
 def yearly_values(runs: pd.DataFrame, metric: str) -> pd.DataFrame:
-    """The finished runs, with the metric of a year in the column ``value``."""
+    """Return the successful runs, with the annual metric in the column ``value``."""
     finished, measure = runs[runs["status"] == "ok"], MEASURES[metric]
     years = finished["horizon_s"].astype(float) / YEAR_S
     values = finished[measure.column].astype(float) / measure.scale / years
@@ -76,10 +76,7 @@ def yearly_values(runs: pd.DataFrame, metric: str) -> pd.DataFrame:
 
 
 class End(NamedTuple):
-    """One end of a range: its value, the mean a year with it, and how much more that is.
-
-    ``more``: than as it is, in the same years, as a comparison has it.
-    """
+    """One end of a range: its value, annual mean, and paired difference from the baseline."""
 
     value: str
     mean: Interval
@@ -89,7 +86,7 @@ class End(NamedTuple):
 class Effect(NamedTuple):
     """The effect of one value at the two ends of its range.
 
-    ``number``: the name of the mean in a summary; ``base``: that mean as it is.
+    ``number`` is the metric's name in a summary, and ``base`` its mean at the baseline.
     """
 
     parameter: str
@@ -100,7 +97,7 @@ class Effect(NamedTuple):
 
     @property
     def width(self) -> float:
-        """From the least mean to the greatest, the one as it is among them."""
+        """The spread of the three means: the baseline and both ends."""
         means = [self.base.estimate, self.low.mean.estimate, self.high.mean.estimate]
         return max(means) - min(means)
 
@@ -112,16 +109,16 @@ def runs_of(result: StudyResult, metric: str) -> pd.DataFrame:
 
 
 def effects(result: StudyResult, ranges: Sequence[Range], metric: str) -> list[Effect]:
-    """Return the effect of each range, the greatest first; those without a run are left out."""
+    """Return the effect of each range, largest first; ranges without a run are omitted."""
     return effects_among(runs_of(result, metric), result.summaries(), ranges, metric)
 
 
 def effects_among(
     runs: pd.DataFrame, summaries: Sequence[DesignSummary], ranges: Sequence[Range], metric: str
 ) -> list[Effect]:
-    """The same, of runs and summaries whose designs are called as in `end_points`."""
+    """Like `effects`, for runs and summaries whose designs are named as in `end_points`."""
     measure = MEASURES[metric]
-    numbers = {one.design: one.numbers.get(measure.number) for one in summaries}
+    numbers = {summary.design: summary.numbers.get(measure.number) for summary in summaries}
     base = numbers[AS_IT_IS]
     if base is None:
         return []
@@ -132,33 +129,33 @@ def effects_among(
         more = difference_between(runs, summaries, measure, name, AS_IT_IS)
         return None if mean is None or more is None else End(value, mean, more)
 
-    found = []
-    for one in ranges:
-        low, high = end(one.path, one.low), end(one.path, one.high)
+    results = []
+    for span in ranges:
+        low, high = end(span.path, span.low), end(span.path, span.high)
         if low is not None and high is not None:
-            found.append(Effect(one.path, measure.number, base, low, high))
-    return sorted(found, key=lambda effect: -effect.width)
+            results.append(Effect(span.path, measure.number, base, low, high))
+    return sorted(results, key=lambda effect: -effect.width)
 
 
-def as_frame(found: Sequence[Effect]) -> pd.DataFrame:
-    """A row for each effect: what ``plot_tornado`` wants.
+def as_frame(results: Sequence[Effect]) -> pd.DataFrame:
+    """Return a data frame with one row per effect, as ``plot_tornado`` expects.
 
-    Columns: parameter, low, high (the two values), metric, base, at_low, at_high (means a year),
-    low_less_base and high_less_base (how much more these are). Each number has its 95 % interval in
-    two more columns, such as at_low_low and at_low_high.
+    Columns: parameter, low and high (the two values), metric, base, at_low and at_high (annual
+    means), and low_less_base and high_less_base (differences from the baseline). Each estimate has
+    its 95 % CI in two more columns, such as at_low_low and at_low_high.
     """
     import pandas as pd
 
     rows = []
-    for one in found:
-        row: dict[str, object] = {"parameter": one.parameter}
-        row |= {"low": one.low.value, "high": one.high.value, "metric": one.number}
+    for effect in results:
+        row: dict[str, object] = {"parameter": effect.parameter}
+        row |= {"low": effect.low.value, "high": effect.high.value, "metric": effect.number}
         numbers = {
-            "base": one.base,
-            "at_low": one.low.mean,
-            "at_high": one.high.mean,
-            "low_less_base": one.low.more,
-            "high_less_base": one.high.more,
+            "base": effect.base,
+            "at_low": effect.low.mean,
+            "at_high": effect.high.mean,
+            "low_less_base": effect.low.more,
+            "high_less_base": effect.high.more,
         }
         for name, value in numbers.items():
             row |= {name: value.estimate, f"{name}_low": value.low, f"{name}_high": value.high}
@@ -167,16 +164,16 @@ def as_frame(found: Sequence[Effect]) -> pd.DataFrame:
 
 
 def keep(table: pd.DataFrame, directory: Path, name: str = SENSITIVITY) -> None:
-    """Write the table beside those of its study, where ``sengu plot tornado`` finds it."""
+    """Write the table to the study directory, where ``sengu plot tornado`` finds it."""
     with atomic_write(directory / name) as path:
         table.to_csv(path, index=False)
 
 
 def kept(directory: Path) -> list[Effect]:
-    """The effects that a study was made for; raises ResultsError if it was made for none.
+    """Load the effects of a sensitivity study; raises ResultsError for any other study.
 
-    Its table says what was varied. The numbers are made anew from the runs, so that they are those
-    of this version.
+    The stored table only says what was varied. The estimates are recomputed from the runs by this
+    version.
     """
     import pandas as pd
 
@@ -184,7 +181,7 @@ def kept(directory: Path) -> list[Effect]:
 
     path = directory / SENSITIVITY
     if not path.is_file():
-        raise ResultsError(f"{directory}: holds no sensitivities: there is no {SENSITIVITY}")
+        raise ResultsError(f"{directory}: is not a sensitivity study: there is no {SENSITIVITY}")
     words = {measure.number: word for word, measure in MEASURES.items()}
     words[CLASS_DOWN.number] = CLASS_DOWN.word
     try:

@@ -1,7 +1,7 @@
-"""Months, weeks and days: what each has lost, and how likely a bad one is.
+"""Harm by month, week or day, and the probability of a bad period.
 
-A run has one row for all its time, so months are made from the incidents. An incident that goes on
-into the next month counts for either by the time that it takes there.
+A run has only totals, so periods are built from its incidents. An incident that spans two periods
+is divided in proportion to its time in each.
 """
 
 from __future__ import annotations
@@ -29,7 +29,7 @@ PERIODS: Final = {
     "week": 7 * DAY_S,
     "day": DAY_S,
 }
-"""How long each is, s. A month is a twelfth of a year."""
+"""The length of each period in seconds. A month is a twelfth of a year."""
 
 HARMS: Final = ("downtime_s", "split_brain_s", "writes_lost", "unserved_s")
 """The columns of incidents that are summed by period."""
@@ -41,37 +41,37 @@ NOT_STORED: Final = (
     "not served during a split brain."
 )
 
-_NEARLY: Final = 0.03
-"""A run of 30 days is a month, and one of 365 days a year."""
+_PERIOD_TOLERANCE: Final = 0.03
+"""The tolerance by which a run of 30 days counts as a month, and one of 365 days as a year."""
 
 
 def downtime_column(incidents: pd.DataFrame) -> str:
-    """``unserved_s`` if every row has it, else ``downtime_s`` (see `NOT_STORED`)."""
+    """Return ``unserved_s`` if every row has it, else ``downtime_s`` (see `NOT_STORED`)."""
     return "downtime_s" if incidents["unserved_s"].isna().any() else "unserved_s"
 
 
 def periods_in(horizon_s: float, period: str) -> int:
-    """How many whole periods a run has; what is left over at its end counts nowhere."""
-    return int(horizon_s / PERIODS[period] + _NEARLY)
+    """Return the number of complete periods in a run."""
+    return int(horizon_s / PERIODS[period] + _PERIOD_TOLERANCE)
 
 
 def by_period(runs: pd.DataFrame, incidents: pd.DataFrame, period: str) -> pd.DataFrame:
-    """A row for each period of each finished run, also for those in which nothing happened.
+    """Return a row for each period of each successful run, including uneventful ones.
 
     Columns: design, profile, replication, the period (its number in the run, from 1) and `HARMS`.
     """
     import pandas as pd
 
     finished = runs[runs["status"] == "ok"]
-    found = []
-    for (design, profile), of_point in finished.groupby(["design", "profile"], sort=False):
-        number = periods_in(float(of_point["horizon_s"].min()), period)
+    tables = []
+    for (design, profile), point_runs in finished.groupby(["design", "profile"], sort=False):
+        number = periods_in(float(point_runs["horizon_s"].min()), period)
         if not number:
             continue
-        length_s = min(PERIODS[period], float(of_point["horizon_s"].min()) / number)
+        length_s = min(PERIODS[period], float(point_runs["horizon_s"].min()) / number)
         own = incidents[(incidents["design"] == design) & (incidents["profile"] == profile)]
-        replications = of_point["replication"].to_numpy(dtype=np.int64)
-        harms = _shared_out(own, replications, number, length_s)
+        replications = point_runs["replication"].to_numpy(dtype=np.int64)
+        harms = _distribute_harm(own, replications, number, length_s)
         table = pd.DataFrame(
             {
                 "design": design,
@@ -80,38 +80,38 @@ def by_period(runs: pd.DataFrame, incidents: pd.DataFrame, period: str) -> pd.Da
                 period: np.tile(np.arange(1, number + 1), replications.size),
             }
         )
-        found.append(table.assign(**{name: values.ravel() for name, values in harms.items()}))
+        tables.append(table.assign(**{name: values.ravel() for name, values in harms.items()}))
     columns = ["design", "profile", "replication", period, *HARMS]
-    return pd.concat(found, ignore_index=True) if found else pd.DataFrame(columns=columns)
+    return pd.concat(tables, ignore_index=True) if tables else pd.DataFrame(columns=columns)
 
 
-def _shared_out(
+def _distribute_harm(
     incidents: pd.DataFrame, replications: NDArray[np.int64], number: int, length_s: float
 ) -> dict[str, Floats]:
-    """The harm of some runs' incidents in each period; shape (runs, number)."""
-    place = {int(run): row for row, run in enumerate(replications)}
+    """Distribute the incidents' harm over the periods; shape (runs, number)."""
+    row_by_run = {int(run): row for row, run in enumerate(replications)}
     totals = {name: np.zeros((replications.size, number)) for name in HARMS}
     harmful = incidents[(incidents[list(HARMS)].fillna(0) > 0).any(axis=1)]
     starts, ends = (harmful[name].to_numpy(dtype=np.float64) for name in ("start_s", "end_s"))
-    rows = harmful["replication"].map(place).to_numpy(dtype=np.float64)
+    rows = harmful["replication"].map(row_by_run).to_numpy(dtype=np.float64)
     first, last = (np.floor(times / length_s).astype(np.int64) for times in (starts, ends))
-    lasts = np.maximum(ends - starts, 1e-9)
+    durations_s = np.maximum(ends - starts, 1e-9)
     harms: dict[str, Any] = {
         name: harmful[name].to_numpy(np.float64, na_value=np.nan) for name in HARMS
     }
     for step in range(int((last - first).max(initial=0)) + 1):
-        at = first + step
-        here = (at <= last) & (at < number) & np.isfinite(rows)
-        begin, end = np.maximum(starts, at * length_s), np.minimum(ends, (at + 1) * length_s)
-        share = np.where(first == last, 1.0, np.maximum(end - begin, 0.0) / lasts)[here]
-        where = rows[here].astype(np.int64), at[here]
+        index = first + step
+        is_active = (index <= last) & (index < number) & np.isfinite(rows)
+        begin, end = np.maximum(starts, index * length_s), np.minimum(ends, (index + 1) * length_s)
+        share = np.where(first == last, 1.0, np.maximum(end - begin, 0.0) / durations_s)[is_active]
+        cells = rows[is_active].astype(np.int64), index[is_active]
         for name, values in harms.items():
-            np.add.at(totals[name], where, share * values[here])
+            np.add.at(totals[name], cells, share * values[is_active])
     return totals
 
 
 class Bad(NamedTuple):
-    """The number of bad periods in each run, and of all periods."""
+    """The number of bad periods in each run, and the number of periods per run."""
 
     counts: list[int]
     each: int
@@ -120,23 +120,23 @@ class Bad(NamedTuple):
 def bad_periods(
     periods: pd.DataFrame, column: str, more_than: float, period: str
 ) -> Iterator[tuple[str, str, Bad]]:
-    """The periods with more than that of a column of `by_period`; design, profile and how many."""
-    for (design, profile), of_point in periods.groupby(["design", "profile"], sort=False):
-        is_bad = (of_point[column] > more_than).astype("int64")
-        counts = is_bad.groupby(of_point["replication"], sort=False).sum().tolist()
-        yield str(design), str(profile), Bad(counts, int(of_point[period].max()))
+    """Yield design, profile and the counts of periods in which a column exceeds a limit."""
+    for (design, profile), point_periods in periods.groupby(["design", "profile"], sort=False):
+        is_bad = (point_periods[column] > more_than).astype("int64")
+        counts = is_bad.groupby(point_periods["replication"], sort=False).sum().tolist()
+        yield str(design), str(profile), Bad(counts, int(point_periods[period].max()))
 
 
 def chances(periods: pd.DataFrame, column: str, more_than: float, period: str) -> pd.DataFrame:
     """Return the probability that a period exceeds a limit in a column of `by_period`.
 
-    Columns: design, profile, chance, low and high (its 95 % interval), seen (such periods),
-    periods.
+    Columns: design, profile, chance, low and high (its 95 % CI), seen (periods over the limit) and
+    periods (all of them).
     """
     import pandas as pd
 
     rows = []
     for design, profile, bad in bad_periods(periods, column, more_than, period):
-        found = share_of_periods(*bad, period=period)
-        rows.append((design, profile, found.estimate, found.low, found.high, found.events, found.n))
+        share = share_of_periods(*bad, period=period)
+        rows.append((design, profile, share.estimate, share.low, share.high, share.events, share.n))
     return pd.DataFrame(rows, columns=[*CHANCE_COLUMNS])

@@ -1,16 +1,16 @@
 """SLO compliance: how often a design misses a target such as 99.95 %.
 
-Service levels are agreed month by month: a mean says nothing of the month in which a site is lost.
-Any design breaks any promise one day. So the answer is a rate, compared with the share of
-months that somebody accepts.
+Service levels are agreed per month, and a mean hides the month in which a site is lost. Every
+design misses every SLO eventually, so the result is a rate, which is compared with the accepted
+share of months.
 
-More years make an answer surer and do not turn it round. A yes and a no each need an interval of
-`SURE`, so that a study gives both only if one of them has missed the truth. Measured over looks
-after 100, 200, ... 12,800 years, with true shares of half to twice the one that is asked for: none
-of 5,000 studies said both where months are independent, as those of the shipped designs nearly are,
-and 11 of 5,000 where each outage spoils three months (`tests/experiments/results/test_shares.py`).
+More years should settle a verdict, not reverse it. Both yes and no need an interval at level
+`VERDICT_CONFIDENCE`, so a study gives both only if one interval missed the true value. This was
+measured with checks after 100, 200, ... 12,800 years and true shares of half to twice the limit.
+With independent months, as in the shipped designs, none of 5,000 studies gave both; with outages
+that span three months, 11 did (`tests/experiments/results/test_shares.py`).
 
-If the profile says how surely it knows its rates, both need to hold with that, too.
+If the profile gives the uncertainty of its rates, the verdict must also hold under that.
 """
 
 from __future__ import annotations
@@ -52,11 +52,12 @@ if TYPE_CHECKING:
     from sengu.experiments.study.result import StudyResult
 
 AT_MOST: Final = 0.01
-"""The share of months that may break a promise, unless somebody says another. Chosen: a credit in
-eight years, which 100 years, as many as are simulated by default, can tell."""
+"""The default share of months that may miss an SLO. Chosen: it is one month in eight years, which
+the default of 100 years can resolve.
+"""
 
-SURE: Final = 0.99
-"""The confidence of a yes or a no. Readers are shown intervals of 95 %."""
+VERDICT_CONFIDENCE: Final = 0.99
+"""The confidence level of a verdict. The printed intervals are at 95 %."""
 
 MONTHS: Final = 12
 
@@ -69,11 +70,11 @@ _NEEDED: Final = {
     "runs": ("design", "profile", "replication", "status", "horizon_s"),
     "incidents": ("design", "profile", "replication", "cause", "start_s", "end_s", *HARMS),
 }
-"""The columns by table that this is found from."""
+"""The columns that the analysis reads from each table."""
 
 
 class Broken(NamedTuple):
-    """The number of periods that miss the SLO, of all, and the 95 % CI of their share."""
+    """The periods that miss the SLO, all periods, and the 95 % CI of their ratio."""
 
     seen: int
     periods: int
@@ -82,23 +83,25 @@ class Broken(NamedTuple):
 
     @classmethod
     def of(cls, bad: Bad) -> Broken:
-        """Of the periods of some runs."""
-        found = share_of_periods(*bad)
-        assert found.low is not None and found.high is not None
-        return cls(found.events or 0, found.n, found.low, found.high)
+        """Build from the per-run counts of bad periods."""
+        share = share_of_periods(*bad)
+        assert share.low is not None and share.high is not None
+        return cls(share.events or 0, share.n, share.low, share.high)
 
-    def between(self, found: Interval) -> Broken:
-        """The same with the bounds of an interval."""
-        return self._replace(low=found.low or 0.0, high=min(found.high or 0.0, 1.0))
+    def with_bounds(self, interval: Interval) -> Broken:
+        """Return a copy with the bounds of an interval."""
+        return self._replace(low=interval.low or 0.0, high=min(interval.high or 0.0, 1.0))
+
+    between = with_bounds  # Released name.
 
     @property
     def share(self) -> float:
-        """The share of periods that break it."""
+        """The share of periods that miss the SLO."""
         return self.seen / self.periods
 
     @property
     def kept(self) -> str:
-        """In how many it is kept: ``all 100``, ``97 of 100``."""
+        """The number of periods that meet the SLO, as text: ``all 100``, ``97 of 100``."""
         number = self.periods
         return f"{number - self.seen:,} of {number:,}" if self.seen else f"all {number:,}"
 
@@ -107,17 +110,17 @@ class Promise(NamedTuple):
     """The verdict on an SLO.
 
     Attributes:
-        design, profile: whose it is.
-        share: of the time in which users are to be served.
-        months, years: how many break it; years is None if the runs are shorter.
-        causes: what has cost most in the months that break it, and in how many of them.
-        too_few: why the years cannot tell; else empty.
-        at_most: the share of months that may break it.
-        answer: "yes", "no" or "not sure yet": whether no more months break it.
-        years_needed: how many years would tell, if it is not sure yet; None if nobody can say.
-        to_count: the cause whose unknown rate leaves the answer open; empty if none does.
-        planned: whether planned work of the profile counts, in a sentence; empty without any.
-        note: which downtime an old study lacks, in a sentence; else empty.
+        design, profile: the names of the point.
+        share: the SLO, as the share of the time in which users must be served.
+        months, years: the periods that miss it; ``years`` is None if the runs are shorter.
+        causes: the number of missed months by their costliest cause.
+        too_few: an explanation if there are too few years for a verdict; else empty.
+        at_most: the share of months that may miss the SLO.
+        answer: "yes", "no" or "not sure yet": whether the misses are within ``at_most``.
+        years_needed: the estimated years needed for an open verdict; None if unknown.
+        to_count: the cause whose uncertain rate keeps the verdict open, if any.
+        planned: a sentence on whether the profile's planned work counts, if it has any.
+        note: a sentence on the downtime that an old study did not record, if any.
     """
 
     design: str
@@ -136,39 +139,39 @@ class Promise(NamedTuple):
 
     @property
     def kept(self) -> bool:
-        """Whether it is kept, as far as is known: the answer is yes, or no month has broken it."""
+        """Whether the SLO is met so far: the answer is yes, or no month has missed it."""
         return self.answer == "yes" or not (self.months.seen or self.too_few)
 
     def to_json(self) -> dict[str, object]:
-        """The same as plain values, with the answer in words."""
+        """Return the verdict as plain data, including its text."""
         years = self.years._asdict() if self.years else None
-        more = {"months": self.months._asdict(), "years": years, "kept": self.kept}
-        return {**self._asdict(), **more, "text": self.text}
+        extra = {"months": self.months._asdict(), "years": years, "kept": self.kept}
+        return {**self._asdict(), **extra, "text": self.text}
 
     @property
     def text(self) -> str:
-        """The answer, how often the promise is broken, and what that means in a contract."""
+        """The verdict and the frequency of misses, in words."""
         head = f"{percent(self.share)} with {self.design} under {self.profile}: {self.answer}"
-        most = f"{percent(self.at_most)} of the months break it"
-        told = {
-            "yes": f", at most {most}",
-            "no": f", more than {most}",
-            "not sure yet": f" whether at most {most}; {self._needed()}",
+        limit, needed = f"{percent(self.at_most)} of months", self._describe_needed()
+        verdicts = {
+            "yes": f", the SLO is missed in at most {limit}",
+            "no": f", the SLO is missed in more than {limit}",
+            "not sure yet": f" whether the SLO is missed in at most {limit}; {needed}",
         }
         if not self.months.high:
-            credit = f", as nothing fails under {self.profile}"
+            frequency = f", as nothing fails under {self.profile}"
         elif self.too_few and not self.months.seen:
-            credit = ""  # Without what is rare, no bound holds.
+            frequency = ""  # No bound is valid while rare causes are missing from the sample.
         else:
-            credit = f": expect a month with a credit {self.credit}"
+            frequency = f": expect a missed month {self.credit}"
         years = self.years
-        kept = "" if years is None else f" Over a whole year the SLO is met in {years.kept}."
+        annual = "" if years is None else f" As an annual SLO, it is met in {years.kept} years."
         notes = f"{self.planned} {self.note}".rstrip()
-        return f"{head}{told[self.answer]}. {self._rate()}{credit}.{kept}{notes}"
+        return f"{head}{verdicts[self.answer]}. {self._describe_rate()}{frequency}.{annual}{notes}"
 
     @property
     def rate(self) -> str:
-        """How often a month breaks it: ``1 month in 200``."""
+        """The frequency of missed months, as text: ``1 month in 200``."""
         seen, number = self.months.seen, self.months.periods
         if not seen:
             return f"none of {number:,} months"
@@ -178,84 +181,85 @@ class Promise(NamedTuple):
 
     @property
     def credit(self) -> str:
-        """How often a contract costs a credit, with its confidence interval."""
+        """The frequency of missed months per year, with its confidence interval, as text."""
         low, mean, high = (
-            MONTHS * one for one in (self.months.low, self.months.share, self.months.high)
+            MONTHS * share for share in (self.months.low, self.months.share, self.months.high)
         )
         if not high:
             return "never"
         if not mean:
-            return f"at most once in {_years(1 / high)}"
+            return f"at most once in {_format_years(1 / high)}"
         if mean > 1:
             return f"{short_number(mean)} times a year (95 % CI {format_range(low, high)})"
-        return f"once in {_years(1 / mean)} (95 % CI {format_range(1 / high, 1 / low, _years)})"
+        bounds = format_range(1 / high, 1 / low, _format_years)
+        return f"once in {_format_years(1 / mean)} (95 % CI {bounds})"
 
     @property
     def worst(self) -> str:
         """The costliest cause in the months that miss the SLO; empty if none does."""
         for cause, times in self.causes.items():
-            of_all = "all" if times == self.months.seen else f"{times:,} of {self.months.seen:,}"
-            return f"{of_all} by {CAUSES.get(cause, cause)}"
+            count = "all" if times == self.months.seen else f"{times:,} of {self.months.seen:,}"
+            return f"{count} from {CAUSES.get(cause, cause)}"
         return ""
 
-    def _rate(self) -> str:
-        """The rate as the beginning of a sentence, and what it is the rate of."""
+    def _describe_rate(self) -> str:
+        """Return a clause on how many months exceed the error budget, and why."""
         about = f"about {self.rate}" if self.rate.startswith("1 ") else self.rate
         have = "have" if 2 * self.months.seen > self.months.periods else "has"
         allowed = format_elapsed(allowed_s("month", self.share))
         by = f", {self.worst}" if self.worst else ""
         return f"{capital(about)} {have} more than {allowed} of downtime{by}"
 
-    def _needed(self) -> str:
+    def _describe_needed(self) -> str:
         if self.too_few:
             return self.too_few
         if self.to_count:
-            return f"more years would not decide, counting your own cases of {self.to_count} would"
+            return f"more years would not settle it; measure your own rate of {self.to_count}"
         if self.years_needed is None:
-            return "the share is so near to that that hardly any number of years would decide"
-        return f"about {self.years_needed:,} years would decide"
+            return "the share is too close to that limit for more years to settle it"
+        return f"about {self.years_needed:,} years would settle it"
 
 
 def percent(share: float) -> str:
-    """``99.95 %``: with all its digits."""
+    """Format a share with all its digits: ``99.95 %``."""
     return f"{100 * share:.10g} %"
 
 
-def _years(number: float) -> str:
-    """So many years, in months if that is less than one."""
+def _format_years(number: float) -> str:
+    """Format a number of years, in months if it is below one."""
     size, unit = (number, "year") if number >= 1 else (max(1, round(MONTHS * number)), "month")
     return f"{short_number(size)} {unit}{'s' * (size >= 1.05)}"
 
 
 def promises_of(result: StudyResult, share: float, at_most: float = AT_MOST) -> list[Promise]:
-    """As `promises`, of a finished study; raises as it does."""
+    """Apply `promises` to a finished study."""
     runs = result.only("runs", _NEEDED["runs"]).runs
     incidents = result.only("incidents", _NEEDED["incidents"]).incidents
     points = study_from(read_document(result.directory), result.directory).points
-    profiles = {one.profile_name: one.profile for one in points}
+    profiles = {point.profile_name: point.profile for point in points}
     for name, profile in profiles.items():
-        left_out = [cause for cause, one in profile.planned.items() if not one.counts]
-        is_out = (incidents["profile"] == name) & incidents["cause"].isin(left_out)
-        incidents = incidents[~is_out]
-    found = promises(runs, incidents, result.summaries(), share, at_most)
-    return [_under(profiles[one.profile], one) for one in found]
+        excluded = [cause for cause, work in profile.planned.items() if not work.counts]
+        is_excluded = (incidents["profile"] == name) & incidents["cause"].isin(excluded)
+        incidents = incidents[~is_excluded]
+    verdicts = promises(runs, incidents, result.summaries(), share, at_most)
+    return [_apply_profile(profiles[verdict.profile], verdict) for verdict in verdicts]
 
 
-def _under(profile: ProfileSpec, found: Promise) -> Promise:
-    """The promise with what its profile says of it."""
-    if not (found.months.seen or profile.faults or profile.planned):
-        # Nothing ever fails, so that each year is like the first.
-        never = found.months._replace(high=0.0)
-        found = found._replace(months=never, answer="yes", years_needed=None)
-    return found._replace(planned=_planned(profile))
+def _apply_profile(profile: ProfileSpec, verdict: Promise) -> Promise:
+    """Complete a verdict with what its profile implies."""
+    if not (verdict.months.seen or profile.faults or profile.planned):
+        # Nothing ever fails, so the result is exact.
+        never = verdict.months._replace(high=0.0)
+        verdict = verdict._replace(months=never, answer="yes", years_needed=None)
+    return verdict._replace(planned=_describe_planned(profile))
 
 
-def _planned(profile: ProfileSpec) -> str:
-    """Say of each planned work whether it counts."""
-    told = {
-        cause: "counts" if one.counts else "is left out" for cause, one in profile.planned.items()
+def _describe_planned(profile: ProfileSpec) -> str:
+    """Return a sentence for each kind of planned work, saying whether it counts."""
+    verbs = {
+        cause: "counts" if work.counts else "is excluded" for cause, work in profile.planned.items()
     }
-    return "".join(f" Planned work ({cause}) {how}." for cause, how in told.items())
+    return "".join(f" Planned work ({cause}) {verb}." for cause, verb in verbs.items())
 
 
 def promises(
@@ -267,58 +271,60 @@ def promises(
 ) -> list[Promise]:
     """Return the verdict on an SLO for each design under each profile.
 
-    ``runs`` and ``incidents``: with the columns that are needed. Raises ValueError if no run is as
-    long as a month, or none has finished.
+    ``runs`` and ``incidents`` need the columns in `_NEEDED`. Raises ValueError if no successful run
+    lasts a month.
     """
     column = downtime_column(incidents)
     incidents = incidents.assign(unserved_s=incidents[column])
     months, years = (by_period(runs, incidents, period) for period in ("month", "year"))
     if months.empty:
         raise ValueError("an SLO is checked month by month, and no run is as long as one")
-    of_years = dict(_broken(years, "year", share))
+    bad_years = dict(_count_misses(years, "year", share))
     too_long = months["unserved_s"] > allowed_s("month", share)
     causes = _worst_causes(runs, incidents, months[too_long])
-    few = {(one.design, one.profile): one.too_few for one in summaries}
-    unknown = {(one.design, one.profile): one.unknown for one in summaries}
+    too_few = {(summary.design, summary.profile): summary.too_few for summary in summaries}
+    unknown = {(summary.design, summary.profile): summary.unknown for summary in summaries}
     return [
         _with_unknown_rates(
             Promise(
                 *point,
                 share,
                 Broken.of(bad),
-                Broken.of(of_years[point]) if point in of_years else None,
+                Broken.of(bad_years[point]) if point in bad_years else None,
                 dict(Counter(causes.get(point, ())).most_common()),
-                few.get(point, ""),
+                too_few.get(point, ""),
                 at_most,
-                *_answer(bad, at_most, is_known=not few.get(point)),
+                *_decide(bad, at_most, is_known=not too_few.get(point)),
                 note="" if column == "unserved_s" else NOT_STORED,
             ),
             bad,
             unknown.get(point),
         )
-        for point, bad in _broken(months, "month", share)
+        for point, bad in _count_misses(months, "month", share)
     ]
 
 
-def _with_unknown_rates(found: Promise, bad: Bad, unknown: Unknown | None) -> Promise:
-    """The promise as it stands if things may fail more or less often than the profile says."""
+def _with_unknown_rates(verdict: Promise, bad: Bad, unknown: Unknown | None) -> Promise:
+    """Revise a verdict for the uncertainty of the failure rates."""
     if unknown is None:
-        return found
-    months = found.months.periods
-    parts = {cause: proportion(times, months) for cause, times in found.causes.items()}
-    # At worst, each strike of what was hardly met spoils a month.
-    unmet = (replace(one, most_per_year=one.strikes / months) for one in unknown.unmet)
+        return verdict
+    months = verdict.months.periods
+    parts = {cause: proportion(times, months) for cause, times in verdict.causes.items()}
+    # In the worst case, every fault of an undersampled cause costs a month.
+    unmet = (replace(rare, most_per_year=rare.strikes / months) for rare in unknown.unmet)
     unknown = replace(unknown, unmet=tuple(unmet))
-    shown, sure = (
+    printed, deciding = (
         with_unknown_rates(share_of_periods(*bad, confidence), parts, unknown)
-        for confidence in (0.95, SURE)
+        for confidence in (0.95, VERDICT_CONFIDENCE)
     )
-    answer, needed = _answer(bad, found.at_most, is_known=True)
+    answer, needed = _decide(bad, verdict.at_most, is_known=True)
     to_count = ""
-    if answer != "not sure yet" and (sure.low or 0.0) <= found.at_most < (sure.high or 0.0):
+    if answer != "not sure yet" and (deciding.low or 0.0) <= verdict.at_most < (
+        deciding.high or 0.0
+    ):
         answer, to_count = "not sure yet", least_known(parts, unknown)
-    return found._replace(
-        months=found.months.between(shown),
+    return verdict._replace(
+        months=verdict.months.with_bounds(printed),
         too_few="",
         answer=answer,
         years_needed=needed,
@@ -327,29 +333,31 @@ def _with_unknown_rates(found: Promise, bad: Bad, unknown: Unknown | None) -> Pr
 
 
 def allowed_s(period: str, share: float) -> float:
-    """The downtime that a promise allows in a period."""
+    """Return the error budget of an SLO for a period, in seconds."""
     return (1 - share) * PERIODS[period]
 
 
-def _broken(found: pd.DataFrame, period: str, share: float) -> Iterator[tuple[Point, Bad]]:
-    """How many periods of each run break it, by point."""
-    for design, profile, bad in bad_periods(found, "unserved_s", allowed_s(period, share), period):
+def _count_misses(periods: pd.DataFrame, period: str, share: float) -> Iterator[tuple[Point, Bad]]:
+    """Yield each point's counts of the periods that miss the SLO."""
+    for design, profile, bad in bad_periods(
+        periods, "unserved_s", allowed_s(period, share), period
+    ):
         yield (design, profile), bad
 
 
-def _answer(bad: Bad, at_most: float, *, is_known: bool) -> tuple[Answer, int | None]:
-    """Whether the SLO is met, and the years needed to decide if that is still open.
+def _decide(bad: Bad, at_most: float, *, is_known: bool) -> tuple[Answer, int | None]:
+    """Return whether the SLO is met, and the years needed if that is undecided.
 
-    ``is_known``: whether the years have met what is rare. Nobody knows how many months at once a
-    cause spoils that has not struck.
+    ``is_known`` says whether the sample includes the rare causes. Without them there is no yes,
+    because one such fault might affect any number of months.
     """
-    found = share_of_periods(*bad, SURE)
-    assert found.low is not None and found.high is not None
-    if found.low > at_most:
+    interval = share_of_periods(*bad, VERDICT_CONFIDENCE)
+    assert interval.low is not None and interval.high is not None
+    if interval.low > at_most:
         return "no", None
-    if found.high <= at_most:
+    if interval.high <= at_most:
         return ("yes" if is_known else "not sure yet"), None
-    runs = runs_to_decide(*bad, at_most, SURE)
+    runs = runs_to_decide(*bad, at_most, VERDICT_CONFIDENCE)
     if runs is None:
         return "not sure yet", None
     years = runs * bad.each / MONTHS
@@ -360,17 +368,17 @@ def _answer(bad: Bad, at_most: float, *, is_known: bool) -> tuple[Answer, int | 
 def _worst_causes(
     runs: pd.DataFrame, incidents: pd.DataFrame, bad: pd.DataFrame
 ) -> dict[Point, list[str]]:
-    """The costliest cause of each month that misses the SLO, by point."""
+    """Return the costliest cause of each month that misses the SLO, by point."""
     keys = ["design", "profile", "replication", "month"]
     costs = bad[keys]
     causes = sorted(map(str, incidents["cause"].unique()))
     for cause in causes:
-        of_cause = by_period(runs, incidents[incidents["cause"] == cause], "month")
-        cost = of_cause[[*keys, "unserved_s"]].rename(columns={"unserved_s": cause})
+        cause_months = by_period(runs, incidents[incidents["cause"] == cause], "month")
+        cost = cause_months[[*keys, "unserved_s"]].rename(columns={"unserved_s": cause})
         costs = costs.merge(cost, on=keys)
-    found: dict[Point, list[str]] = {}
+    by_point: dict[Point, list[str]] = {}
     if not costs.empty:
         worst = costs[causes].idxmax(axis=1)
-        for design, profile, most in zip(costs["design"], costs["profile"], worst, strict=True):
-            found.setdefault((str(design), str(profile)), []).append(str(most))
-    return found
+        for design, profile, name in zip(costs["design"], costs["profile"], worst, strict=True):
+            by_point.setdefault((str(design), str(profile)), []).append(str(name))
+    return by_point

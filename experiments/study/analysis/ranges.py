@@ -1,4 +1,4 @@
-"""Ranges of values: two ends as a file would have them, and every value between as text again."""
+"""Parameter ranges whose ends, and interpolated values, are text as in a design file."""
 
 from __future__ import annotations
 
@@ -11,16 +11,16 @@ from sengu.experiments.study.analysis.sweep import Variation
 from sengu.sim.clock import parse_duration
 
 DECADE: Final = 10.0
-"""Ends that far apart are stepped by factors: between 1 s and 60 s, 30 s is not the middle."""
+"""Ranges at least this wide are logarithmic: 30 s is not the middle of 1 s to 60 s."""
 
 _NUMBER: Final = re.compile(r"[-+]?\d+(\.\d*)?([eE][-+]?\d+)?")
 
 
 @dataclass(frozen=True)
 class Range:
-    """A path of a spec, and the two ends between which its value may lie; ``low`` is the lower.
+    """A parameter path and the two ends of its range.
 
-    ``kind`` is "whole", "number" or "time"; of another kind, values have no between.
+    ``kind`` is "whole", "number" or "time"; other values cannot be interpolated.
     """
 
     path: str
@@ -30,12 +30,12 @@ class Range:
 
     @property
     def is_logarithmic(self) -> bool:
-        """Whether values are stepped by factors."""
+        """Whether values are interpolated on a logarithmic scale."""
         low, high = self._ends()
         return low > 0 and high / low >= DECADE
 
     def at(self, share: float) -> str:
-        """The value that lies ``share`` of the way from low to high, 0 to 1, as text."""
+        """Return the value at ``share`` (0 to 1) of the way from low to high, as text."""
         low, high = self._ends()
         if self.is_logarithmic:
             value = math.exp(math.log(low) + share * (math.log(high) - math.log(low)))
@@ -50,9 +50,9 @@ class Range:
 
 
 def range_of(variation: Variation) -> Range:
-    """The range between two values; raises ValueError, one line, if there are more or fewer.
+    """Build a range from a variation; raises ValueError unless it has two ascending values.
 
-    The ends are what ``--set`` takes; a range is one only between numbers or between times.
+    The ends use the syntax of ``--set``. Only numbers and durations can be interpolated.
     """
     text = f"{variation.path}={','.join(variation.values)}"[:60]
     if len(variation.values) != 2:
@@ -65,7 +65,7 @@ def range_of(variation: Variation) -> Range:
 
 
 def _kind(low: str, high: str) -> str:
-    """The type of both ends of a range; empty if they cannot form one."""
+    """Return the common type of both ends, or "" if there is none."""
     if all(_NUMBER.fullmatch(end) for end in (low, high)):
         whole = all(re.fullmatch(r"[-+]?\d+", end) for end in (low, high))
         return "whole" if whole else "number"

@@ -1,4 +1,4 @@
-"""Numbers from the stages of outages: detection time, and clients stuck on the old master."""
+"""Metrics from the stages of outages: detection time, and clients stuck on the old master."""
 
 from __future__ import annotations
 
@@ -27,7 +27,7 @@ Point = tuple[str, str]
 _INCIDENT: Final = ("design", "profile", "replication", "incident")
 
 DECISIVE_SHARE: Final = 0.2
-"""Chosen: the share of the downtime from which an assumption is named beside the result."""
+"""Chosen: an assumption is mentioned if it causes at least this share of the downtime."""
 
 
 def detection_times(directory: Path) -> dict[Point, Interval]:
@@ -68,7 +68,7 @@ def _stage_rows(
 def stuck_clients(
     directory: Path, summaries: Sequence[DesignSummary], points: Sequence[StudyPoint]
 ) -> list[str]:
-    """Return a note on the point that stuck clients cost most, if they decide its downtime."""
+    """Return a note on the point most affected by stuck clients, if their share is large."""
     stuck_s = defaultdict[Point, float](float)
     for point, _, seconds in _stage_rows(directory, ("stuck",)):
         stuck_s[point] += seconds
@@ -77,21 +77,21 @@ def stuck_clients(
         for summary in summaries
         if (point := (summary.design, summary.profile)) in stuck_s
     }
-    decided = [
+    affected = [
         point
         for point in points
         if shares.get((point.design_name, point.profile_name), 0.0) >= DECISIVE_SHARE
     ]
-    if not decided:
+    if not affected:
         return []
-    worst = max(decided, key=lambda point: shares[point.design_name, point.profile_name])
+    worst = max(affected, key=lambda point: shares[point.design_name, point.profile_name])
     share = min(1.0, shares[worst.design_name, worst.profile_name])
     stage = f"With {worst.design_name}, {100 * share:.0f} % of the downtime is {STAGES['stuck']}."
-    return [f"{stage} {_assumption(worst.design)}".rstrip()]
+    return [f"{stage} {_describe_assumption(worst.design)}".rstrip()]
 
 
-def _assumption(design: DesignSpec) -> str:
-    """The behaviour of clients that keeps them there, and the key that changes it."""
+def _describe_assumption(design: DesignSpec) -> str:
+    """Describe the client behaviour that causes it, and the key that changes it."""
     staying = {
         f"applications.{application}.stores.{store}": use
         for application, spec in design.applications.items()
@@ -101,7 +101,7 @@ def _assumption(design: DesignSpec) -> str:
     if not staying:
         return ""
     (path, use), *others = staying.items()
-    basis = f"That is how {use.client} behaves" if use.client else "This rests on an assumption"
+    basis = f"That is how {use.client} behaves" if use.client else "Assumed"
     lifetime = use.max_lifetime
     until = f"for up to {format_duration(lifetime)}" if lifetime else "until an operator acts"
     likewise = ", and likewise for each other store" if others else ""

@@ -1,6 +1,6 @@
-"""Means of what is rare: by single incidents, or by years that are split.
+"""Rare-event estimators.
 
-importance_sampling/  single incidents, the rare ones forced: `sengu run --estimator incident`
-splitting/            years split near a disaster: `sengu run --estimator splitting`
-tables.py             what both print
+importance_sampling/  importance sampling of incidents: `sengu run --estimator incident`
+splitting/            multilevel splitting of years: `sengu run --estimator splitting`
+tables.py             the tables that both print
 """

@@ -17,21 +17,21 @@ if TYPE_CHECKING:
     from sengu.experiments.study.estimators.splitting.study import SplittingStudy
 
 INCIDENT_CAPTION: Final = (
-    "Mean of a year that begins at rest, with its 95 % interval (Fay-Feuer, jackknife over\n"
-    "streams of incidents). Seen in: incidents that had any. Effective: effective sample size.\n"
-    "Gathered: the share of a year that begins in ways which were hardly simulated. No mean is\n"
-    "given if the effective size is below 30 or gathered above 50 %: ask for more --incidents then."
+    "Annual mean with its 95 % CI (Fay-Feuer, jackknife over streams of incidents). Seen in:\n"
+    "incidents with a non-zero value. Effective: effective sample size. Gathered: the share of a\n"
+    "year's incidents whose start was rarely simulated. The mean is rough if the effective size\n"
+    "is below 30 or gathered is above 50 %; use more --incidents then."
 )
 SPLITTING_CAPTION: Final = (
-    "Mean with its 95 % interval (Fay-Feuer over trees: a run and its branches). Runs alone: the\n"
-    "same runs without branches; z: by how many standard errors the two means differ. Effective:\n"
-    "the effective sample size, in trees; below 30 no mean is given. Reached: how often one, two,\n"
-    "... things were wrong at once, in runs and branches together."
+    "Mean with its 95 % CI (Fay-Feuer over trees: a run and its branches). Runs alone: the same\n"
+    "runs without branches; z: the difference of the two means in standard errors. Effective: the\n"
+    "effective sample size in trees; below 30 the mean is rough. Reached: how often one, two, ...\n"
+    "faults were active at once, in runs and branches together."
 )
 
 
 def incident_table(studies: Sequence[IncidentStudy]) -> Table:
-    """One row a design; all of one metric under one profile. Readable at 100 columns."""
+    """Return a table with one row per design, for one metric and profile."""
     order = studies[0].order
     table = number_table(
         f"{order.metric.label}, under {order.profile_name}, one incident at a time",
@@ -41,7 +41,7 @@ def incident_table(studies: Sequence[IncidentStudy]) -> Table:
         estimate = study.estimate
         table.add_row(
             study.order.design_name,
-            _mean(estimate.interval, order.metric),
+            _format_mean(estimate.interval, order.metric),
             f"{estimate.interval.events:,}",
             f"{estimate.effective:,.0f}",
             f"{100 * estimate.gathered_share:.0f} %",
@@ -51,13 +51,13 @@ def incident_table(studies: Sequence[IncidentStudy]) -> Table:
 
 
 def incident_row(study: IncidentStudy) -> dict[str, object]:
-    """The study in the metric's unit a year, fit for ``json.dumps`` and for a data frame."""
+    """Return a study as a row for JSON or a data frame, in the metric's unit per year."""
     order, estimate = study.order, study.estimate
     return {
         "design": order.design_name,
         "profile": order.profile_name,
         "metric": order.metric.label,
-        **_scaled(estimate.interval, estimate.standard_error, order.metric),
+        **_estimate_columns(estimate.interval, estimate.standard_error, order.metric),
         "incidents": study.incidents,
         "seen": estimate.interval.events,
         "effective": estimate.effective,
@@ -68,7 +68,7 @@ def incident_row(study: IncidentStudy) -> dict[str, object]:
 
 
 def splitting_table(studies: Sequence[SplittingStudy]) -> Table:
-    """One row a design; all of one metric under one profile. Readable at 100 columns."""
+    """Return a table with one row per design, for one metric and profile."""
     order = studies[0].order
     splits = " x ".join(map(str, order.splits))
     table = number_table(
@@ -78,7 +78,7 @@ def splitting_table(studies: Sequence[SplittingStudy]) -> Table:
     for study in studies:
         table.add_row(
             study.order.design_name,
-            _mean(study.interval, order.metric),
+            _format_mean(study.interval, order.metric),
             short_number(study.own_mean_s / order.metric.scale),
             f"{study.z:+.1f}",
             f"{study.effective:,.0f}",
@@ -89,13 +89,13 @@ def splitting_table(studies: Sequence[SplittingStudy]) -> Table:
 
 
 def splitting_row(study: SplittingStudy) -> dict[str, object]:
-    """The study in the metric's unit, fit for ``json.dumps`` and for a data frame."""
+    """Return a study as a row for JSON or a data frame, in the metric's unit."""
     order = study.order
     return {
         "design": order.design_name,
         "profile": order.profile_name,
         "metric": order.label,
-        **_scaled(study.interval, study.standard_error, order.metric),
+        **_estimate_columns(study.interval, study.standard_error, order.metric),
         "splits": list(order.splits),
         "roots": order.roots,
         "branches": study.branches,
@@ -107,13 +107,15 @@ def splitting_row(study: SplittingStudy) -> dict[str, object]:
     }
 
 
-def _mean(interval: Interval, metric: Metric) -> str:
-    """The mean and its interval in the metric's unit."""
+def _format_mean(interval: Interval, metric: Metric) -> str:
+    """Format the mean and its interval in the metric's unit."""
     return interval.scaled(1 / metric.scale).text(brief=True)
 
 
-def _scaled(interval: Interval, standard_error: float, metric: Metric) -> dict[str, object]:
-    """The mean, its bounds and its error in the metric's unit."""
+def _estimate_columns(
+    interval: Interval, standard_error: float, metric: Metric
+) -> dict[str, object]:
+    """Return the mean, bounds and standard error in the metric's unit."""
     return {
         "estimate": interval.estimate / metric.scale,
         "low": None if interval.low is None else interval.low / metric.scale,

@@ -338,7 +338,7 @@ def test_debt_runs_from_the_end_of_an_outage_to_full_redundancy() -> None:
         ("unprotected", False),
     ]
     for second, owed in steps:
-        debt.turn(second)
+        debt.update(second)
         assert debt.owed is owed
 
 

@@ -49,7 +49,7 @@ def test_a_scheduler_that_does_not_answer_is_told(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     """A wrong address would end in a page of Dask's own tracebacks, or leave half a study."""
-    monkeypatch.setattr("sengu.experiments.study.dask_cluster._PATIENCE_S", 0.2)
+    monkeypatch.setattr("sengu.experiments.study.dask_cluster._TIMEOUT_S", 0.2)
     out = tmp_path / "results"
     with pytest.raises(StudyRefused, match="cannot be reached"):
         run_study(study(), Execution(dask="tcp://127.0.0.1:1"), directory=out)

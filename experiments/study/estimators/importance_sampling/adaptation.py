@@ -1,13 +1,13 @@
 """Adaptive importance sampling: proposals learned from the incidents simulated so far.
 
-The probabilities that minimise the variance for a given cost are proportional to the natural
-probability times the root mean square of what was found, over the root of the events that it took
-(Neyman's allocation: J. Neyman, "On the two different aspects of the representative method", J. R.
-Statist. Soc. 97 (1934) 558-625).
+For a given cost, the variance is lowest if each probability is proportional to the natural
+probability times the root mean square of the outcome, divided by the square root of its cost in
+events (Neyman allocation: J. Neyman, "On the two different aspects of the representative method",
+J. R. Statist. Soc. 97 (1934) 558-625).
 
-The first part of a study knows nothing and uses the biased distribution. Later parts learn from all
-incidents before them, and once more from those of each state in which enough began: what a fault
-does depends on what it meets. The crash of a host matters while the master is there.
+The first part of a study uses the biased distribution. Later parts learn from all earlier
+incidents, and separately from those of each state that has enough, because a fault's effect depends
+on the state: a host crash matters only while the master is on that host.
 """
 
 from __future__ import annotations
@@ -33,32 +33,35 @@ from sengu.experiments.study.estimators.importance_sampling.proposal import (
 from sengu.experiments.study.estimators.importance_sampling.weighted_sample import ratio, sums_by
 
 _NATURAL_SHARE: Final = 0.15
-"""Chosen: the natural share of every mixture; no incident weighs more than its inverse."""
+"""Chosen: the natural distribution's share of every mixture; its inverse bounds the weights."""
 
 _BIASED_SHARE: Final = 0.2
-"""Chosen: the share that goes on looking everywhere, whatever was learned."""
+"""Chosen: the share reserved for exploration, whatever was learned."""
 
 _OWN_SHARE: Final = 0.2
 """Chosen: the share learned from a state's own incidents, where there are enough of them."""
 
-_LEAST_OWN: Final = 100
-"""Chosen: fewer incidents than this tell too little of a state."""
+_MIN_OWN_INCIDENTS: Final = 100
+"""Chosen: the minimum number of incidents for a state's own proposal."""
 
 _TRUST: Final = 0.9
-"""How much of a learned proposal follows what was learned of faults. Measured: the more, the
-better for what many incidents bring; but at 1 hardly anything rare is found."""
+"""The weight of the learned probabilities in a proposal. Measured: higher is better for metrics
+that many incidents contribute to, but at 1 rare events are hardly ever found.
+"""
 
-_SHARED: Final = 30.0
-"""Chosen: a fault that came first in fewer incidents than this is judged mostly by others of its
-kind. The first part hardly ever meets the crash of the host to which the master will have moved.
-Measured: 10 and 100 change the variance by a tenth at most; without this, what was learned of split
-brain of ``deck-full`` under ``cloud-2015`` was worth less than half."""
+_PRIOR_INCIDENTS: Final = 30.0
+"""Chosen: the prior weight, in incidents, with which a fault is pooled with others of its kind.
+
+The first part rarely samples the crash of the host to which the master will later move. Measured:
+10 or 100 change the variance by at most a tenth. Without pooling, adaptation gained less than half
+as much for the split brain of ``deck-full`` under ``cloud-2015``.
+"""
 
 _P_IN_TIME: Final = 0.5
-"""About how many forced second faults come before the world is at rest."""
+"""The approximate share of forced second faults that occur before the world is at rest."""
 
 _SHORTEST_S: Final = 1.0
-"""Chosen: a dormant fault is an incident that is over at once."""
+"""Chosen: the minimum length of an incident; that of a dormant fault would be 0."""
 
 
 class Observations(NamedTuple):
@@ -66,10 +69,10 @@ class Observations(NamedTuple):
 
     Attributes:
         states: the names of the states in which they began.
-        starts: how they began.
+        starts: their initial conditions.
         weights: their likelihood ratios.
-        deviations: by how much what each brought differs from what its start lets expect.
-        costs: what each took to simulate (:class:`Cycle`).
+        deviations: each value minus its expectation given the start.
+        costs: the simulation cost of each (see :class:`Cycle`).
     """
 
     states: Sequence[str]
@@ -79,114 +82,120 @@ class Observations(NamedTuple):
     costs: Floats
 
     def in_state(self, state: str) -> Observations:
-        """Return those that began in ``state``."""
-        (here,) = np.nonzero(np.array(self.states) == state)
+        """Return the observations that began in ``state``."""
+        (rows,) = np.nonzero(np.array(self.states) == state)
         return self._replace(
-            states=[state] * here.size,
-            starts=self.starts.at(here),
-            weights=self.weights[here],
-            deviations=self.deviations[here],
-            costs=self.costs[here],
+            states=[state] * rows.size,
+            starts=self.starts.at(rows),
+            weights=self.weights[rows],
+            deviations=self.deviations[rows],
+            costs=self.costs[rows],
         )
 
 
 def first_mixture(base: BaseProposals) -> Mixture:
-    """The mixture of the first part of a study, which knows nothing yet."""
+    """Return the mixture for the first part of a study, before any observations."""
     return Mixture((base.natural, base.biased), (0.5, 0.5))
 
 
-def adapted_mixture(base: BaseProposals, seen: Observations) -> Mixture:
-    """The mixture for the next part of a study."""
-    everywhere = (base.natural, base.biased, adapted_proposal(base, seen))
-    left = 1.0 - _NATURAL_SHARE - _BIASED_SHARE
+def adapted_mixture(base: BaseProposals, observed: Observations) -> Mixture:
+    """Return the mixture for the next part of a study."""
+    general = (base.natural, base.biased, adapted_proposal(base, observed))
+    learned_share = 1.0 - _NATURAL_SHARE - _BIASED_SHARE
     by_state = {}
-    for state in dict.fromkeys(seen.states):
-        here = seen.in_state(state)
-        if here.deviations.size >= _LEAST_OWN:
-            shares = (_NATURAL_SHARE, _BIASED_SHARE, left - _OWN_SHARE, _OWN_SHARE)
-            by_state[state] = Mixture((*everywhere, adapted_proposal(base, here)), shares)
-    return Mixture(everywhere, (_NATURAL_SHARE, _BIASED_SHARE, left), by_state)
+    for state in dict.fromkeys(observed.states):
+        in_state = observed.in_state(state)
+        if in_state.deviations.size >= _MIN_OWN_INCIDENTS:
+            shares = (_NATURAL_SHARE, _BIASED_SHARE, learned_share - _OWN_SHARE, _OWN_SHARE)
+            by_state[state] = Mixture((*general, adapted_proposal(base, in_state)), shares)
+    return Mixture(general, (_NATURAL_SHARE, _BIASED_SHARE, learned_share), by_state)
 
 
-def adapted_proposal(base: BaseProposals, seen: Observations) -> Proposal:
+def adapted_proposal(base: BaseProposals, observed: Observations) -> Proposal:
     """Return the proposal that minimises the variance, as estimated from these observations.
 
-    Most of what does harm has not been seen yet, so a share of it stays natural or biased.
+    Most harmful starts have not been observed yet, so a share of it stays natural or biased.
     """
     natural, biased, kinds = base
-    first, p_longer, duration_s, second, after_s = seen.starts
+    first, p_longer, duration_s, second, after_s = observed.starts
     size = natural.first_fault.size
 
     def by_first(values: Floats) -> Floats:
         return sums_by(first, values, size)
 
     def mean_s(each_s: Floats) -> Floats:
-        weights = by_first(seen.weights)
-        return np.maximum(ratio(by_first(seen.weights * each_s), weights, UNKNOWN_S), _SHORTEST_S)
+        weights = by_first(observed.weights)
+        return np.maximum(
+            ratio(by_first(observed.weights * each_s), weights, UNKNOWN_S), _SHORTEST_S
+        )
 
     after_repair_s = mean_s(np.maximum(after_s - duration_s, 0.0))
-    begun = by_first(np.ones(first.size))
-    costs = ratio(by_first(seen.costs), begun, seen.costs.mean())
-    # Sums of weighted squares are (probability x mean square). Neyman's allocation wants
-    # probability x root mean square: the root of (probability x (probability x mean square)).
-    squares = seen.weights * seen.deviations**2
+    counts = by_first(np.ones(first.size))
+    costs = ratio(by_first(observed.costs), counts, observed.costs.mean())
+    # Sums of weighted squares estimate probability x mean square. Neyman allocation needs
+    # probability x root mean square, which is the root of probability x that sum.
+    squares = observed.weights * observed.deviations**2
     (with_second,) = np.nonzero(second != NO_FAULT)
-    met = np.zeros((size, size))
-    np.add.at(met, (first[with_second], second[with_second]), squares[with_second])
-    left = np.maximum(by_first(squares) - met.sum(axis=1), 0.0)
-    alone = np.sqrt(_pooled_by_kind(left, begun, natural.first_fault, kinds) * natural.first_fault)
-    # Two faults that do harm together do so in either order; maybe only one order has been seen.
-    meetings = np.outer(natural.first_fault * mean_s(after_s), natural.laws.rates_per_s)
-    together = meetings * np.sqrt((met + met.T) / (meetings + meetings.T))
+    pair_squares = np.zeros((size, size))
+    np.add.at(pair_squares, (first[with_second], second[with_second]), squares[with_second])
+    single_squares = np.maximum(by_first(squares) - pair_squares.sum(axis=1), 0.0)
+    alone = np.sqrt(
+        _pool_by_kind(single_squares, counts, natural.first_fault, kinds) * natural.first_fault
+    )
+    # A pair of faults is harmful in either order, though only one may have been observed.
+    overlaps = np.outer(natural.first_fault * mean_s(after_s), natural.laws.rates_per_s)
+    together = overlaps * np.sqrt((pair_squares + pair_squares.T) / (overlaps + overlaps.T))
     joint = together.sum(axis=1)
     share = np.minimum(ratio(joint, alone, biased.p_forced * _P_IN_TIME), _P_IN_TIME)
-    # One source of each kind stands for all of its kind.
-    examples, of_kind = np.unique(kinds, return_index=True)[1], kinds[first]
+    # One source represents all sources of its kind.
+    examples, first_kinds = np.unique(kinds, return_index=True)[1], kinds[first]
     learned = Proposal(
-        _shares(np.sqrt((alone**2 + ratio(joint**2, share, 0.0)) / costs), biased.first_fault),
-        _allocated(natural.duration[examples], of_kind, duration_stratum(p_longer), squares)[kinds],
+        _normalise(np.sqrt((alone**2 + ratio(joint**2, share, 0.0)) / costs), biased.first_fault),
+        _allocate(natural.duration[examples], first_kinds, duration_stratum(p_longer), squares)[
+            kinds
+        ],
         share / _P_IN_TIME,
-        _shares(together, biased.second_fault),
+        _normalise(together, biased.second_fault),
         after_repair_s,
         natural.laws,
     )
-    return _partly(learned, biased._replace(first_fault=natural.first_fault))
+    return _blend_proposals(learned, biased._replace(first_fault=natural.first_fault))
 
 
-def _partly(learned: Proposal, other: Proposal) -> Proposal:
-    """Each probability as it was learned, but for the share that is not trusted."""
+def _blend_proposals(learned: Proposal, other: Proposal) -> Proposal:
+    """Blend the learned probabilities with another proposal's, by `_TRUST`."""
 
-    def blended(one: Floats, another: Floats) -> Floats:
-        return _TRUST * one + (1.0 - _TRUST) * another
+    def blend(own: Floats, fallback: Floats) -> Floats:
+        return _TRUST * own + (1.0 - _TRUST) * fallback
 
     return learned._replace(
-        first_fault=blended(learned.first_fault, other.first_fault),
-        duration=blended(learned.duration, other.duration),
-        p_forced=blended(learned.p_forced, other.p_forced),
-        second_fault=blended(learned.second_fault, other.second_fault),
+        first_fault=blend(learned.first_fault, other.first_fault),
+        duration=blend(learned.duration, other.duration),
+        p_forced=blend(learned.p_forced, other.p_forced),
+        second_fault=blend(learned.second_fault, other.second_fault),
     )
 
 
-def _pooled_by_kind(squares: Floats, begun: Floats, natural: Floats, kinds: Ints) -> Floats:
-    """Sums of weighted squares by fault; where few have ``begun`` with it, those of its kind."""
+def _pool_by_kind(squares: Floats, counts: Floats, natural: Floats, kinds: Ints) -> Floats:
+    """Return sums of weighted squares by fault, pooled by kind where there are few incidents."""
     size = int(kinds.max()) + 1
-    of_kind = ratio(sums_by(kinds, squares, size), sums_by(kinds, natural, size))
-    return _pooled(squares, of_kind[kinds] * natural, begun)
+    by_kind = ratio(sums_by(kinds, squares, size), sums_by(kinds, natural, size))
+    return _pool(squares, by_kind[kinds] * natural, counts)
 
 
-def _allocated(natural: Floats, rows: Ints, columns: Ints, squares: Floats) -> Floats:
-    """Neyman's allocation among the columns of each row; natural where nothing is known."""
+def _allocate(natural: Floats, rows: Ints, columns: Ints, squares: Floats) -> Floats:
+    """Return the Neyman allocation within each row; it is natural for rows without data."""
     sums = sums_by(rows * natural.shape[1] + columns, squares, natural.size).reshape(natural.shape)
-    begun = sums_by(rows, np.ones(rows.size), len(natural))[:, None]
-    sums = _pooled(sums, sums.sum(axis=1, keepdims=True) * natural, begun)
-    return _shares(np.sqrt(sums * natural), natural)
+    counts = sums_by(rows, np.ones(rows.size), len(natural))[:, None]
+    sums = _pool(sums, sums.sum(axis=1, keepdims=True) * natural, counts)
+    return _normalise(np.sqrt(sums * natural), natural)
 
 
-def _pooled(own: Floats, others: Floats, begun: Floats) -> Floats:
-    """Each source's estimate, pooled with the others if few incidents have ``begun`` with it."""
-    return (begun * own + _SHARED * others) / (begun + _SHARED)
+def _pool(own: Floats, others: Floats, counts: Floats) -> Floats:
+    """Shrink each source's estimate towards the others', more so for small ``counts``."""
+    return (counts * own + _PRIOR_INCIDENTS * others) / (counts + _PRIOR_INCIDENTS)
 
 
-def _shares(efforts: Floats, unknown: Floats) -> Floats:
-    """Efforts over the sum of their row; ``unknown`` in rows that are 0."""
-    return ratio(efforts, efforts.sum(axis=-1, keepdims=True), unknown)
+def _normalise(efforts: Floats, default: Floats) -> Floats:
+    """Normalise each row to sum to 1; rows of zeros get ``default``."""
+    return ratio(efforts, efforts.sum(axis=-1, keepdims=True), default)

@@ -1,10 +1,9 @@
 """Simulate incidents: the regenerative cycles of a world, from one state at rest to the next.
 
-A world is at rest when nothing is scheduled but the next fault. If faults come by exponential
-distributions, what follows depends only on the state at rest, and not on the past. So incidents are
-cycles between two regenerations, and the states at rest form a Markov chain (a Markov renewal
-process). One world simulates a *stream*: a few incidents, one after the other, each started as a
-proposal says.
+A world is at rest when nothing but the next fault is scheduled. With exponential times between
+faults, its future then depends only on its state. Incidents are therefore regenerative cycles, and
+the states at rest form a Markov chain (a Markov renewal process). One world simulates a *stream* of
+consecutive incidents, each started according to a proposal.
 """
 
 from __future__ import annotations
@@ -39,11 +38,12 @@ from sengu.sim.distributions import Exponential
 from sengu.sim.streams import Streams
 
 STREAM_SIZE: Final = 32
-"""Incidents of a stream. So few, because forced faults lead away from the state in which years
-begin, and a year has a dozen incidents."""
+"""The incidents per stream. It is small because forced faults drive the world away from its initial
+state, and a year has only about a dozen incidents.
+"""
 
 _SOBOL_POINTS: Final = 32
-"""So many streams share evenly spread starts: a power of two, as Sobol points want it."""
+"""The number of streams that share a set of Sobol points; it must be a power of two."""
 
 _SOBOL: Final = (
     (16, 8, 4, 2, 1),
@@ -53,17 +53,17 @@ _SOBOL: Final = (
     (16, 8, 4, 22, 31),
     (16, 8, 12, 6, 25),
 )
-"""The directions of each dimension, in 32nds."""
+"""The direction numbers of each dimension, in 32nds."""
 
 FIXED_COST: Final = 20
-"""What an incident costs beside its events, measured: mostly its share in building the world."""
+"""The measured overhead of an incident, in events; mostly its share of building the world."""
 
 _LONGEST_NS: Final = YEAR_NS // 12
-"""An incident that has not come to rest by then is taken to be one that never does."""
+"""An incident that lasts longer is assumed never to end."""
 
 
 class NotExact(ValueError):
-    """The design under its profile cannot be simulated one incident at a time; says why."""
+    """Incident mode does not apply to this design and profile; the message says why."""
 
 
 @dataclass(frozen=True)
@@ -82,13 +82,13 @@ class Cycle(NamedTuple):
     """One simulated incident.
 
     Attributes:
-        state_before, state_after: of the world at rest, before its first fault and after its end.
-        start: how it began.
-        lasted_s: from its first fault to the rest after it.
-        value: what it added to the column of its order.
-        awaited: how much of the value is due to awaited durations that were longer than expected
+        state_before, state_after: the states at rest before and after it.
+        start: its initial conditions.
+        lasted_s: the time from its first fault until the world is at rest.
+        value: its contribution to the estimated column.
+        awaited: the part of the value that is due to longer than expected repairs
             (``martingale_control.py``).
-        cost: how many events would take as long to simulate.
+        cost: its simulation cost, in events.
         split_unserved_s: its seconds of split brain in which users were not served.
     """
 
@@ -103,78 +103,83 @@ class Cycle(NamedTuple):
 
 
 def driven_world(design: DesignSpec, profile: ProfileSpec, seed: int, number: int) -> DrivenWorld:
-    """Build a world whose faults strike only on demand; raises NotExact if that is not exact."""
+    """Build a world whose faults occur only on demand; raises NotExact if unsupported."""
     if profile.planned:
-        raise NotExact(f"planned work ({', '.join(sorted(profile.planned))}) comes by the calendar")
-    made = build_run(RunOrder("", design, "", profile, seed, number), driven=True)
-    _check_regenerative(made.world)
-    return made
+        raise NotExact(f"planned work ({', '.join(sorted(profile.planned))}) follows a calendar")
+    run = build_run(RunOrder("", design, "", profile, seed, number), driven=True)
+    _check_regenerative(run.world)
+    return run
 
 
 def _check_regenerative(world: World) -> None:
     """Raise NotExact unless the future of the world at rest depends on its state alone.
 
-    That it comes to rest at all shows when it is simulated.
+    Whether it comes to rest at all can only be checked by simulating it.
     """
     if not world.sources:
-        raise NotExact("no fault of the profile strikes anything in the design")
+        raise NotExact("no fault of the profile affects anything in the design")
     for source in world.sources:
         if not isinstance(source.every, Exponential):
-            law = type(source.every).__name__.lower()
+            name = type(source.every).__name__.lower()
             raise NotExact(
-                f"{source.path.removeprefix('fault/')}: its distribution ({law}) remembers when "
-                "it struck last; only exponential ones forget"
+                f"{source.path.removeprefix('fault/')}: its distribution ({name}) is not "
+                "memoryless; incident mode needs exponential times between faults"
             )
     if world.swaps:
-        raise NotExact(f"planned swaps of {', '.join(sorted(world.swaps))} come by the calendar")
+        raise NotExact(f"planned swaps of {', '.join(sorted(world.swaps))} follow a calendar")
 
 
 def simulate_stream(order: StreamOrder) -> list[Cycle]:
-    """The incidents of one stream; raises NotExact if one of them does not come to rest."""
+    """Simulate the incidents of one stream; raises NotExact if one never comes to rest."""
     incidents = list(_Stream(order).incidents())
     collect_after_run()
     return incidents
 
 
 def even_points(seed: int, number: int) -> list[list[float]]:
-    """The uniform numbers that choose the starts of a stream, a list for each incident.
+    """Return the uniform numbers for the starts of a stream, one list per incident.
 
-    The first incidents of 32 streams have evenly spread ones, as have the second, and so on: Sobol
-    points, shifted at random and dealt out at random (randomised quasi-Monte Carlo: R. Cranley and
-    T. N. L. Patterson, SIAM J. Numer. Anal. 13 (1976) 904-914). Within a stream nothing is even: a
-    fault would then be followed by other faults more often than by itself.
+    Across 32 streams, the nth incidents get randomly shifted and permuted Sobol points (randomised
+    quasi-Monte Carlo: R. Cranley and T. N. L. Patterson, SIAM J. Numer. Anal. 13 (1976) 904-914).
+    Points are not stratified within a stream, because a fault would then repeat less often than it
+    should.
     """
     group, member = divmod(number, _SOBOL_POINTS)
-    found = []
-    for order, shifts in _dealt(seed, group):
+    points = []
+    for order, shifts in _permutations(seed, group):
         point = sobol_points()[order[member]]
-        found.append([(one + shift) % 1.0 or 0.5 for one, shift in zip(point, shifts, strict=True)])
-    return found
+        points.append(
+            [(value + shift) % 1.0 or 0.5 for value, shift in zip(point, shifts, strict=True)]
+        )
+    return points
 
 
 @lru_cache(maxsize=1)
-def _dealt(seed: int, group: int) -> list[tuple[tuple[int, ...], list[float]]]:
-    """For each incident: which stream of a group gets which point, and how far all are shifted."""
-    random, found = Streams(seed, group), []
-    for place in range(STREAM_SIZE):
-        stream = random.stream("incident-mode", "even", str(place))
+def _permutations(seed: int, group: int) -> list[tuple[tuple[int, ...], list[float]]]:
+    """Return each incident's permutation of the points among a group's streams, and its shift."""
+    random, permutations = Streams(seed, group), []
+    for index in range(STREAM_SIZE):
+        stream = random.stream("incident-mode", "even", str(index))
         order = stream.shuffled(range(_SOBOL_POINTS))
-        found.append((order, [stream.uniform() for _ in range(DIMENSIONS)]))
-    return found
+        permutations.append((order, [stream.uniform() for _ in range(DIMENSIONS)]))
+    return permutations
 
 
 @cache
 def sobol_points() -> list[list[float]]:
-    """The first points of ``scipy.stats.qmc.Sobol``; to import that takes as long as 300 incidents.
+    """Return the first points of ``scipy.stats.qmc.Sobol``, whose import costs 300 incidents.
 
-    The binary digits of a point's number in Gray code choose the directions that make it up.
+    The bits of a point's index in Gray code select the direction numbers that are XORed.
     """
     codes = [number ^ number >> 1 for number in range(_SOBOL_POINTS)]
-    return [[_chosen(directions, code) / _SOBOL_POINTS for directions in _SOBOL] for code in codes]
+    return [
+        [_xor_directions(directions, code) / _SOBOL_POINTS for directions in _SOBOL]
+        for code in codes
+    ]
 
 
-def _chosen(directions: tuple[int, ...], code: int) -> int:
-    chosen = (one for place, one in enumerate(directions) if code >> place & 1)
+def _xor_directions(directions: tuple[int, ...], code: int) -> int:
+    chosen = (direction for bit, direction in enumerate(directions) if code >> bit & 1)
     return reduce(xor, chosen, 0)
 
 
@@ -192,16 +197,16 @@ class _Stream:
         self.shares = self.laws.rates_per_s / self.laws.rate_per_s
 
     def incidents(self) -> Iterator[Cycle]:
-        """Yield all of them, in order."""
-        self._run_to_rest(self._gap_ns(), self._any_source())
+        """Yield the stream's incidents in order."""
+        self._run_to_rest(self._draw_gap_ns(), self._draw_source())
         state = repr(read_rest_state(self.world))
         total, awaited = self._totals()
         for point in even_points(self.order.seed, self.order.number):
             planned = self.order.proposal.in_state(state).sample(point)
-            self.kernel.run_until(self.kernel.now + self._gap_ns())
+            self.kernel.run_until(self.kernel.now + self._draw_gap_ns())
             start_ns, events = self.kernel.now, self.kernel.events
             split_s = self.recorder.split_unserved_s
-            start = self._strike_as(planned)
+            start = self._inject(planned)
             state_now = repr(read_rest_state(self.world))
             total_now, awaited_now = self._totals()
             yield Cycle(
@@ -216,58 +221,58 @@ class _Stream:
             )
             state, total, awaited = state_now, total_now, awaited_now
 
-    def _strike_as(self, planned: Start) -> Start:
-        """Strike as planned, and run until the world is at rest; return what came of the plan."""
+    def _inject(self, planned: Start) -> Start:
+        """Inject the planned faults, run until at rest, and return the actual start."""
         start_ns, uniform = self.kernel.now, 1.0 - planned.p_longer
         self.driven.trigger(planned.first_fault, uniform)
         second_ns = start_ns + round(planned.second_after_s * 1e9)
-        met = self._run_to_rest(second_ns, planned.second_fault, planned.duration_s)
+        overlapped = self._run_to_rest(second_ns, planned.second_fault, planned.duration_s)
         if length := self.world.sources[planned.first_fault].drawn_length:
-            # If nobody came to repair the fault, the next repair must draw another number.
+            # If this fault was never repaired, the next repair must draw a new number.
             length[1].discard(uniform)
-        if met:
+        if overlapped:
             return planned
         rest_after_s = to_seconds(self.kernel.now - start_ns)
         return planned._replace(second_fault=NO_FAULT, second_after_s=rest_after_s)
 
     def _run_to_rest(self, next_ns: int, source: int, repair_s: float = 0.0) -> bool:
-        """Run until nothing is scheduled; ``source`` strikes at ``next_ns``, then others by nature.
+        """Run until nothing is scheduled; ``source`` fails at ``next_ns``, then others naturally.
 
-        Return whether any has struck before the world was at rest. ``repair_s``: the length of a
-        forced repair, which may be longer than any natural one.
+        Returns whether any fault occurred before the world was at rest. ``repair_s`` is the length
+        of a forced repair, which may exceed any natural one.
         """
-        latest_ns, met = self.kernel.now + round(repair_s * 1e9) + _LONGEST_NS, False
+        latest_ns, overlapped = self.kernel.now + round(repair_s * 1e9) + _LONGEST_NS, False
         while (due_ns := self.kernel.next_due_ns()) is not None:
             if self.kernel.now > latest_ns:
                 raise NotExact(
                     "an incident does not come to rest within a month: something in the design "
-                    "goes on for ever (monitors without a majority), or faults always overlap"
+                    "continues forever (monitors without a majority), or faults always overlap"
                 )
             if due_ns >= next_ns:
                 self.kernel.run_until(next_ns)
                 self.driven.trigger(source)
-                met = True
-                source, next_ns = self._any_source(), self.kernel.now + self._gap_ns()
+                overlapped = True
+                source, next_ns = self._draw_source(), self.kernel.now + self._draw_gap_ns()
             else:
                 self.kernel.step()
-        return met
+        return overlapped
 
-    def _gap_ns(self) -> int:
+    def _draw_gap_ns(self) -> int:
         """Draw a time to the next fault of any source."""
         wait_s = -math.log(self.random.uniform()) / self.laws.rate_per_s
         return int(wait_s * 1e9)
 
-    def _any_source(self) -> int:
+    def _draw_source(self) -> int:
         """Draw a source by its natural rate."""
         return index_at(self.shares, self.random.uniform())
 
     def _totals(self) -> tuple[float, float]:
-        """The column so far, and how much of it is due to longer awaited durations."""
+        """Return the column's running total, and the part due to longer than expected repairs."""
         column = self.order.column
         if not self.kernel.now:
             return 0.0, 0.0
         self.recorder.close()
-        # Incidents of the recorder are not needed here, and would add up in memory.
+        # The recorder's incidents are not needed here, and would accumulate.
         self.recorder.incidents.clear()
         total = float(run_row(Point("", "", 0), self.recorder)[column])
         return total, self.awaited.excess_s.get(column, 0.0)

@@ -1,12 +1,11 @@
-"""The proposal distribution: how incidents are made to start, and how likely each start is.
+"""The proposal distribution for the start of an incident, and its density.
 
-An incident starts with one fault. It becomes a rare one if a second fault strikes while the first
-is still being repaired, or if the first lasts long; neither happens often by itself. So a proposal
-chooses the first fault, how long it lasts or takes to be repaired, the next fault and how soon that
-follows. If the world is at rest before the next fault is due, none follows. All faults after the
-second come at their natural rates.
+An incident starts with one fault. It becomes a rare event if a second fault occurs during the
+repair, or if the first lasts long. A proposal therefore chooses the first fault, its duration or
+repair time, the second fault and its delay. If the world comes to rest before the second fault is
+due, there is none. Any later faults occur at their natural rates.
 
-A study draws from a mixture of proposals. One of them is always the natural distribution: this
+A study draws from a mixture of proposals that always includes the natural distribution, which
 bounds every weight (a defensive mixture: T. Hesterberg, "Weighted average importance sampling and
 defensive mixture distributions", Technometrics 37 (1995) 185-194).
 """
@@ -26,15 +25,17 @@ Floats = NDArray[np.float64]
 Ints = NDArray[np.int64]
 
 NO_FAULT: Final = -1
-"""In place of the second fault of an incident that had only one."""
+"""The second fault of an incident that had only one."""
 
 DIMENSIONS: Final = 6
-"""Uniform numbers that a start takes: one for the proposal of the mixture, five for its parts."""
+"""The uniform numbers per start: one selects the proposal, and five its components."""
 
 DURATION_STRATA: Final = np.exp2([*range(-1, -20, -1), -19])
-"""Durations are stratified by the share of durations that are longer: at least a half, at least a
-quarter, and so on. These are the natural probabilities of the strata. Chosen: the longest two in a
-million are one stratum."""
+"""The natural probabilities of the duration strata.
+
+Durations are stratified by their exceedance probability: at least a half, at least a quarter, and
+so on. Chosen: the longest two in a million form the last stratum.
+"""
 
 
 class Start(NamedTuple):
@@ -44,7 +45,7 @@ class Start(NamedTuple):
         first_fault, second_fault: the numbers of their sources. ``second_fault`` is NO_FAULT if the
             world was at rest before it was due; ``second_after_s`` is then the time until rest.
         p_longer: the probability that the first fault lasts longer than this one.
-        duration_s: how long the first fault lasts or takes to be repaired; 0 if that is not chosen.
+        duration_s: the first fault's duration or repair time; 0 if it is not random.
         second_after_s: the time from the first fault to the second.
     """
 
@@ -66,18 +67,18 @@ class Starts(NamedTuple):
 
     @classmethod
     def of(cls, starts: Sequence[Start]) -> Starts:
-        """Put single starts together."""
+        """Convert a sequence of starts to columns."""
         columns = np.array(starts, np.float64).reshape(-1, len(cls._fields)).T
         first, p_longer, duration_s, second, after_s = columns
         return cls(first.astype(int), p_longer, duration_s, second.astype(int), after_s)
 
-    def at(self, places: Ints) -> Starts:
-        """Return the starts at the given places."""
-        return Starts._make(column[places] for column in self)
+    def at(self, indices: Ints) -> Starts:
+        """Return the starts at the given indices."""
+        return Starts._make(column[indices] for column in self)
 
 
 class FaultLaws(NamedTuple):
-    """The natural rate of each fault source, shape (n,), and the law of its duration if random."""
+    """Each fault source's natural rate, shape (n,), and duration distribution, if any."""
 
     rates_per_s: Floats
     durations: Sequence[Distribution | None]
@@ -92,13 +93,13 @@ class Proposal(NamedTuple):
     """The probabilities of each part of a start, for n fault sources.
 
     Attributes:
-        first_fault: of each source to strike first, shape (n,).
-        duration: of each stratum of the duration, by first fault, shape (n, strata).
-        p_forced: that a second fault is forced, by first fault, shape (n,). If not, the second
-            fault comes at its natural rate.
-        second_fault: of each source to be the forced one, by first fault, shape (n, n).
-        after_repair_s: how long incidents go on apart from the repair, by first fault, shape (n,).
-            A forced second fault comes soon enough for that.
+        first_fault: the probability that each source fails first, shape (n,).
+        duration: the probability of each duration stratum, by first fault, shape (n, strata).
+        p_forced: the probability of a forced second fault, by first fault, shape (n,). Otherwise
+            the second fault occurs at its natural rate.
+        second_fault: the probability that each source is forced, by first fault, shape (n, n).
+        after_repair_s: the length of an incident excluding the repair, by first fault, shape (n,).
+            It scales the delay of a forced second fault.
         laws: the natural rates and durations.
     """
 
@@ -110,10 +111,10 @@ class Proposal(NamedTuple):
     laws: FaultLaws
 
     def density(self, starts: Starts) -> Floats:
-        """The density of each start, shape (starts,).
+        """Return the density of each start, shape (starts,).
 
-        That of the second fault and its time is relative to the natural one, which cancels out of
-        every likelihood ratio.
+        The factor for the second fault and its time is relative to the natural density, which
+        cancels in every likelihood ratio.
         """
         first, p_longer, duration_s, second, after_s = starts
         scales_s = duration_s + self.after_repair_s[first]
@@ -121,20 +122,23 @@ class Proposal(NamedTuple):
         densities = self.second_fault[first, second] * later / (after_s + scales_s)
         rates_per_s = self.laws.rates_per_s[second]
         forced = np.where(second == NO_FAULT, later, densities / rates_per_s)
-        # By itself, the world hardly ever stays without faults for so long that this limit matters.
+        # The cap prevents overflow, and matters only for implausibly long gaps.
         forced *= np.exp(np.minimum(self.laws.rate_per_s * after_s, 700.0))
-        begun = self.first_fault[first] * self.duration[first, duration_stratum(p_longer)]
+        p_first = self.first_fault[first] * self.duration[first, duration_stratum(p_longer)]
         p_forced = self.p_forced[first]
-        found: Floats = begun * (1.0 - p_forced + p_forced * forced)
-        return found
+        density: Floats = p_first * (1.0 - p_forced + p_forced * forced)
+        return density
 
     def sample(self, uniforms: Sequence[float]) -> Start:
-        """Return the start that five uniform numbers choose."""
+        """Return the start that five uniform numbers select."""
         which, force, duration, second, after = uniforms
         first = index_at(self.first_fault, which)
         p_forced = float(self.p_forced[first])
-        p_longer, law = _p_longer(self.duration[first], duration), self.laws.durations[first]
-        duration_s = 0.0 if law is None else law.value_at(1.0 - p_longer)
+        p_longer, distribution = (
+            _p_longer(self.duration[first], duration),
+            self.laws.durations[first],
+        )
+        duration_s = 0.0 if distribution is None else distribution.value_at(1.0 - p_longer)
         begin = first, p_longer, duration_s
         if force < p_forced:
             scale_s = duration_s + float(self.after_repair_s[first])
@@ -156,47 +160,49 @@ class Mixture(NamedTuple):
     by_state: Mapping[str, Mixture] = {}
 
     def in_state(self, state: str) -> Mixture:
-        """The mixture for incidents that start in ``state``."""
+        """Return the mixture for incidents that start in ``state``."""
         return self.by_state.get(state, self)
 
     @property
     def first_fault(self) -> Floats:
-        """The probability of each source to strike first, shape (n,)."""
+        """The probability that each source fails first, shape (n,)."""
         parts = zip(self.proposals, self.shares, strict=True)
-        found: Floats = np.sum([share * one.first_fault for one, share in parts], axis=0)
-        return found
+        mixed: Floats = np.sum([share * proposal.first_fault for proposal, share in parts], axis=0)
+        return mixed
 
     def density(self, starts: Starts) -> Floats:
-        """The density of each start, as :meth:`Proposal.density` has it."""
+        """Return the density of each start; see :meth:`Proposal.density`."""
         parts = zip(self.proposals, self.shares, strict=True)
-        found: Floats = np.sum([share * one.density(starts) for one, share in parts], axis=0)
-        return found
+        mixed: Floats = np.sum(
+            [share * proposal.density(starts) for proposal, share in parts], axis=0
+        )
+        return mixed
 
     def sample(self, uniforms: Sequence[float]) -> Start:
-        """Return the start that six uniform numbers choose."""
+        """Return the start that six uniform numbers select."""
         chosen = index_at(np.array(self.shares), uniforms[0])
         return self.proposals[chosen].sample(uniforms[1:])
 
 
 def duration_stratum(p_longer: Floats) -> Ints:
-    """The stratum of durations that are exceeded with these probabilities."""
-    found: Ints = np.minimum(-np.log2(p_longer), DURATION_STRATA.size - 1).astype(int)
-    return found
+    """Return the duration strata for these exceedance probabilities."""
+    strata: Ints = np.minimum(-np.log2(p_longer), DURATION_STRATA.size - 1).astype(int)
+    return strata
 
 
 def _p_longer(strata: Floats, uniform: float) -> float:
-    """Choose a duration by the probabilities of its strata; return how likely a longer one is."""
+    """Sample a duration from the strata, and return its exceedance probability."""
     stratum = index_at(strata, uniform)
     within = (uniform - float(strata[:stratum].sum())) / float(strata[stratum])
-    # Sums are rounded; no duration is 0 or infinite.
+    # Guard against rounding, which could make the duration 0 or infinite.
     within = min(max(within, 1e-12), 1.0 - 1e-12)
     return float(DURATION_STRATA[stratum:].sum() - within * DURATION_STRATA[stratum])
 
 
 def index_at(probabilities: Floats, uniform: float) -> int:
     """Return the index that a uniform number chooses; the probabilities add up to 1."""
-    place = int(probabilities.cumsum().searchsorted(uniform, side="right"))
-    if place < probabilities.size:
-        return place
-    # The sum is short of 1 by rounding; the last possible index takes what is left.
+    index = int(probabilities.cumsum().searchsorted(uniform, side="right"))
+    if index < probabilities.size:
+        return index
+    # Rounding left the sum below 1; use the last possible index.
     return int(np.flatnonzero(probabilities)[-1])

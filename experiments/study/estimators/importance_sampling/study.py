@@ -1,4 +1,4 @@
-"""An incident study: parts of independent streams, each learning from those before it."""
+"""An incident-mode study: parts of independent streams, each adapted to the earlier parts."""
 
 from __future__ import annotations
 
@@ -36,11 +36,11 @@ from sengu.experiments.study.estimators.importance_sampling.weighted_sample impo
 from sengu.experiments.study.estimators.importance_sampling.yearly_mean import Estimate, yearly_mean
 from sengu.models.assembly.design.design import DesignSpec
 
-_LEAST_STREAMS: Final = 32
-"""Chosen: with fewer there is too little to learn from, and to tell the error."""
+_MIN_STREAMS: Final = 32
+"""Chosen: the minimum for adaptation and for an error estimate."""
 
 _PARTS: Final = 4
-"""Chosen: the first part, which knows nothing, is an eighth of a study."""
+"""Chosen: with four doubling parts, the unadapted first one is an eighth of a study."""
 
 Map = Callable[[Callable[[StreamOrder], list[Cycle]], Iterable[StreamOrder]], Iterable[list[Cycle]]]
 
@@ -64,11 +64,11 @@ class IncidentOrder:
     @property
     def streams(self) -> int:
         """The number of streams needed: whole ones, and enough to estimate the error."""
-        return max(_LEAST_STREAMS, -(-self.incidents // STREAM_SIZE))
+        return max(_MIN_STREAMS, -(-self.incidents // STREAM_SIZE))
 
     @property
     def simulated(self) -> int:
-        """How many incidents are simulated."""
+        """The number of incidents that will be simulated."""
         return self.streams * STREAM_SIZE
 
 
@@ -77,12 +77,12 @@ class IncidentStudy:
     """A finished study.
 
     Attributes:
-        order: what was asked for.
-        estimate: the mean a year.
-        states: in how many states at rest incidents have begun.
-        values: what each incident has brought, in the unit of the metric's column.
-        a_year: how many incidents like each come in a year by nature.
-        events: how many events would take as long to simulate.
+        order: the task.
+        estimate: the annual mean.
+        states: the number of states at rest in which incidents began.
+        values: each incident's value, in the unit of the metric's column.
+        a_year: the natural annual frequency that each incident represents.
+        events: the simulation cost, in events.
     """
 
     order: IncidentOrder
@@ -94,11 +94,11 @@ class IncidentStudy:
 
     @property
     def incidents(self) -> int:
-        """How many were simulated."""
+        """The number of simulated incidents."""
         return self.values.size
 
     def yearly(self) -> Interval:
-        """The mean in the unit of the metric."""
+        """Return the mean in the metric's unit."""
         return replace(self.estimate.interval.scaled(1 / self.order.metric.scale), period=INCIDENT)
 
 
@@ -107,10 +107,10 @@ def run_incident_study(
     map_over: Map = map,
     progress: Callable[[int], object] = lambda incidents: None,
 ) -> IncidentStudy:
-    """Carry it out; ``progress`` is called with the number of incidents that have finished.
+    """Run a study, calling ``progress`` with the size of each finished stream.
 
-    The result depends on the order alone; ``map_over`` may work in several processes. Raises
-    NotExact where incident mode is not exact.
+    The result depends only on the order, so ``map_over`` may be parallel. Raises NotExact if
+    incident mode does not apply.
     """
     work = IncidentWork(order, map_over, progress)
     work.begin(order.streams)
@@ -118,9 +118,9 @@ def run_incident_study(
 
 
 class IncidentWork:
-    """Incidents of an order so far; more of them can follow, which learn from these.
+    """An incident study in progress, which can be extended.
 
-    What ``progress`` raises ends `begin` and `double`. Called again, they go on from there.
+    An exception from ``progress`` interrupts `begin` or `double`; calling the method again resumes.
     """
 
     def __init__(
@@ -135,37 +135,37 @@ class IncidentWork:
         self.events = 0
 
     def begin(self, streams: int) -> None:
-        """Simulate so many streams."""
-        self.parts.begin(streams, self._simulated)
+        """Simulate the first ``streams`` streams."""
+        self.parts.begin(streams, self._simulate)
 
     @property
     def incidents(self) -> int:
-        """How many there are."""
+        """The number of incidents so far."""
         return STREAM_SIZE * len(self.parts.streams)
 
     def double(self) -> None:
-        """Simulate as many again."""
-        self.parts.add(2 * len(self.parts.streams), self._simulated)
+        """Double the number of incidents."""
+        self.parts.add(2 * len(self.parts.streams), self._simulate)
 
     def _streams(self, numbers: range, mixture: Mixture) -> Iterable[list[Cycle]]:
         order = self.order
-        asked = (order.design, order.profile, order.seed)
-        orders = [StreamOrder(*asked, number, order.metric.column, mixture) for number in numbers]
+        common = (order.design, order.profile, order.seed)
+        orders = [StreamOrder(*common, number, order.metric.column, mixture) for number in numbers]
         return self.map_over(simulate_stream, orders)
 
-    def _simulated(self, numbers: range, mixture: Mixture) -> Iterator[list[Cycle]]:
+    def _simulate(self, numbers: range, mixture: Mixture) -> Iterator[list[Cycle]]:
         for incidents in self._streams(numbers, mixture):
             self.events += sum(incident.cost for incident in incidents)
             yield incidents
-            # Only now does the stream count.
+            # Report only after the stream is stored, because `progress` may raise.
             self.progress(len(incidents))
 
     def study(self) -> IncidentStudy:
-        """The estimate from all incidents so far."""
+        """Return the estimate from all incidents so far."""
         return self._study(self.parts.sample())
 
     def class_down(self) -> IncidentStudy:
-        """Of a study of the downtime: the estimate without the unserved time of split brains."""
+        """Return the downtime estimate without the unserved time of split brains."""
         cycles = (cycle for stream in self.parts.streams for cycle in stream.incidents)
         split_s = np.array([cycle.split_unserved_s for cycle in cycles])
         sample = self.parts.sample()
@@ -185,7 +185,7 @@ class IncidentWork:
 
 
 Simulated = Callable[[range, Mixture], Iterable[Sequence[Cycle]]]
-"""Gives the incidents of the streams with these numbers."""
+"""A function that simulates the streams with the given numbers."""
 
 
 class Parts:
@@ -198,13 +198,13 @@ class Parts:
         self.ends: list[int] = []
 
     def begin(self, size: int, simulated: Simulated) -> None:
-        """Simulate so many streams; each part is as large as all before it."""
+        """Simulate ``size`` streams in parts that double the total each time."""
         for part in reversed(range(_PARTS)):
             if size >> part > len(self.streams):
                 self.add(size >> part, simulated)
 
     def add(self, end: int, simulated: Simulated) -> None:
-        """Add a part, up to ``end`` streams, or go on with one that was interrupted."""
+        """Add a part that ends at stream ``end``, or resume an interrupted part."""
         if not self.ends or len(self.streams) == self.ends[-1]:
             self.mixtures.append(
                 adapted_mixture(self.base, _observations(self.sample()))
@@ -217,17 +217,17 @@ class Parts:
             self.streams.append(IncidentStream(incidents, part))
 
     def sample(self) -> WeightedSample:
-        """All incidents so far."""
+        """Return all incidents so far."""
         return WeightedSample(self.streams, self.base, self.mixtures, self.life_years)
 
 
 def _observations(simulated: WeightedSample) -> Observations:
-    """The observations from the incidents so far.
+    """Return the observations that the next proposal is fitted to.
 
-    An incident brings its own value, less the excess of awaited durations, and what the state
-    to which it leads lets expect of a year: an unnoticed fault brings nothing and makes the next
-    one a long outage. Only the deviation from what the start lets expect matters: the rest counts
-    with probabilities that are known.
+    An incident's value is reduced by the excess of awaited durations, and increased by the change
+    in expected annual harm between its two states: a latent fault is harmless itself, but turns the
+    next one into a long outage. Only the deviation from the expectation given the start matters,
+    because the rest has known probabilities.
     """
     sample = simulated.less(simulated.awaited)
     expected = sample.means_by_state(sample.stream_counts)

@@ -1,19 +1,18 @@
-"""Weighted incidents as columns, and the mean of a year that they estimate.
+"""Weighted incidents as columns, and the annual mean that they estimate.
 
-**Weights.** The weight of an incident is its likelihood ratio: the natural density of its start
-over the density with which its own part of the study has drawn it in that state. Over the density
-of all parts together weights would vary less (the balance heuristic: E. Veach and L. Guibas,
-"Optimally combining sampling techniques for Monte Carlo rendering", SIGGRAPH 1995). But later parts
-have learned from earlier ones: a start that happened to bring much is then drawn more often and so
-weighs less, and one that happened to bring little keeps its weight. Measured on six studies of
-``deck-full`` under ``clean-lab``, the mean would be 1 to 5 % too low.
+**Weights.** An incident's weight is its likelihood ratio: the natural density of its start, divided
+by the density that its own part of the study used in that state. Dividing by the density of all
+parts would reduce the variance (the balance heuristic: E. Veach and L. Guibas, "Optimally combining
+sampling techniques for Monte Carlo rendering", SIGGRAPH 1995), but it is biased under adaptation: a
+start with a high value is later drawn more often and so loses weight, while one with a low value
+does not. In six studies of ``deck-full`` under ``clean-lab``, the mean was 1 to 5 % too low.
 
-**Strata.** The mean of a state's incidents is taken in strata, by first fault, whose natural
-probabilities are known. So how often each was simulated adds no error of its own.
+**Strata.** Within a state, incidents are stratified by first fault, whose natural probabilities are
+known. The number simulated in each stratum therefore adds no error.
 
-**A year.** The states at rest form a Markov chain. A year's mean is how many incidents begin in
-each state, times what they bring. How many begin follows from the time in each state, as a mean
-over the service life (``results/statistics/markov_chain.py``).
+**Annual mean.** The states at rest form a Markov chain. The annual mean is the number of incidents
+that begin in each state times their mean value. That number follows from the time in each state,
+averaged over the service life (``results/statistics/markov_chain.py``).
 """
 
 from __future__ import annotations
@@ -35,19 +34,21 @@ from sengu.experiments.study.estimators.importance_sampling.proposal import (
 )
 from sengu.sim.clock import YEAR_S
 
-_LEAST_EXPECTED: Final = 5.0
-"""Strata in which fewer incidents than this are expected are merged. Expected and not found: were
-strata merged by the number found, one would count with its probability if it is found often and
-with less if seldom, and so with too little on average."""
+_MIN_EXPECTED: Final = 5.0
+"""Strata with fewer expected incidents are merged. Merging by the observed count would bias the
+mean downwards, because a stratum would get its full probability only when it is sampled often.
+"""
 
-_LEAST_SEEN: Final = 10.0
-"""Chosen: fewer incidents than this do not tell how a state is left. A state that was met twice,
-and was the same afterwards, would never be left at all. After an incident in such a state the next
-one begins in the state in which years begin."""
+_MIN_OBSERVED: Final = 10.0
+"""Chosen: the minimum number of incidents for estimating a state's transitions. A state that was
+observed twice without a change would otherwise be absorbing. States with fewer incidents are
+assumed to return to the initial state.
+"""
 
 _FIRST_PART_COUNT: Final = 0.25
-"""The first part of a study samples blindly, so its weighted values vary about four times as much
-as those of later parts (measured on split brain of ``deck-full`` under ``cloud-2015``)."""
+"""The relative weight of the first part, whose unadapted values have about four times the variance
+(measured on the split brain of ``deck-full`` under ``cloud-2015``).
+"""
 
 
 class IncidentStream(NamedTuple):
@@ -58,10 +59,10 @@ class IncidentStream(NamedTuple):
 
 
 class WeightedSample:
-    """All incidents of a study; gives means for any counts of its streams.
+    """All incidents of a study, with means for any weighting of its streams.
 
-    ``mixtures``: from which each part of the study has drawn. The first state is that in which the
-    first stream began, and in which every service life of ``life_years`` begins.
+    ``mixtures`` has the proposal of each part. State 0 is the initial state of the first stream,
+    and of every service life of ``life_years``.
     """
 
     def __init__(
@@ -72,88 +73,91 @@ class WeightedSample:
         life_years: int = 1,
     ) -> None:
         self.life_years = life_years
-        incidents = [one for stream in streams for one in stream.incidents]
+        incidents = [incident for stream in streams for incident in stream.incidents]
         names: dict[str, int] = {}
-        for one in incidents:
-            names.setdefault(one.state_before, len(names))
-            names.setdefault(one.state_after, len(names))
+        for incident in incidents:
+            names.setdefault(incident.state_before, len(names))
+            names.setdefault(incident.state_after, len(names))
         self.state_names, self.states = tuple(names), len(names)
         self.rest_s = 1.0 / base.natural.laws.rate_per_s
-        self.before = np.array([names[one.state_before] for one in incidents])
-        self.after = np.array([names[one.state_after] for one in incidents])
-        self.values = np.array([one.value for one in incidents])
-        self.awaited = np.array([one.awaited for one in incidents])
-        self.costs = np.array([float(one.cost) for one in incidents])
-        self.lasted_s = np.array([one.lasted_s for one in incidents])
+        self.before = np.array([names[incident.state_before] for incident in incidents])
+        self.after = np.array([names[incident.state_after] for incident in incidents])
+        self.values = np.array([incident.value for incident in incidents])
+        self.awaited = np.array([incident.awaited for incident in incidents])
+        self.costs = np.array([float(incident.cost) for incident in incidents])
+        self.lasted_s = np.array([incident.lasted_s for incident in incidents])
         self.parts = np.array([stream.part for stream in streams])
         sizes = [len(stream.incidents) for stream in streams]
         self.stream = np.repeat(np.arange(len(streams)), sizes)
-        places = self.before * len(mixtures) + self.parts[self.stream]
-        counts = np.bincount(places, minlength=self.states * len(mixtures))
+        cells = self.before * len(mixtures) + self.parts[self.stream]
+        counts = np.bincount(cells, minlength=self.states * len(mixtures))
         by_part = counts.reshape(self.states, len(mixtures)).astype(np.float64)
-        self.little_seen = by_part.sum(axis=1) < _LEAST_SEEN
-        self.base, self.starts = base, Starts.of([one.start for one in incidents])
+        self.is_undersampled = by_part.sum(axis=1) < _MIN_OBSERVED
+        self.base, self.starts = base, Starts.of([incident.start for incident in incidents])
         drawn = np.array(
-            [[one.in_state(name).first_fault for one in mixtures] for name in self.state_names]
+            [
+                [mixture.in_state(name).first_fault for mixture in mixtures]
+                for name in self.state_names
+            ]
         )
         first = self.starts.first_fault
-        drawn_here = drawn[self.before, self.parts[self.stream], first]
-        self.start_weights = base.natural.first_fault[first] / drawn_here
+        p_drawn = drawn[self.before, self.parts[self.stream], first]
+        self.start_weights = base.natural.first_fault[first] / p_drawn
         self.weights = base.natural.density(self.starts) / self._drawn_density(mixtures)
         self.stratum, self.p_strata = self._strata(np.einsum("sp,spf->sf", by_part, drawn))
 
     def _drawn_density(self, mixtures: Sequence[Mixture]) -> Floats:
-        """The density with which its part has drawn each start in its state."""
-        found, parts = np.zeros(self.before.size), self.parts[self.stream]
+        """Return the proposal density of each start, for its part and state."""
+        densities, parts = np.zeros(self.before.size), self.parts[self.stream]
         for state, name in enumerate(self.state_names):
             for part, mixture in enumerate(mixtures):
-                (here,) = np.nonzero((self.before == state) & (parts == part))
-                found[here] = mixture.in_state(name).density(self.starts.at(here))
-        return found
+                (rows,) = np.nonzero((self.before == state) & (parts == part))
+                densities[rows] = mixture.in_state(name).density(self.starts.at(rows))
+        return densities
 
     def _strata(self, expected: Floats) -> tuple[Ints, Floats]:
-        """The stratum of each incident, counted through all states, and their probabilities.
+        """Return each incident's stratum index across all states, and the strata's probabilities.
 
-        A stratum is a first fault. Those in which too few incidents are ``expected`` (shape
-        (states, faults)) are merged into the first stratum of their state. Probabilities: shape
+        A stratum is a first fault. Strata with too few ``expected`` incidents (shape (states,
+        faults)) are merged into the first stratum of their state. The probabilities have shape
         (states, strata).
         """
-        first, alone = self.starts.first_fault, expected >= _LEAST_EXPECTED
-        kept = np.where(alone, self.base.natural.first_fault, 0.0)
-        p_strata = np.column_stack([1.0 - kept.sum(axis=1), kept])
-        places = np.where(alone[self.before, first], 1 + first, 0)
-        return self.before * p_strata.shape[1] + places, p_strata
+        first, is_separate = self.starts.first_fault, expected >= _MIN_EXPECTED
+        p_separate = np.where(is_separate, self.base.natural.first_fault, 0.0)
+        p_strata = np.column_stack([1.0 - p_separate.sum(axis=1), p_separate])
+        offsets = np.where(is_separate[self.before, first], 1 + first, 0)
+        return self.before * p_strata.shape[1] + offsets, p_strata
 
     @property
     def stream_counts(self) -> Floats:
-        """How many times each stream counts: once, but for those of the first part."""
+        """The weight of each stream: 1, except in the first part."""
         return np.where(self.parts == 0, _FIRST_PART_COUNT, 1.0)
 
     def means_by_state(self, counts: Floats) -> Floats:
-        """Means of years that begin in each state, if each stream counts so many times."""
+        """Return the annual mean by initial state, for these stream weights."""
         shares = self._shares(counts)
         value = sums_by(self.before, shares * self.weights * self.values, self.states)
-        found: Floats = self._visits(shares) @ value
-        return found
+        means: Floats = self._visits(shares) @ value
+        return means
 
     @property
     def mean(self) -> float:
-        """The mean of a year."""
+        """The annual mean."""
         return float(self.means_by_state(self.stream_counts)[0])
 
     def per_year(self, counts: Floats | None = None) -> Floats:
-        """How many incidents like each come in a year, if each stream counts so many times."""
+        """Return the annual frequency that each incident represents, for these stream weights."""
         shares = self._shares(self.stream_counts if counts is None else counts)
-        found: Floats = self._visits(shares)[0, self.before] * shares * self.weights
-        return found
+        frequencies: Floats = self._visits(shares)[0, self.before] * shares * self.weights
+        return frequencies
 
     def contributions(self) -> Floats:
-        """Each incident's contribution to the yearly mean; they add up to it."""
-        found: Floats = self.per_year() * self.values
-        return found
+        """Return each incident's contribution to the annual mean."""
+        contributions: Floats = self.per_year() * self.values
+        return contributions
 
     def less(self, values: Floats) -> WeightedSample:
-        """The same incidents, with ``values`` subtracted from their own."""
+        """Return a copy with ``values`` subtracted from the incidents' values."""
         sample = copy(self)
         sample.values = self.values - values
         return sample
@@ -165,12 +169,12 @@ class WeightedSample:
         return float(visits @ self.p_strata[:, 0] / visits.sum())
 
     def _visits(self, shares: Floats) -> Floats:
-        """How many incidents begin in each state (columns) in a year from each state (rows)."""
+        """Return the annual incidents in each state (columns), by initial state (rows)."""
         factors = shares * self.weights
         lasted_s = sums_by(self.before, factors * self.lasted_s, self.states)
         moves = np.zeros((self.states, self.states))
         np.add.at(moves, (self.before, self.after), factors)
-        moves[self.little_seen | ~moves.any(axis=1)] = np.eye(1, self.states)
+        moves[self.is_undersampled | ~moves.any(axis=1)] = np.eye(1, self.states)
         moves /= moves.sum(axis=1, keepdims=True)
         rates_per_s = 1.0 / (self.rest_s + lasted_s)
         times_s = time_in_states(rates_per_s[:, None] * moves, self.life_years * YEAR_S)
@@ -178,38 +182,38 @@ class WeightedSample:
         return visits
 
     def _shares(self, counts: Floats) -> Floats:
-        """The share of its state's incidents that each would stand for if its weight were 1.
+        """Return the share of its state's incidents that each represents, per unit of weight.
 
-        Within a stratum, the weights of the starts are divided by their sum. Merged strata differ
-        too much for that: a few incidents of little weight would stand for all of them. There an
-        incident counts with its weight, as it does everywhere for what followed its start.
+        Start weights are self-normalised within a stratum. The merged stratum is too heterogeneous
+        for that, since a few light incidents could represent all of it, so its weights are used as
+        they are. The same applies everywhere to the weight of what followed the start.
         """
         times = counts[self.stream]
         totals = sums_by(self.stratum, self.start_weights * times, self.p_strata.size)
         totals = totals.reshape(self.p_strata.shape)
         # The probability of empty strata goes to the others.
-        seen = np.where(totals > 0, self.p_strata, 0.0)[:, 1:]
-        spread = _scaled_to(1.0 - self.p_strata[:, :1], seen)
+        p_sampled = np.where(totals > 0, self.p_strata, 0.0)[:, 1:]
+        spread = _scale_to(1.0 - self.p_strata[:, :1], p_sampled)
         incidents = sums_by(self.before, times, self.states)
         shares = np.column_stack([incidents > 0, spread])
         totals[:, 0] = incidents
         shares = np.divide(shares, totals, out=np.zeros_like(totals), where=totals > 0)
-        found: Floats = times * shares.ravel()[self.stratum]
-        return found
+        by_incident: Floats = times * shares.ravel()[self.stratum]
+        return by_incident
 
 
-def sums_by(places: Ints, values: Floats, size: int) -> Floats:
-    """The sum of the values at each of ``size`` places."""
-    return np.bincount(places, values, size).astype(np.float64)
+def sums_by(indices: Ints, values: Floats, size: int) -> Floats:
+    """Sum the values by index, into an array of length ``size``."""
+    return np.bincount(indices, values, size).astype(np.float64)
 
 
-def ratio(sums: Floats, parts: Floats, unknown: Floats | float = 0.0) -> Floats:
-    """The quotient, and ``unknown`` where the divisor is 0."""
-    return np.where(parts > 0, sums / np.where(parts > 0, parts, 1.0), unknown)
+def ratio(sums: Floats, parts: Floats, default: Floats | float = 0.0) -> Floats:
+    """Divide element-wise, giving ``default`` where the divisor is 0."""
+    return np.where(parts > 0, sums / np.where(parts > 0, parts, 1.0), default)
 
 
-def _scaled_to(whole: Floats, parts: Floats) -> Floats:
-    """Parts of the last axis, scaled so that they add up to the whole; 0 if all of them are 0."""
+def _scale_to(total: Floats, parts: Floats) -> Floats:
+    """Scale the last axis to sum to ``total``; rows of zeros stay 0."""
     sums = parts.sum(axis=-1, keepdims=True)
-    found: Floats = parts * np.divide(whole, sums, out=np.zeros_like(sums), where=sums > 0)
-    return found
+    scaled: Floats = parts * np.divide(total, sums, out=np.zeros_like(sums), where=sums > 0)
+    return scaled

@@ -1,14 +1,13 @@
-"""RESTART: a run, and branches that continue it differently from where it came near a disaster.
+"""RESTART: simulate a run, and branches that diverge from it where it approaches an outage.
 
-Whenever a run reaches a higher level it is split into several, and each but the first is given up
-when it falls below the level at which it was born. What happens at a level is divided by the number
-of runs that were made of one there. So the mean stays what it is, and varies less (M. and J.
+Whenever a run reaches a higher level it is split, and each copy but the first is terminated when it
+falls below the level at which it was created. Harm at a level is divided by the number of copies
+made up to that level, which preserves the mean and reduces the variance (M. and J.
 Villén-Altamirano, "RESTART: a method for accelerating rare event simulations", ITC-13, 1991).
 
-A simulated world cannot be copied, but it can be simulated again: a branch is the same run up to an
-event, told by its number, and draws other random numbers from there. That costs the past once more.
-Where little goes wrong a past is short, as quiet time costs nothing. (A forked process would be
-quicker, but not every system has them, and Dask's workers have threads.)
+A world cannot be copied, so a branch repeats its run up to a given event count and then uses
+different random numbers. Repeating is cheap when faults are rare, because idle time costs nothing.
+Forking the process would be faster, but it is not portable, and Dask's workers have threads.
 """
 
 from __future__ import annotations
@@ -30,7 +29,7 @@ class Fork(NamedTuple):
 
 
 class Branch(NamedTuple):
-    """All forks that lead to it, and the level below which it is given up (0 for the root)."""
+    """A branch: the forks that lead to it, and the level below which it ends (0 for the root)."""
 
     forks: tuple[Fork, ...] = ()
     born_at: int = 0
@@ -43,8 +42,8 @@ class Tree:
     Attributes:
         harm_s: the weighted harm of all of them; its mean over roots is that of plain runs.
         own_s: the harm of the root alone, which is a plain run.
-        reached: how often any of them reached level 1, 2, ...
-        branches: how many there were, the root included.
+        reached: the number of times that any of them reached level 1, 2, ...
+        branches: their number, including the root.
     """
 
     harm_s: float = 0.0
@@ -54,16 +53,16 @@ class Tree:
 
 
 class Splits:
-    """Into how many a run is split on reaching level 1, 2, ...; higher levels do not split it."""
+    """The splitting factors for levels 1, 2, ...; higher levels do not split a run."""
 
     def __init__(self, by_level: Sequence[int]) -> None:
         self.by_level = tuple(by_level)
         self.top = len(self.by_level)
-        self.weights = [1.0 / whole for whole in accumulate((1, *by_level), int.__mul__)]
+        self.weights = [1.0 / copies for copies in accumulate((1, *by_level), int.__mul__)]
         self._numbers_before = list(accumulate((0, *by_level)))
 
     def branches(self, forks: tuple[Fork, ...], events: int, level: int) -> list[Branch]:
-        """The further branches of a run that reaches ``level`` now."""
+        """Return the new branches of a run that has just reached ``level``."""
         before = self._numbers_before[level - 1]
         return [
             Branch((*forks, Fork(events, before + number)), level)
@@ -72,7 +71,7 @@ class Splits:
 
 
 def grow(begin: Callable[[], Trajectory], splits: Splits, horizon_ns: int) -> Tree:
-    """Follow a root and all its branches up to ``horizon_ns``; ``begin`` builds the run anew."""
+    """Simulate a root and all its branches to ``horizon_ns``; ``begin`` builds a new run."""
     tree = Tree(reached=[0] * splits.top)
     waiting = [Branch()]
     while waiting:
@@ -83,7 +82,7 @@ def grow(begin: Callable[[], Trajectory], splits: Splits, horizon_ns: int) -> Tr
 
 
 class _Follower:
-    """Follows one branch from its birth to its end."""
+    """The simulation of one branch, from its fork to its end."""
 
     def __init__(
         self, run: Trajectory, branch: Branch, splits: Splits, tree: Tree, waiting: list[Branch]
@@ -98,7 +97,7 @@ class _Follower:
         self.counted_s = run.harm_s()
 
     def _simulate_past(self) -> None:
-        """Repeat the run up to where the branch leaves it."""
+        """Repeat the run up to the branch's last fork."""
         kernel = self.run.kernel
         for events, number in self.branch.forks:
             while kernel.events < events:
@@ -106,7 +105,7 @@ class _Follower:
             kernel.branch(number)
 
     def follow(self, horizon_ns: int) -> None:
-        """Simulate until it is given up, or to the end."""
+        """Simulate until the branch is terminated or reaches the horizon."""
         kernel = self.run.kernel
         while True:
             level = min(self.run.level(), self.splits.top)
@@ -129,7 +128,7 @@ class _Follower:
         self.level = level
 
     def _count(self) -> None:
-        """Count the harm since the last time, which was all at the present level."""
+        """Add the harm since the last call, weighted for the current level."""
         total_s = self.run.harm_s()
         self.tree.harm_s += (total_s - self.counted_s) * self.splits.weights[self.level]
         if not self.branch.forks:
@@ -141,20 +140,20 @@ Harm = Literal["down", "split-brain"]
 
 
 class Trajectory(Protocol):
-    """A run that can be split: two with the same past are the same, bit for bit.
+    """A run that can be split; two runs with the same history are bit-identical.
 
-    Its *level* says how near it is to a disaster: how many faults stand at once, dormant ones too.
-    It is at least 1 while the service is not good: a killed process is no fault any more, but may
-    still be missed. The higher the level, the fewer things must still go wrong.
+    Its *level* is the number of active faults, including dormant ones. It is at least 1 while the
+    service is not good, because a killed process may still be missing after its fault has ended.
+    The higher the level, the fewer further faults are needed for an outage.
     """
 
     kernel: Kernel
 
     def level(self) -> int:
-        """The importance level of the current state: its closeness to a disaster."""
+        """Return the importance level of the current state."""
 
     def harm_s(self) -> float:
-        """How long the harm has lasted so far, s."""
+        """Return the seconds of harm so far."""
 
 
 class WorldTrajectory:
@@ -166,12 +165,12 @@ class WorldTrajectory:
         self._harm = harm
 
     def level(self) -> int:
-        """The number of faults, or 1 while the service is not good."""
+        """Return the number of faults, and at least 1 while the service is not good."""
         world = self._world
         return max(len(world.board.faults), int(world.service.second != "good"))
 
     def harm_s(self) -> float:
-        """The seconds of the harm so far."""
+        """Return the seconds of harm so far."""
         recorder = self._recorder
         recorder.classes.close()
         recorder.unserved.close()

@@ -1,8 +1,8 @@
-"""A splitting study: independent roots, each with its branches, and the mean that they give.
+"""A splitting study: the mean over independent roots and their branches.
 
-The roots are the very years that ``sengu run`` simulates, so every study checks itself: the mean of
-the trees less the mean of their roots alone is 0 on average. The interval is that of a mean over
-years (``experiments/results/statistics/compound_poisson.py``), with a tree in place of a year.
+The roots are the same years that ``sengu run`` simulates, which gives every study a built-in check:
+the trees and their roots alone have the same expected value. The interval is that of a mean over
+years (``experiments/results/statistics/compound_poisson.py``), with one tree per year.
 """
 
 from __future__ import annotations
@@ -33,16 +33,16 @@ from sengu.models.assembly.design.design import DesignSpec
 from sengu.sim.clock import YEAR_NS, to_seconds
 
 HARMS: Final[dict[str, Harm]] = {"unserved_s": "down", "split_brain_s": "split-brain"}
-"""What can be split for: the class of seconds behind a column of ``runs``."""
+"""The kinds of harm that splitting can estimate, by column of ``runs``."""
 
 SPLITS: Final = (1, 8, 8)
 """Chosen: single faults are frequent, so that only two and three at once are worth splitting."""
 
 MOST_BRANCHES: Final = 100_000
-"""Chosen: a run that reaches every level once has so many; more are a typing error."""
+"""Chosen: the limit on the product of the splitting factors; more is probably a typo."""
 
 _ROUNDING_SHARE: Final = 1e-9
-"""Chosen, far above rounding: three thirds of a second need not add up to one."""
+"""Chosen: a relative tolerance well above rounding errors."""
 
 Floats = NDArray[np.float64]
 Map = Callable[[Callable[[int], Tree], Iterable[int]], Iterable[Tree]]
@@ -50,9 +50,9 @@ Map = Callable[[Callable[[int], Tree], Iterable[int]], Iterable[Tree]]
 
 @dataclass(frozen=True)
 class SplittingOrder:
-    """An estimation task: seconds of harm of a design under a profile, from so many roots.
+    """An estimation task: the seconds of harm of a design under a profile.
 
-    ``splits``: into how many a run is split when one, two, ... things are wrong at once.
+    ``splits`` are the splitting factors for one, two, ... active faults.
     """
 
     design_name: str
@@ -67,9 +67,9 @@ class SplittingOrder:
 
     @property
     def label(self) -> str:
-        """The metric with its unit, a year or a run of another length."""
-        whole = self.horizon_ns == YEAR_NS
-        return self.metric.label if whole else self.metric.label.replace("/year", "/run")
+        """The metric's name and unit, per year or per run."""
+        is_year = self.horizon_ns == YEAR_NS
+        return self.metric.label if is_year else self.metric.label.replace("/year", "/run")
 
 
 @dataclass(frozen=True)
@@ -77,15 +77,15 @@ class SplittingStudy:
     """A finished study.
 
     Attributes:
-        order: what was asked.
-        interval: the mean of a run of the horizon, in the unit of the metric's column.
-        standard_error: of that mean.
-        effective: Kish's effective sample size, of the trees' totals.
+        order: the task.
+        interval: the mean per run, in the unit of the metric's column.
+        standard_error: the standard error of that mean.
+        effective: Kish's effective sample size of the trees' totals.
         own_mean_s: the mean of the roots alone, which are plain runs.
-        z: by how many standard errors the two means differ, tree by tree; 0 where no tree differs
-            from its root.
-        reached: how often a run or a branch reached level 1, 2, ...
-        branches: how many runs and branches were simulated.
+        z: the paired z-score of the difference between the two means; 0 if no tree differs from its
+            root.
+        reached: the number of times that a run or branch reached level 1, 2, ...
+        branches: the number of runs and branches simulated.
     """
 
     order: SplittingOrder
@@ -103,19 +103,19 @@ def run_splitting_study(
     map_over: Map = map,
     progress: Callable[[int], object] = lambda roots: None,
 ) -> SplittingStudy:
-    """Carry it out; ``progress`` is called with the number of roots that have finished.
+    """Run a study, calling ``progress`` as each root finishes.
 
-    The result depends on the order alone. ``map_over`` may work in several processes.
+    The result depends only on the order, so ``map_over`` may be parallel.
     """
     trees = []
-    for tree in map_over(partial(_tree, order), range(order.roots)):
+    for tree in map_over(partial(_simulate_tree, order), range(order.roots)):
         trees.append(tree)
         progress(1)
-    return _study(order, trees)
+    return _summarise_trees(order, trees)
 
 
 def check_splits(splits: Sequence[int]) -> None:
-    """Raises ValueError unless they are numbers from 1 up that do not multiply beyond reason."""
+    """Raise ValueError unless the factors are positive and their product is within the limit."""
     if not splits or min(splits) < 1 or math.prod(splits) > MOST_BRANCHES:
         raise ValueError(
             "splits: expected whole numbers from 1 up, for example 1,8,8, with a product of at "
@@ -123,7 +123,7 @@ def check_splits(splits: Sequence[int]) -> None:
         )
 
 
-def _tree(order: SplittingOrder, root: int) -> Tree:
+def _simulate_tree(order: SplittingOrder, root: int) -> Tree:
     run = RunOrder(
         order.design_name,
         order.design,
@@ -138,34 +138,34 @@ def _tree(order: SplittingOrder, root: int) -> Tree:
     return tree
 
 
-def _study(order: SplittingOrder, trees: Sequence[Tree]) -> SplittingStudy:
+def _summarise_trees(order: SplittingOrder, trees: Sequence[Tree]) -> SplittingStudy:
     harms_s = np.array([tree.harm_s for tree in trees])
     own_s = np.array([tree.own_s for tree in trees])
     squares = float((harms_s**2).sum())
     effective = float(harms_s.sum()) ** 2 / squares if squares else 0.0
-    whole = order.horizon_ns == YEAR_NS
+    is_year = order.horizon_ns == YEAR_NS
     interval = rare_mean(
-        harms_s, largest=to_seconds(order.horizon_ns), period="year" if whole else "run"
+        harms_s, largest=to_seconds(order.horizon_ns), period="year" if is_year else "run"
     )
     return SplittingStudy(
         order,
         replace(interval, thin=bool(squares) and effective < THIN_EVENTS),
-        _error(harms_s),
+        _standard_error(harms_s),
         effective,
         float(own_s.mean()),
-        _z(harms_s - own_s, _ROUNDING_SHARE * float(own_s.max())),
+        _z_score(harms_s - own_s, _ROUNDING_SHARE * float(own_s.max())),
         tuple(map(sum, zip(*(tree.reached for tree in trees), strict=True))),
         sum(tree.branches for tree in trees),
     )
 
 
-def _error(values: Floats) -> float:
+def _standard_error(values: Floats) -> float:
     return float(values.std(ddof=1)) / math.sqrt(values.size) if values.size > 1 else math.inf
 
 
-def _z(differences: Floats, rounding: float) -> float:
-    """By how many standard errors the mean is off 0; differences within ``rounding`` are none."""
+def _z_score(differences: Floats, rounding: float) -> float:
+    """Return the z-score of the mean difference, or 0 if all are within ``rounding``."""
     if np.abs(differences).max() <= rounding:
         return 0.0
-    error = _error(differences)
+    error = _standard_error(differences)
     return float(differences.mean()) / error if error else math.inf
