@@ -15,7 +15,7 @@ from sengu.experiments.spec.catalogue import split_overrides
 from sengu.experiments.spec.configs.drafts.every import drafted
 from sengu.experiments.spec.configs.folders import files_of
 from sengu.experiments.spec.shipped import shipped
-from sengu.experiments.study.analysis.assumed_rates import sites_of
+from sengu.experiments.study.analysis.assumed_rates import infer_site_kind
 from sengu.models.assembly.configs.deployment import Deployment
 from sengu.models.assembly.configs.reading import read_configs
 from sengu.models.base.files.contents import is_stream
@@ -80,11 +80,13 @@ def choose_profile_name(designs: DesignLike | Sequence[DesignLike], settings: Se
     """Return the name of the profile for the design with the most sites."""
     for_design, _ = split_overrides(settings)
     loaded = [Design.of(design, for_design).spec for design in as_list(designs)]
-    return sites_of(max(loaded, key=lambda spec: len(spec.sites))).profile
+    return infer_site_kind(max(loaded, key=lambda spec: len(spec.sites))).profile
 
 
 def choose_profile(
     design: Design, profile: ProfileLike | None, settings: Sequence[str] = ()
 ) -> Profile:
     """Load the profile; by default the one that matches the design's sites."""
-    return Profile.of(sites_of(design.spec).profile if profile is None else profile, settings)
+    return Profile.of(
+        infer_site_kind(design.spec).profile if profile is None else profile, settings
+    )

@@ -11,7 +11,7 @@ from typing import Final
 
 from sengu.experiments.api.argument_types import Output
 from sengu.experiments.api.arguments import ArgumentError, writing_to
-from sengu.experiments.results.atomic_write import beside, is_no_file
+from sengu.experiments.results.atomic_write import is_special_file, temporary_path
 from sengu.models.base.overwrite_guard import InputIsOutput, declare_outputs
 
 PICTURE_SUFFIXES: Final = (".png", ".svg", ".pdf")
@@ -33,7 +33,7 @@ def guard_outputs(targets: Sequence[Target]) -> Iterator[None]:
     for argument, path, kind in targets:
         with writing_to(argument, path):
             _require_writable(argument, path, kind)
-        if not is_no_file(path) and named.setdefault(path.resolve(), argument) != argument:
+        if not is_special_file(path) and named.setdefault(path.resolve(), argument) != argument:
             raise ArgumentError(argument, f"{path}: is named for two outputs; name another file")
     try:
         with declare_outputs((argument, path) for argument, path, _ in targets):
@@ -56,12 +56,12 @@ def _require_writable(argument: str, path: Path, kind: Output) -> None:
         raise ArgumentError(argument, f"{path}: no such directory")
     if path.is_dir():
         raise ArgumentError(argument, f"{path}: is a directory; name a file in it")
-    if is_no_file(path):
+    if is_special_file(path):
         return
     if path.exists() and _is_part_of_study(path.resolve()):
         raise ArgumentError(argument, f"{path}: is part of a stored study; name another file")
     # Test by writing: permissions do not reveal a read-only file system to root.
-    probe = beside(path)
+    probe = temporary_path(path)
     probe.touch()
     probe.unlink()
 

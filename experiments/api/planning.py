@@ -27,7 +27,7 @@ from sengu.experiments.simulation.world.building import build_world
 from sengu.experiments.simulation.world.faults import killed_for_good, never_killed
 from sengu.experiments.spec.catalogue import split_overrides, with_profile_prefix
 from sengu.experiments.study.analysis.sweep import Variation, read_variation
-from sengu.experiments.study.decision import DECIDABLE, LEAST_YEARS, WORTH, Decision, Goal
+from sengu.experiments.study.decision import DECIDABLE, DEFAULT_MARGIN, MIN_YEARS, Decision, Goal
 from sengu.experiments.study.plan import Study, StudyPoint
 from sengu.experiments.study.precision import STOPPABLE, Precision
 from sengu.models.assembly.design.design import DesignSpec
@@ -38,12 +38,12 @@ from sengu.sim.engine import Engine, Kernel
 if TYPE_CHECKING:
     from sengu.experiments.study.execution import OnError
 
-USUAL_YEARS: Final = 100
-MOST_YEARS: Final = 10_000_000
-MOST_YEARS_OF_PRECISION: Final = 100_000
+DEFAULT_YEARS: Final = 100
+MAX_YEARS: Final = 10_000_000
+MAX_YEARS_FOR_PRECISION: Final = 100_000
 """The default limit for a study with a precision target."""
 
-MOST_YEARS_TO_DECIDE: Final = 10_000
+MAX_YEARS_TO_DECIDE: Final = 10_000
 """The default limit for a study with ``decide``."""
 
 Note = Callable[[str], object]
@@ -86,7 +86,7 @@ def build_study(
     precision: float | None = None,
     metrics: Sequence[str] = ("downtime",),
     decide: str | None = None,
-    worth: float = WORTH,
+    worth: float = DEFAULT_MARGIN,
     max_years: int | None = None,
     note: Note = lambda text: None,
 ) -> Study:
@@ -100,10 +100,10 @@ def build_study(
     invalid argument.
     """
     if years is None:
-        years = USUAL_YEARS if decide is None else LEAST_YEARS
+        years = DEFAULT_YEARS if decide is None else MIN_YEARS
     if max_years is None:
-        max_years = MOST_YEARS_OF_PRECISION if decide is None else MOST_YEARS_TO_DECIDE
-    replications, options = read_integer("years", years, 1, MOST_YEARS), ADVANCED_OPTIONS.get()
+        max_years = MAX_YEARS_FOR_PRECISION if decide is None else MAX_YEARS_TO_DECIDE
+    replications, options = read_integer("years", years, 1, MAX_YEARS), ADVANCED_OPTIONS.get()
     goal: Goal | None = None
     if precision is not None:
         goal = _read_precision(precision, metrics, years)
@@ -114,7 +114,7 @@ def build_study(
         if len(as_list(designs)) < 2:
             raise ArgumentError("decide", "needs at least two designs to compare")
     if goal is not None:
-        replications = read_integer("max_years", max_years, years, MOST_YEARS)
+        replications = read_integer("max_years", max_years, years, MAX_YEARS)
     root_seed, horizon_ns = read_integer("seed", seed), read_duration("horizon", horizon)
     for_design, for_profile = split_overrides(settings)
     loaded = [Design.of(design, for_design).require_service() for design in as_list(designs)]
@@ -209,7 +209,7 @@ def _read_decision(metric: str, worth: float, years: int) -> Decision:
         choices = ", ".join(DECIDABLE)
         raise ArgumentError("decide", f"expected one of {choices}; got '{str(metric)[:60]}'")
     try:
-        return Decision(metric, worth, max(years, LEAST_YEARS))
+        return Decision(metric, worth, max(years, MIN_YEARS))
     except ValueError as error:
         raise ArgumentError("worth", str(error)) from None
 

@@ -16,22 +16,22 @@ from sengu.experiments.api.arguments import read_duration, read_workers
 from sengu.experiments.api.missing_operators import describe_missing_operators
 from sengu.experiments.api.planning import ADVANCED_OPTIONS, build_study
 from sengu.experiments.api.progress import Notes, is_command_line, print_status_once, show_progress
-from sengu.experiments.study.claiming import claim_directory, holds_part_of
+from sengu.experiments.study.claiming import claim_directory, contains_unfinished
 from sengu.experiments.study.decision import Decision
 from sengu.experiments.study.errors import StudyError
 from sengu.experiments.study.execution import (
-    Begun,
     Execution,
+    StartCallback,
     extend_study,
     resume_study,
     run_study,
 )
 from sengu.experiments.study.growth import can_grow
 from sengu.experiments.study.plan import Study
-from sengu.experiments.study.result import Scratch, StudyResult, already_there
+from sengu.experiments.study.result import Scratch, StudyResult, load_if_complete
 from sengu.experiments.study.spec_json import study_from
 from sengu.experiments.study.stopping import Stopping
-from sengu.experiments.study.storage import failed_in, is_unfinished, read_document, reopen
+from sengu.experiments.study.storage import count_failed_runs, is_unfinished, read_document, reopen
 from sengu.experiments.study.stored_specs import adopt_fresh_start, match_stored_study
 from sengu.models.base.spec.remarks import user_stacklevel, warn_once
 from sengu.sim.clock import to_seconds
@@ -99,7 +99,7 @@ def simulate_study(
 
 def continue_study(directory: Path, execution: Execution) -> StudyResult:
     """Resume the study in a directory, whether it is complete or not."""
-    is_complete = failed_in(directory) is not None
+    is_complete = count_failed_runs(directory) is not None
     study = study_from(read_document(directory), directory) if is_complete else reopen(directory)[0]
     with _track_progress(study, execution, directory) as (tracked, begun):
         if is_complete:
@@ -110,7 +110,7 @@ def continue_study(directory: Path, execution: Execution) -> StudyResult:
 @contextmanager
 def _track_progress(
     study: Study, execution: Execution, directory: Path | None
-) -> Iterator[tuple[Execution, Begun]]:
+) -> Iterator[tuple[Execution, StartCallback]]:
     """Show the study's progress; on an interruption, note how many runs are saved."""
     with show_progress(study.runs) as progress:
 
@@ -139,7 +139,7 @@ def finish_study(
     out: Path | None = None,
     *,
     force: bool = False,
-    begun: Begun = lambda saved, damaged: None,
+    begun: StartCallback = lambda saved, damaged: None,
 ) -> StudyResult:
     """Run a study, or load it if ``out`` already contains it.
 
@@ -151,7 +151,7 @@ def finish_study(
         return _finish_in_scratch(study, execution, begun)
     claim_directory(out, force=force, study=study)
     if not force:
-        if (stored := already_there(out, study)) is not None:
+        if (stored := load_if_complete(out, study)) is not None:
             print_status_once(f"{out}: already contains this study; --force runs it again")
             return stored
         if can_grow(out, study):
@@ -161,9 +161,9 @@ def finish_study(
     return run_study(study, execution, directory=out)
 
 
-def _finish_in_scratch(study: Study, execution: Execution, begun: Begun) -> StudyResult:
+def _finish_in_scratch(study: Study, execution: Execution, begun: StartCallback) -> StudyResult:
     scratch = Scratch()
-    if _INTERRUPTED and holds_part_of(_INTERRUPTED[0].path, study):
+    if _INTERRUPTED and contains_unfinished(_INTERRUPTED[0].path, study):
         scratch = _INTERRUPTED.pop()
     try:
         result = finish_study(study, execution, scratch.path, begun=begun)

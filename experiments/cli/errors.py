@@ -78,13 +78,13 @@ def _find_design(context: Any) -> str | None:
 def _suggest_profile(design: str | None) -> str:
     """Suggest the profile that matches the sites of the design, if it can be read."""
     from sengu.experiments.spec.catalogue import load_design
-    from sengu.experiments.study.analysis.assumed_rates import sites_of
+    from sengu.experiments.study.analysis.assumed_rates import infer_site_kind
     from sengu.models.base.files.errors import SpecError
 
     try:
-        match = sites_of(load_design(design or "patroni-3-sites")[1])
+        match = infer_site_kind(load_design(design or "patroni-3-sites")[1])
     except SpecError:
-        match = sites_of(load_design("patroni-3-sites")[1])
+        match = infer_site_kind(load_design("patroni-3-sites")[1])
     why = f", as {match.why}" if match.why else ""
     return f" It sets the faults and their rates: try --profile {match.profile}{why}."
 

@@ -58,7 +58,7 @@ def report_early_end() -> Iterator[None]:
 
 
 def _suggest_resume(stop: BaseException) -> str:
-    from sengu.experiments.study.chunk_files import runs_in
+    from sengu.experiments.study.chunk_files import count_saved_runs
     from sengu.experiments.study.storage import is_unfinished
     from sengu.models.script.code import available_files, option_for
 
@@ -66,4 +66,4 @@ def _suggest_resume(stop: BaseException) -> str:
     if directory is None or not is_unfinished(directory):
         return ""
     command = join(["sengu", "resume", str(directory), *option_for(available_files())])
-    return f"; {runs_in(directory)} runs are saved, and `{command}` continues the study"
+    return f"; {count_saved_runs(directory)} runs are saved, and `{command}` continues the study"

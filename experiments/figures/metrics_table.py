@@ -6,7 +6,7 @@ from collections.abc import Sequence
 from typing import TYPE_CHECKING
 
 from sengu.experiments.figures.picture import NotDrawable
-from sengu.experiments.results.wording import enough, formatter_of
+from sengu.experiments.results.wording import formatter_of, required_sample_size
 
 if TYPE_CHECKING:
     import pandas as pd
@@ -36,7 +36,7 @@ def metrics_table(summaries: Sequence[DesignSummary]) -> pd.DataFrame:
         (
             *(summary.design, summary.profile, summary.runs, summary.period, metric),
             *(value.estimate, value.low, value.high, value.events, value.thin),
-            enough(value),
+            required_sample_size(value),
             value.p_any_high,
             value.text(formatter_of(metric)),
         )
@@ -52,7 +52,7 @@ def intervals_of(summaries: Sequence[DesignSummary], metric: str) -> list[Interv
     """Return one metric of each summary, as tables report it; raise NotDrawable if missing."""
     values = []
     for summary in summaries:
-        if (value := summary.told(metric)) is None:
+        if (value := summary.estimate(metric)) is None:
             raise NotDrawable(f"{summary.design} under {summary.profile} has no {metric}")
         values.append(value)
     return values

@@ -113,9 +113,9 @@ class StoredStudy:
     @cached_property
     def summaries(self) -> list[DesignSummary]:
         """The summaries of all points."""
-        from sengu.experiments.study.result import summaries_in
+        from sengu.experiments.study.result import read_summaries
 
-        return summaries_in(self.directory, self.choice.long_split_brain_s)
+        return read_summaries(self.directory, self.choice.long_split_brain_s)
 
     @property
     def chosen_summaries(self) -> list[DesignSummary]:
@@ -131,9 +131,9 @@ class StoredStudy:
     @cached_property
     def stopping(self) -> Stopping | None:
         """The outcome of the study's stopping rule, if it has one."""
-        from sengu.experiments.study.storage import stopping_in
+        from sengu.experiments.study.storage import read_stopping
 
-        return stopping_in(self.directory)
+        return read_stopping(self.directory)
 
     @property
     def finished_summaries(self) -> list[DesignSummary]:

@@ -125,7 +125,7 @@ def _draw_stacks(ax: Axes, steps: Rows, styles: _Styles, *, grow: bool) -> None:
 
 
 def _part_name(part: str) -> str:
-    return wording.STAGES.get(part) or wording.cause_words(part)
+    return wording.STAGES.get(part) or wording.cause_label(part)
 
 
 def _shown_parts(parts: pd.DataFrame, by: By) -> list[str]:

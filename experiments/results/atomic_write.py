@@ -21,10 +21,10 @@ def atomic_write(path: Path, *, synced: bool = False) -> Iterator[Path]:
     the new file. Special files such as ``/dev/stdout`` cannot be replaced and are written directly.
     If an OSError is raised, the temporary file is removed.
     """
-    if is_no_file(path):
+    if is_special_file(path):
         yield path
         return
-    temporary = beside(path)
+    temporary = temporary_path(path)
     try:
         yield temporary
         if synced:
@@ -35,12 +35,12 @@ def atomic_write(path: Path, *, synced: bool = False) -> Iterator[Path]:
         temporary.unlink(missing_ok=True)
 
 
-def is_no_file(path: Path) -> bool:
+def is_special_file(path: Path) -> bool:
     """Return whether the path exists but is not a regular file (a device, pipe or directory)."""
     return path.exists() and not path.is_file()
 
 
-def beside(path: Path) -> Path:
+def temporary_path(path: Path) -> Path:
     """Return the temporary file for ``path``, which is unique to this process."""
     return path.with_name(f".{path.name}.{os.getpid()}.tmp")
 

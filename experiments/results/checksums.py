@@ -31,14 +31,14 @@ def checksum(path: Path) -> str:
         return hashlib.file_digest(file, "sha256").hexdigest()
 
 
-def is_as_written(path: Path) -> bool | None:
+def matches_checksum(path: Path) -> bool | None:
     """Return whether a table matches its checksum, or None if it has none; raises OSError."""
     state, expected = path.stat(), _expected(path)
     actual = _checksum_once(path, state.st_ino, state.st_size, state.st_mtime_ns)
     return None if expected is None else expected == actual
 
 
-def is_of_its_study(path: Path) -> bool:
+def belongs_to_study(path: Path) -> bool:
     """Return whether a table belongs to the study in its directory.
 
     When an older sengu overwrites a study, tables that it does not know are left behind.

@@ -9,7 +9,7 @@ from typing import TYPE_CHECKING, Any, Final
 from sengu.experiments.results.estimates import minutes_by_cause, unserved_minutes
 from sengu.experiments.results.formatting import format_minutes
 from sengu.experiments.results.metrics import DOWNTIME
-from sengu.experiments.results.parquet import Rows, batches, places_of
+from sengu.experiments.results.parquet import Rows, batches, read_row_ranges
 from sengu.experiments.results.sample import NEEDED, Sample, read_sample
 from sengu.experiments.results.statistics.differences import difference
 from sengu.experiments.results.statistics.interval import Interval
@@ -55,11 +55,11 @@ def _read_breakdown(
     import pandas as pd
 
     totals = {
-        (summary.design, summary.profile): summary.told(DOWNTIME.number)
+        (summary.design, summary.profile): summary.estimate(DOWNTIME.number)
         for summary in summaries
         if summary.numbers
     }
-    places = {name: places_of(directory, name) for name in ("runs", "incidents", table)}
+    places = {name: read_row_ranges(directory, name) for name in ("runs", "incidents", table)}
     # Stages cover class down alone; the sample charges the remainder to the split brain.
     unserved = "downtime_s" if part == "stage" else DOWNTIME.column
     rows: list[tuple[Any, ...]] = []

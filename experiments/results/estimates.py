@@ -16,8 +16,8 @@ import numpy as np
 from sengu.experiments.results.outages import CLASSES_THAT_FAIL
 from sengu.experiments.results.sample import (
     CHARGED,
-    COUNTS_OF_WORK,
-    SECONDS_IN_A_STATE,
+    STATE_DURATIONS,
+    WORK_COUNTS,
     Causes,
     Sample,
 )
@@ -76,7 +76,7 @@ def uptime(minutes: Interval) -> Interval:
     return complement(minutes.scaled(1.0 / MINUTES_PER_YEAR), 1.0)
 
 
-def nines_of(share: Interval) -> Interval:
+def to_nines(share: Interval) -> Interval:
     """Convert a share to nines, -log10(1 - share); the result is infinite for a share of 1."""
 
     def count(value: float | None) -> float | None:
@@ -185,15 +185,15 @@ def _seconds(column: str) -> Callable[[Sample], Interval]:
 
 NUMBERS: Final[Mapping[str, Callable[[Sample], Interval]]] = {
     "availability": availability,
-    "nines": lambda sample: replace(nines_of(availability(sample)), period="year"),
+    "nines": lambda sample: replace(to_nines(availability(sample)), period="year"),
     "downtime_minutes_per_year": downtime_minutes,
     **{f"downtime_minutes_p{100 * p:.0f}": _percentile("downtime_s", p) for p in PERCENTILES},
     **{f"failovers_{k}_per_year": _count(f"failovers_{k}") for k in FAILOVERS},
     "split_brain_s_per_year": split_brain_s,
     "p_split_brain": p_split_brain,
     "writes_lost_per_year": writes_lost,
-    **{f"{name}_per_year": _count(name) for name in COUNTS_OF_WORK},
-    **{f"{name}_per_year": _seconds(name) for name in SECONDS_IN_A_STATE},
+    **{f"{name}_per_year": _count(name) for name in WORK_COUNTS},
+    **{f"{name}_per_year": _seconds(name) for name in STATE_DURATIONS},
     "split_brain_unserved_s_per_year": split_brain_unserved_s,
     "unserved_minutes_per_year": unserved_minutes,
     **{f"unserved_minutes_p{100 * p:.0f}": _percentile("unserved_s", p) for p in PERCENTILES},
@@ -203,7 +203,7 @@ NUMBERS: Final[Mapping[str, Callable[[Sample], Interval]]] = {
 
 def uptime_numbers(minutes: Interval) -> dict[str, Interval]:
     """Return ``uptime`` and ``uptime_nines``: the headline downtime as an SLO expresses it."""
-    return {"uptime": uptime(minutes), "uptime_nines": nines_of(uptime(minutes))}
+    return {"uptime": uptime(minutes), "uptime_nines": to_nines(uptime(minutes))}
 
 
 def seconds_by_class(sample: Sample) -> dict[str, Interval]:
@@ -276,7 +276,7 @@ class StoreHarm:
     told = estimate  # Released name.
 
 
-def harm_of_stores(sample: Sample) -> dict[str, StoreHarm]:
+def harm_by_store(sample: Sample) -> dict[str, StoreHarm]:
     """Return the harm to each data store; empty unless all years have recorded it."""
 
     def yearly(causes: Causes, column: str) -> Interval:

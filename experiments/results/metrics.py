@@ -149,7 +149,7 @@ ADJUSTED: Final = (
 """The metrics that ``sengu adjust`` reports."""
 
 
-def as_called(word: str, known: Collection[str]) -> str:
+def canonical_spelling(word: str, known: Collection[str]) -> str:
     """Return the spelling in ``known``, accepting ``false-failovers`` for ``failovers-false``."""
     first, _, second = word.partition("-")
     swapped = f"{second}-{first}"
@@ -159,7 +159,7 @@ def as_called(word: str, known: Collection[str]) -> str:
 def metric_of(word: str) -> Metric:
     """Return the metric with this command-line name; raises ValueError if there is none."""
     metrics = {metric.word: metric for metric in ESTIMATED}
-    word = as_called(word, metrics)
+    word = canonical_spelling(word, metrics)
     if word not in metrics:
         hint = did_you_mean(word, list(metrics))
         raise ValueError(f"expected one of {', '.join(metrics)}; got '{word[:60]}'{hint}")

@@ -59,8 +59,8 @@ def stacked_cell(
     return "\n".join([*wrap(estimate, width), *lines])
 
 
-def more_cell(value: Interval, number: Formatter = short_number) -> str:
+def difference_cell(value: Interval, number: Formatter = short_number) -> str:
     """Format a difference for a table cell, and mark it if it is significant."""
     if value.p_any_high is not None:
         return "no difference"
-    return number_cell(value, number=number) + (" (!)" if value.more_than_chance else "")
+    return number_cell(value, number=number) + (" (!)" if value.is_significant else "")

@@ -14,7 +14,7 @@ from pathlib import Path
 from types import TracebackType
 from typing import TYPE_CHECKING, Any, Final, NamedTuple, Self, cast
 
-from sengu.experiments.results.checksums import is_as_written, is_of_its_study
+from sengu.experiments.results.checksums import belongs_to_study, matches_checksum
 from sengu.experiments.results.schema import ADDED, ADDED_TABLES, TABLES, ResultsError
 from sengu.experiments.results.tables import Tables, conform, table_from_rows
 
@@ -129,7 +129,7 @@ def batches(
     """
     import pyarrow as pa
 
-    if name in ADDED_TABLES and not is_of_its_study(directory / f"{name}.parquet"):
+    if name in ADDED_TABLES and not belongs_to_study(directory / f"{name}.parquet"):
         return
     full_schema = arrow_schema(name)
     schema = pa.schema([full_schema.field(column) for column in columns], full_schema.metadata)
@@ -152,13 +152,13 @@ def batches(
             start = end
 
 
-def rows_of(directory: Path, name: str) -> int:
+def count_rows(directory: Path, name: str) -> int:
     """Return the number of rows in a stored table; raises ResultsError like `batches`."""
     with _open_table(directory, name) as file:
         return int(file.metadata.num_rows)
 
 
-def columns_of(path: Path) -> list[str]:
+def read_column_names(path: Path) -> list[str]:
     """Return the column names of any Parquet file; raises ResultsError or OSError."""
     from pyarrow import parquet
     from pyarrow.lib import ArrowException
@@ -180,7 +180,7 @@ def _open_table(directory: Path, name: str) -> Iterator[Any]:
 
     path, is_intact = directory / f"{name}.parquet", None
     try:
-        is_intact = is_as_written(path)
+        is_intact = matches_checksum(path)
         if is_intact is False:
             raise ValueError("its SHA-256 does not match complete.json")
         with parquet.ParquetFile(path) as file:
@@ -221,7 +221,7 @@ def read_rows(directory: Path, name: str, columns: Sequence[str], place: Rows) -
     return _concatenate(name, columns, pieces)
 
 
-def places_of(directory: Path, name: str) -> dict[tuple[str, str], Rows]:
+def read_row_ranges(directory: Path, name: str) -> dict[tuple[str, str], Rows]:
     """Return the row range of each (design, profile); a point's rows are contiguous."""
     ranges: dict[tuple[str, str], Rows] = {}
     first = 0

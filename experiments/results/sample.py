@@ -27,8 +27,8 @@ Floats = NDArray[np.float64]
 Ints = NDArray[np.int64]
 Causes = dict[str, dict[str, Floats]]
 
-COUNTS_OF_WORK: Final = ("pages", "interventions", "hosts_rewrites", "dnsmasq_restarts")
-SECONDS_IN_A_STATE: Final = (
+WORK_COUNTS: Final = ("pages", "interventions", "hosts_rewrites", "dnsmasq_restarts")
+STATE_DURATIONS: Final = (
     "split_brain_unserved_s",
     "name_empty_s",
     "name_wrong_s",
@@ -46,8 +46,8 @@ _MEASURED: Final = (
     "failovers_missed",
     "failovers_needless",
     "writes_lost",
-    *COUNTS_OF_WORK,
-    *SECONDS_IN_A_STATE,
+    *WORK_COUNTS,
+    *STATE_DURATIONS,
 )
 
 NEEDED: Final = {

@@ -9,17 +9,17 @@ from sengu.experiments.results.estimates import (
     NUMBERS,
     StoreHarm,
     harm_by_cause,
-    harm_of_stores,
+    harm_by_store,
     minutes_by_cause,
     p_long_split_brain,
     seconds_by_class,
     uptime_numbers,
 )
 from sengu.experiments.results.metrics import DOWNTIME, LONG_SPLIT_BRAIN_S, SPLIT_BRAIN_RISK
-from sengu.experiments.results.parquet import Rows, batches, places_of
+from sengu.experiments.results.parquet import Rows, batches, read_row_ranges
 from sengu.experiments.results.sample import NEEDED, Sample, read_sample
 from sengu.experiments.results.statistics.interval import Interval
-from sengu.experiments.results.statistics.unknown_rates import Unknown
+from sengu.experiments.results.statistics.unknown_rates import RateUncertainty
 from sengu.experiments.results.wording import METRICS, risk_label
 
 
@@ -68,7 +68,7 @@ class DesignSummary:
     downtime_minutes_by_cause: dict[str, Interval] = field(default_factory=dict)
     seconds_by_class: dict[str, Interval] = field(default_factory=dict)
     too_few: str = ""
-    unknown: Unknown | None = None
+    unknown: RateUncertainty | None = None
     least_known: str = ""
     range_told: str = ""
     harm_by_cause: dict[str, dict[str, Interval]] = field(default_factory=dict)
@@ -135,7 +135,7 @@ def summarise_sample(
         downtime_minutes_by_cause=minutes_by_cause(sample, "downtime_s"),
         seconds_by_class=seconds_by_class(sample),
         harm_by_cause=harm_by_cause(sample),
-        stores=harm_of_stores(sample),
+        stores=harm_by_store(sample),
         unserved_minutes_by_cause=minutes_by_cause(sample, DOWNTIME.column),
         long_split_brain_s=long_split_brain_s,
     )
@@ -149,7 +149,7 @@ def summarise_stored(
     A million years have a million runs and many more incidents, so tables are streamed by row group
     and incident rows are not retained.
     """
-    places = {name: places_of(directory, name) for name in NEEDED}
+    places = {name: read_row_ranges(directory, name) for name in NEEDED}
     summaries = []
     for point in places["runs"]:
         ranges = {name: by_point.get(point, Rows(0, 0)) for name, by_point in places.items()}

@@ -16,8 +16,8 @@ from sengu.experiments.results.summary import DesignSummary
 from sengu.experiments.results.wording import (
     CAUSES,
     METRICS,
+    format_probability,
     formatter_of,
-    probability_words,
     without_unit,
 )
 
@@ -32,7 +32,7 @@ _RATE_UNCERTAINTY_KEYS = ("unknown", "least_known", "range_told", "harm_by_cause
 
 def _cell(name: str, value: Interval | None) -> str:
     if name.startswith("p_"):
-        return probability_words(value)
+        return format_probability(value)
     return number_cell(value, number=formatter_of(name))
 
 
@@ -77,12 +77,12 @@ def _caption(summaries: Sequence[DesignSummary]) -> str:
         lines.append(
             "Only rows with 'uncertain rates' include the uncertainty of the failure rates."
         )
-    return "\n".join(lines) + small_sample(summaries) + by_incidents(summaries)
+    return "\n".join(lines) + small_sample_note(summaries) + incident_mode_note(summaries)
 
 
-def small_sample(summaries: Sequence[DesignSummary]) -> str:
+def small_sample_note(summaries: Sequence[DesignSummary]) -> str:
     """Return a caption line if an interval was widened for a small sample, or else ""."""
-    means = (summary.told(DOWNTIME.number) for summary in summaries)
+    means = (summary.estimate(DOWNTIME.number) for summary in summaries)
     if not any(mean and mean.has_mean and KNOWN_LONGEST in mean.method for mean in means):
         return ""
     return (
@@ -91,7 +91,7 @@ def small_sample(summaries: Sequence[DesignSummary]) -> str:
     )
 
 
-def by_incidents(summaries: Sequence[DesignSummary]) -> str:
+def incident_mode_note(summaries: Sequence[DesignSummary]) -> str:
     """Return a caption line that lists the means from incident mode, or "" if there are none."""
     incident_counts = {
         METRICS[name].label: value.n
@@ -171,7 +171,7 @@ def to_json(summaries: Sequence[DesignSummary]) -> list[dict[str, object]]:
     """
     return [
         {
-            str(key): plain(value)
+            str(key): replace_infinities(value)
             for key, value in asdict(summary).items()
             if summary.unknown is not None or key not in _RATE_UNCERTAINTY_KEYS
         }
@@ -179,10 +179,10 @@ def to_json(summaries: Sequence[DesignSummary]) -> list[dict[str, object]]:
     ]
 
 
-def plain(value: object) -> object:
+def replace_infinities(value: object) -> object:
     """Replace infinities by None, recursively in dicts."""
     if isinstance(value, dict):
-        return {str(key): plain(inner) for key, inner in value.items()}
+        return {str(key): replace_infinities(inner) for key, inner in value.items()}
     if isinstance(value, float) and not math.isfinite(value):
         return None
     return value

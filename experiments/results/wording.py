@@ -150,7 +150,7 @@ _MAX_BOUND_RATIO: Final = 100.0
 """Chosen: an interval whose bounds differ by this factor is too wide to act on."""
 
 
-def cause_words(cause: str) -> str:
+def cause_label(cause: str) -> str:
     """Return the display name of a cause; faults of a user's profile keep their names."""
     return CAUSES.get(cause) or _FAULTS.get(cause, cause)
 
@@ -179,7 +179,7 @@ def formatter_of(name: str) -> Formatter:
     return format_seconds if re.search(r"(?<!_per)_s(_per_year|$)", name) else short_number
 
 
-def probability_words(value: Interval | None, gap: str = " ") -> str:
+def format_probability(value: Interval | None, gap: str = " ") -> str:
     """Format a probability as ``7.5 % (1.6 to 20 %)``, or as an upper bound if none occurred."""
     if value is None:
         return "-"
@@ -198,7 +198,7 @@ def is_informative(low: float | None, high: float | None) -> bool:
     return low is not None and high is not None and low != 0 and high / low < _MAX_BOUND_RATIO
 
 
-def enough(value: Interval) -> int | None:
+def required_sample_size(value: Interval) -> int | None:
     """Return the sample size that an estimate needs; None if it has enough."""
     if value.needed is not None:
         return value.needed

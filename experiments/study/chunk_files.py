@@ -27,7 +27,7 @@ _NAME: Final = re.compile(r"(\d+)-(\d+)-(\d+)\.zip")
 
 
 class PackedChunk(NamedTuple):
-    """A worker's result: the streams of `packed`, its CPU time, and the first failure.
+    """A worker's result: the streams of `pack_tables`, its CPU time, and the first failure.
 
     ``failure`` names the run and ends with the last line of its traceback; it is empty if no run
     failed. ``lasted_s`` is wall-clock time, which is longer on a shared processor.
@@ -72,7 +72,7 @@ class ChunkFiles:
         """Read a chunk's Arrow tables; ``names`` must include "runs". Raises DamagedChunk."""
         return self._read(chunk, names)[0]
 
-    def kept(self) -> tuple[dict[Chunk, float], int]:
+    def scan(self) -> tuple[dict[Chunk, float], int]:
         """Return the intact chunks with their CPU seconds, and the number of damaged ones.
 
         Damaged and half-written files are removed. If no chunk is intact and some belong to another
@@ -82,7 +82,7 @@ class ChunkFiles:
         intact: dict[Chunk, float] = {}
         damaged: list[Chunk] = []
         foreign, last = None, Chunk(-1, -1, -1)
-        for chunk in sorted(chunks_in(self.place)):
+        for chunk in sorted(list_chunks(self.place)):
             try:
                 if (last.point, last.last) >= (chunk.point, chunk.first):
                     raise DamagedChunk("overlaps another")
@@ -104,7 +104,7 @@ class ChunkFiles:
     def remove_all(self) -> None:
         """Remove all chunk files, and their directory if it is then empty."""
         remove_unfinished(self.place, _NAME.fullmatch)
-        for chunk in list(chunks_in(self.place)):
+        for chunk in list(list_chunks(self.place)):
             self.remove(chunk)
         with suppress(OSError):
             self.place.rmdir()
@@ -120,7 +120,7 @@ class ChunkFiles:
                     raise ForeignChunk(f"{self._path(chunk).name}: belongs to another study")
                 members = file.namelist()
                 tables = {
-                    name: unpacked(name, file.read(f"{name}.arrow"))
+                    name: unpack_table(name, file.read(f"{name}.arrow"))
                     if f"{name}.arrow" in members or name not in ADDED_TABLES
                     else arrow_schema(name).empty_table()
                     for name in names
@@ -135,19 +135,19 @@ class ChunkFiles:
             raise DamagedChunk(f"{self._path(chunk).name}: {error}") from None
 
 
-def chunks_in(directory: Path) -> Iterator[Chunk]:
+def list_chunks(directory: Path) -> Iterator[Chunk]:
     """Yield the chunks in a directory, by file name and in no particular order."""
     for entry in directory.iterdir() if directory.is_dir() else ():
         if match := _NAME.fullmatch(entry.name):
             yield Chunk(*map(int, match.groups()))
 
 
-def runs_in(directory: Path) -> int:
+def count_saved_runs(directory: Path) -> int:
     """Count the runs in a study's chunk files from the file names."""
-    return sum(chunk.runs for chunk in chunks_in(directory / CHUNKS))
+    return sum(chunk.runs for chunk in list_chunks(directory / CHUNKS))
 
 
-def packed(tables: Tables) -> tuple[bytes, ...]:
+def pack_tables(tables: Tables) -> tuple[bytes, ...]:
     """Return the tables as Arrow streams, in the order of `TABLES`.
 
     A year has about a hundred rows. As Python objects they take a hundred times the memory of their
@@ -167,8 +167,8 @@ def as_stream(table: Any) -> bytes:
     return buffer.getvalue()
 
 
-def unpacked(name: str, stream: bytes) -> Any:
-    """Return one of the streams of :func:`packed` as an Arrow table.
+def unpack_table(name: str, stream: bytes) -> Any:
+    """Return one of the streams of :func:`pack_tables` as an Arrow table.
 
     Raises ValueError for the wrong schema, and Arrow's own errors for an invalid stream.
     """

@@ -10,7 +10,7 @@ from sengu.experiments.results.tables import Tables, table_from_rows
 from sengu.experiments.simulation.recording.driven_world import RunOrder
 from sengu.experiments.simulation.recording.rows import Row
 from sengu.experiments.simulation.recording.simulation import simulate_all
-from sengu.experiments.study.chunk_files import PackedChunk, packed
+from sengu.experiments.study.chunk_files import PackedChunk, pack_tables
 from sengu.experiments.study.result import failed_run
 
 
@@ -36,13 +36,13 @@ def chunk_tables(rows: ChunkRows) -> Tables:
     return Tables(**{name: table_from_rows(name, rows.rows[name]) for name in TABLES})
 
 
-def packed_chunk(orders: tuple[RunOrder, ...]) -> PackedChunk:
+def run_and_pack(orders: tuple[RunOrder, ...]) -> PackedChunk:
     """Simulate ``orders`` and pack their tables."""
     started_s, began_s = time.process_time(), time.monotonic()
     chunk = run_chunk(orders)
     failures = (row for row in chunk.rows["runs"] if row["status"] == "failed")
     first = next(map(failed_run, failures), None)
-    streams = packed(chunk_tables(chunk))
+    streams = pack_tables(chunk_tables(chunk))
     failure = f"{first.name} failed: {first.reason}" if first is not None else ""
     cpu_s = time.process_time() - started_s
     return PackedChunk(streams, cpu_s, failure, time.monotonic() - began_s)

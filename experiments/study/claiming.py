@@ -8,19 +8,19 @@ from shlex import quote
 from tempfile import TemporaryDirectory
 
 from sengu.experiments.results.checksums import COMPLETE
-from sengu.experiments.results.parquet import columns_of
+from sengu.experiments.results.parquet import read_column_names
 from sengu.experiments.results.schema import ResultsError
-from sengu.experiments.study.chunk_files import runs_in
+from sengu.experiments.study.chunk_files import count_saved_runs
 from sengu.experiments.study.errors import StudyRefused
 from sengu.experiments.study.plan import Study
-from sengu.experiments.study.spec_json import SPEC, changes, is_utf_8
+from sengu.experiments.study.spec_json import SPEC, describe_changes, is_utf_8
 from sengu.experiments.study.storage import (
     FILES,
     TABLE_FILES,
+    describe_os_error,
     is_unfinished,
-    json_object_in,
     read_document,
-    reason,
+    read_json_object,
 )
 
 
@@ -37,7 +37,7 @@ def claim_directory(directory: Path, *, force: bool = False, study: Study | None
     try:
         names = {entry.name for entry in directory.iterdir()} if directory.exists() else set()
     except OSError as error:
-        raise StudyRefused(f"{directory}: cannot be read: {reason(error)}") from None
+        raise StudyRefused(f"{directory}: cannot be read: {describe_os_error(error)}") from None
     if names and not names >= {SPEC, COMPLETE} and not is_unfinished(directory) and not force:
         missing = f", as {COMPLETE} is missing" if names >= {SPEC, *TABLE_FILES} else ""
         raise StudyRefused(
@@ -45,7 +45,7 @@ def claim_directory(directory: Path, *, force: bool = False, study: Study | None
             "or write there with --force"
         )
     if is_unfinished(directory) and not force:
-        if study is None or not holds_part_of(directory, study):
+        if study is None or not contains_unfinished(directory, study):
             raise StudyRefused(_describe_unfinished(directory, study))
         return
     if names >= {SPEC, COMPLETE} and study is not None and not force:
@@ -60,20 +60,22 @@ def claim_directory(directory: Path, *, force: bool = False, study: Study | None
             pass
     except OSError as error:
         prefix = "" if nearest == directory else f"{nearest}: "
-        raise StudyRefused(f"{directory}: {prefix}{reason(error)}") from None
+        raise StudyRefused(f"{directory}: {prefix}{describe_os_error(error)}") from None
 
 
-def holds_part_of(directory: Path, study: Study) -> bool:
+def contains_unfinished(directory: Path, study: Study) -> bool:
     """Return whether ``directory`` contains this study, unfinished."""
     with suppress(StudyRefused):
-        return is_unfinished(directory) and not changes(read_document(directory), study, directory)
+        return is_unfinished(directory) and not describe_changes(
+            read_document(directory), study, directory
+        )
     return False
 
 
 def _refuse_other_study(directory: Path, study: Study) -> None:
     try:
         document = read_document(directory)
-        differs = changes(document, study, directory, may_have_fewer_years=True)
+        differs = describe_changes(document, study, directory, may_have_fewer_years=True)
     except StudyRefused as error:
         raise StudyRefused(f"{error}; `--force` overwrites it") from None
     if differs:
@@ -89,9 +91,9 @@ def _describe_unfinished(directory: Path, study: Study | None) -> str:
     if not isinstance(points, list) or not isinstance(years, int):
         raise StudyRefused(f"{directory / SPEC}: is damaged: unexpected contents")
     at_most = "at most " if "precision" in document else ""
-    done = f"{runs_in(directory)} of {at_most}{len(points) * years} runs done"
+    done = f"{count_saved_runs(directory)} of {at_most}{len(points) * years} runs done"
     try:
-        differs = changes(document, study, directory) if study is not None else ""
+        differs = describe_changes(document, study, directory) if study is not None else ""
     except StudyRefused as error:
         raise StudyRefused(f"{error}; `--force` starts over") from None
     other = f"another unfinished study ({done}): {differs}" if differs else ""
@@ -106,7 +108,7 @@ def _refuse_foreign_files(directory: Path) -> None:
     for name in FILES:
         path = directory / name
         try:
-            keys = json_object_in(path) if path.suffix == ".json" else columns_of(path)
+            keys = read_json_object(path) if path.suffix == ".json" else read_column_names(path)
         except (StudyRefused, OSError, ResultsError):
             # Missing, or damaged, which is what --force is for.
             continue

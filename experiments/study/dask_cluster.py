@@ -135,7 +135,7 @@ class DaskExecutor(Executor):
         future.set_running_or_notify_cancel()
         try:
             remote = self._executor.submit(
-                run_by_the_same, self._digest, pickle.dumps((fn, args, kwargs))
+                run_if_same_source, self._digest, pickle.dumps((fn, args, kwargs))
             )
         except RuntimeError as error:
             raise ClusterLost(f"the Dask scheduler is gone: {_summarise_error(error)}") from None
@@ -158,7 +158,7 @@ def _copy_outcome(future: Future[T], remote: Future[T]) -> None:
         future.set_exception(error)
 
 
-def run_by_the_same(digest: str, pickled: bytes) -> Any:
+def run_if_same_source(digest: str, pickled: bytes) -> Any:
     """Run the pickled call if this process has the same source; else raise StudyRefused.
 
     The call is pickled in advance, because the scheduler would otherwise unpickle each chunk's

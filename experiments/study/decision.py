@@ -14,7 +14,7 @@ from sengu.experiments.results.metrics import HARM, Metric
 from sengu.experiments.results.sample import Sample
 from sengu.experiments.results.statistics.decision import distance, distance_of_means
 from sengu.experiments.results.statistics.stopping import look_sizes
-from sengu.experiments.study.precision import STOPPABLE, Precision, Reach, Wanted
+from sengu.experiments.study.precision import STOPPABLE, PointMetric, Precision, Reach
 
 if TYPE_CHECKING:
     from sengu.experiments.study.estimators.importance_sampling.yearly_mean import Estimate
@@ -22,12 +22,12 @@ if TYPE_CHECKING:
 DECIDABLE: Final[Mapping[str, Metric]] = {metric.word: metric for metric in HARM}
 """The metrics by which a study can rank designs."""
 
-WORTH: Final = 0.1
+DEFAULT_MARGIN: Final = 0.1
 """The default equivalence margin. Chosen: failure rates are known less precisely than this, so a 10
 % difference changes no design decision. Resolving it takes a quarter of the years that 5 % would.
 """
 
-LEAST_YEARS: Final = 10
+MIN_YEARS: Final = 10
 """The years before the first interim check; ``statistics/decision.py`` gives the error rate."""
 
 
@@ -47,8 +47,8 @@ class Decision:
     """
 
     metric: str
-    worth_share: float = WORTH
-    first_look: int = LEAST_YEARS
+    worth_share: float = DEFAULT_MARGIN
+    first_look: int = MIN_YEARS
     incidents: bool = False
 
     def __post_init__(self) -> None:
@@ -56,8 +56,8 @@ class Decision:
             raise ValueError(f"expected one of {', '.join(DECIDABLE)}; got '{self.metric[:60]}'")
         if not 0 < self.worth_share < 1:
             raise ValueError(f"must lie between 0 % and 100 %, not {100 * self.worth_share:g} %")
-        if self.first_look < LEAST_YEARS:
-            raise ValueError(f"needs at least {LEAST_YEARS} years before the first check")
+        if self.first_look < MIN_YEARS:
+            raise ValueError(f"needs at least {MIN_YEARS} years before the first check")
 
     @property
     def bound(self) -> float:
@@ -100,17 +100,19 @@ class Decision:
                     differs = int(np.count_nonzero(own_values - values[best]))
                     yield Reach(design, profile, self.metric, share, differs)
 
-    def wanted(self, reaches: Sequence[Reach], names: Sequence[tuple[str, str]]) -> list[Wanted]:
+    def wanted(
+        self, reaches: Sequence[Reach], names: Sequence[tuple[str, str]]
+    ) -> list[PointMetric]:
         """Return the means of all designs under the profiles that are still undecided."""
         undecided = {reach.profile for reach in reaches if reach.share > self.bound}
         return [
-            Wanted(design, profile, self.metric)
+            PointMetric(design, profile, self.metric)
             for design, profile in names
             if profile in undecided
         ]
 
     def reaches_by(
-        self, reaches: Sequence[Reach], means: Mapping[Wanted, Estimate]
+        self, reaches: Sequence[Reach], means: Mapping[PointMetric, Estimate]
     ) -> Iterator[Reach]:
         """Like `reaches`, but using ``means`` from incident mode where available."""
         for profile in dict.fromkeys(reach.profile for reach in reaches):

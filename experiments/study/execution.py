@@ -19,10 +19,10 @@ from queue import SimpleQueue
 from typing import TYPE_CHECKING, Final, Literal, NamedTuple
 
 from sengu.experiments.study.chunk_files import ChunkFiles, PackedChunk
-from sengu.experiments.study.chunk_work import packed_chunk
+from sengu.experiments.study.chunk_work import run_and_pack
 from sengu.experiments.study.dask_cluster import ClusterLost, dask_executor
 from sengu.experiments.study.errors import RunFailed, StudyError, StudyRefused
-from sengu.experiments.study.growth import grown, longer
+from sengu.experiments.study.growth import plan_extension, reopen_extended
 from sengu.experiments.study.interruption import interruptible, interruptions_deferred
 from sengu.experiments.study.plan import Chunk, ChunkQueue, Study
 from sengu.experiments.study.result import Scratch, StudyResult
@@ -39,8 +39,8 @@ from sengu.experiments.study.storage import (
 from sengu.experiments.study.version_check import require_code, require_same_results
 from sengu.experiments.study.workers import (
     KILLED,
-    FirstHere,
-    InThisProcess,
+    InlineExecutor,
+    LocalFirstExecutor,
     WorkStopped,
     map_in_order,
     process_pool,
@@ -66,7 +66,7 @@ class Execution:
     Attributes:
         workers: the number of processes; 1 runs in this process.
         chunk_runs: the runs per chunk; by default about a second of CPU time.
-        on_error: how a failed run is handled.
+        on_error: execution a failed run is handled.
         finished: called with the number of runs in each finished chunk.
         left: called with the estimated seconds remaining, at the start if known and after each
             chunk.
@@ -88,7 +88,7 @@ class Execution:
 
 
 def run_study(
-    study: Study, how: Execution | None = None, *, directory: Path | None = None
+    study: Study, execution: Execution | None = None, *, directory: Path | None = None
 ) -> StudyResult:
     """Run a study from its beginning.
 
@@ -100,15 +100,15 @@ def run_study(
         RunFailed: if a run failed and ``on_error`` is "raise".
         StudyRefused: if another process is using the directory, or Dask is unavailable.
     """
-    how = how or Execution()
+    execution = execution or Execution()
     if directory is None:
         scratch = Scratch()
-        return StudyResult(scratch.path, _start(study, scratch.path, how), scratch)
+        return StudyResult(scratch.path, _start(study, scratch.path, execution), scratch)
     is_new = not directory.exists()
     with reporting_disk_errors(directory):
         directory.mkdir(parents=True, exist_ok=True)
     try:
-        return StudyResult(directory, _start(study, directory, how))
+        return StudyResult(directory, _start(study, directory, execution))
     except StudyRefused:
         with suppress(OSError):
             # Remove the directory if it was created here and is still empty.
@@ -117,17 +117,17 @@ def run_study(
         raise
 
 
-def _start(study: Study, directory: Path, how: Execution) -> int:
-    with locked(directory), _executor(how, study.runs) as executor:
-        return _run_to_completion(study, begin(directory, study), {}, how, executor)
+def _start(study: Study, directory: Path, execution: Execution) -> int:
+    with locked(directory), _executor(execution, study.runs) as executor:
+        return _run_to_completion(study, begin(directory, study), {}, execution, executor)
 
 
-Begun = Callable[[int, int], object]
+StartCallback = Callable[[int, int], object]
 """Called with the number of runs already done, and the number of damaged files."""
 
 
 def resume_study(
-    directory: Path, how: Execution, *, begun: Begun = lambda saved, damaged: None
+    directory: Path, execution: Execution, *, begun: StartCallback = lambda saved, damaged: None
 ) -> StudyResult:
     """Resume the unfinished study in ``directory`` from its saved chunks.
 
@@ -139,28 +139,35 @@ def resume_study(
         study, files = reopen(directory)
         require_code(directory, study)
         with reporting_disk_errors(directory), reporting_edits(directory):
-            saved, damaged = files.kept()
+            saved, damaged = files.scan()
             require_same_results(directory, study, files, saved)
         runs = sum(chunk.runs for chunk in saved)
         begun(runs, damaged)
-        with _executor(how, study.runs - runs) as executor:
-            failed = _run_to_completion(study, files, saved, how, executor)
+        with _executor(execution, study.runs - runs) as executor:
+            failed = _run_to_completion(study, files, saved, execution, executor)
     return StudyResult(directory, failed)
 
 
 def extend_study(
-    directory: Path, years: int, how: Execution, *, begun: Begun = lambda saved, damaged: None
+    directory: Path,
+    years: int,
+    execution: Execution,
+    *,
+    begun: StartCallback = lambda saved, damaged: None,
 ) -> StudyResult:
     """Extend the complete study in ``directory`` to ``years`` replications.
 
     Raises like :func:`resume_study`. A refused study is left unchanged.
     """
     with locked(directory):
-        study, runs = longer(directory, years)
-        with _executor(how, study.runs - runs) as executor, grown(directory, study) as files:
+        study, runs = plan_extension(directory, years)
+        with (
+            _executor(execution, study.runs - runs) as executor,
+            reopen_extended(directory, study) as files,
+        ):
             begun(runs, 0)
-            saved, _ = files.kept()
-            failed = _run_to_completion(study, files, saved, how, executor)
+            saved, _ = files.scan()
+            failed = _run_to_completion(study, files, saved, execution, executor)
     return StudyResult(directory, failed)
 
 
@@ -172,7 +179,7 @@ def end_study(directory: Path) -> StudyResult:
     with locked(directory):
         study, files = reopen(directory)
         with reporting_disk_errors(directory), reporting_edits(directory):
-            saved, _ = files.kept()
+            saved, _ = files.scan()
         if not saved:
             raise StudyRefused(f"{directory}: none of the {study.runs} runs has finished")
         runs_by_point = Counter[int]()
@@ -185,12 +192,12 @@ def end_study(directory: Path) -> StudyResult:
 def _run_to_completion(
     study: Study,
     files: ChunkFiles,
-    kept: Mapping[Chunk, float],
-    how: Execution,
+    saved: Mapping[Chunk, float],
+    execution: Execution,
     pool: tuple[Executor, int],
 ) -> int:
     executor, in_flight = pool
-    done = execute(study, files, executor, in_flight=in_flight, kept=kept, how=how)
+    done = execute(study, files, executor, in_flight=in_flight, saved=saved, execution=execution)
     actual = replace(study, replications=done.years)
     if sum(chunk.runs for chunk in done.chunks) != actual.runs:
         raise ValueError(f"{len(done.chunks)} chunks do not make up {actual.runs} runs")
@@ -198,21 +205,21 @@ def _run_to_completion(
 
 
 @contextmanager
-def _executor(how: Execution, runs_left: int) -> Iterator[tuple[Executor, int]]:
+def _executor(execution: Execution, runs_left: int) -> Iterator[tuple[Executor, int]]:
     """Yield the executor for the chunks, and how many it runs at a time."""
-    workers = min(how.workers, runs_left)
+    workers = min(execution.workers, runs_left)
     # Two chunks per worker: one running and one queued.
-    if how.dask is not None and runs_left:
-        with dask_executor(how.dask, how.workers) as (executor, threads):
+    if execution.dask is not None and runs_left:
+        with dask_executor(execution.dask, execution.workers) as (executor, threads):
             yield executor, 2 * threads
     elif workers <= 1:
-        yield InThisProcess(), 1
+        yield InlineExecutor(), 1
     else:
         with process_pool(workers) as pool:
-            yield FirstHere(pool), 2 * workers
+            yield LocalFirstExecutor(pool), 2 * workers
 
 
-class Executed(NamedTuple):
+class ExecutionRecord(NamedTuple):
     """The record of an execution: replications of each point, chunks, and why it stopped."""
 
     years: int
@@ -226,14 +233,14 @@ def execute(
     executor: Executor,
     *,
     in_flight: int,
-    kept: Mapping[Chunk, float],
-    how: Execution,
-) -> Executed:
+    saved: Mapping[Chunk, float],
+    execution: Execution,
+) -> ExecutionRecord:
     """Run the chunks that are not ``saved`` on ``executor``, at most ``in_flight`` at a time.
 
     All returned chunks are in ``files`` afterwards. Raises like :func:`run_study`.
     """
-    work = _Work(study, files, kept, how)
+    work = _Work(study, files, saved, execution)
     with interruptions_deferred():
         try:
             return work.run(executor, in_flight)
@@ -242,7 +249,7 @@ def execute(
             message = str(error) if isinstance(error, ClusterLost) else KILLED
             raise StudyError(message) from None
         except (KeyboardInterrupt, RunFailed, StudyRefused) as error:
-            if isinstance(error, KeyboardInterrupt) and isinstance(executor, FirstHere):
+            if isinstance(error, KeyboardInterrupt) and isinstance(executor, LocalFirstExecutor):
                 executor.stop_soon([future for future in work.running if not future.cancel()])
             work.save_running()
             raise
@@ -252,10 +259,10 @@ class _Work:
     """The state of one execution: its running and finished chunks."""
 
     def __init__(
-        self, study: Study, files: ChunkFiles, kept: Mapping[Chunk, float], how: Execution
+        self, study: Study, files: ChunkFiles, saved: Mapping[Chunk, float], execution: Execution
     ) -> None:
-        self.study, self.files, self.how = study, files, how
-        self.done = dict(kept)
+        self.study, self.files, self.execution = study, files, execution
+        self.done = dict(saved)
         self.running: dict[Future[PackedChunk], Chunk] = {}
         self.finished: SimpleQueue[Future[PackedChunk]] = SimpleQueue()
         self.started_s = time.monotonic()
@@ -266,16 +273,16 @@ class _Work:
     def queue_to(self, years: int) -> ChunkQueue:
         """Return the chunks that remain to be run before an interim check."""
         done = {chunk: cpu_s for chunk, cpu_s in self.done.items() if chunk.first < years}
-        return ChunkQueue(replace(self.study, replications=years), self.how.chunk_runs, done)
+        return ChunkQueue(replace(self.study, replications=years), self.execution.chunk_runs, done)
 
-    def run(self, executor: Executor, in_flight: int) -> Executed:
+    def run(self, executor: Executor, in_flight: int) -> ExecutionRecord:
         """Run from one interim check to the next, until the goal or a limit is reached."""
         # Each worker has one chunk running and one queued.
         self.parallelism = max(1, in_flight // 2)
         precision = self.study.precision
         if precision is None:
             self.run_to(self.target, executor, in_flight)
-            return Executed(self.target, list(self.done), None)
+            return ExecutionRecord(self.target, list(self.done), None)
         looks, limit = Looks(self.study, self.files, precision), "years"
         by_incidents = self.incident_looks(executor) if precision.incidents else None
         stages = list(self.study.stages())
@@ -299,32 +306,34 @@ class _Work:
             self.target = next((size for size in stages if size >= wanted), stages[-1])
         chunks = [chunk for chunk in self.done if chunk.first < years]
         means = by_incidents.means() if looks.taken[-1].incidents and by_incidents else ()
-        return Executed(years, chunks, Stopping(precision, tuple(looks.taken), limit, means))
+        return ExecutionRecord(years, chunks, Stopping(precision, tuple(looks.taken), limit, means))
 
     def incident_looks(self, executor: Executor) -> IncidentLooks:
         """Return the incident-mode checks, which run on this executor."""
         from sengu.experiments.study.incident_looks import IncidentLooks
 
-        return IncidentLooks(self.study, partial(map_in_order, executor), self.how.left)
+        return IncidentLooks(self.study, partial(map_in_order, executor), self.execution.left)
 
     def is_too_late(self, years: int) -> bool:
         """Return whether reaching this check would exceed the time limit, at the current pace."""
         # Saved runs take no time, and stopping would discard them.
-        if self.how.max_time_s is None or self.queue_to(years).next() is None:
+        if self.execution.max_time_s is None or self.queue_to(years).next() is None:
             return False
         passed_s = time.monotonic() - self.started_s
-        return passed_s + (self.seconds_to(years) or 0.0) > self.how.max_time_s
+        return passed_s + (self.seconds_to(years) or 0.0) > self.execution.max_time_s
 
     def has_time_for(self, times: float) -> bool:
         """Return whether there is time for ``times`` as much work again as so far."""
         passed_s = time.monotonic() - self.started_s
-        return self.how.max_time_s is None or passed_s * (1 + times) <= self.how.max_time_s
+        return (
+            self.execution.max_time_s is None or passed_s * (1 + times) <= self.execution.max_time_s
+        )
 
     def run_to(self, years: int, executor: Executor, in_flight: int) -> None:
         """Run all missing chunks up to an interim check."""
         self.target = max(self.target, years)
         if self.study.precision is not None:
-            self.how.expected(self.target * len(self.study.points))
+            self.execution.expected(self.target * len(self.study.points))
         self.queue = self.queue_to(years)
         self.report_remaining()
         while True:
@@ -334,7 +343,7 @@ class _Work:
                 and (chunk := self.queue.next()) is not None
             ):
                 orders = tuple(self.study.order(chunk.point, run) for run in chunk.replications)
-                future = submit(executor, packed_chunk, orders)
+                future = submit(executor, run_and_pack, orders)
                 self.running[future] = chunk
                 future.add_done_callback(self.finished.put)
             if not self.running:
@@ -343,7 +352,7 @@ class _Work:
 
     def take(self, future: Future[PackedChunk]) -> None:
         chunk, packed_tables = self.running[future], future.result()
-        if packed_tables.failure and self.how.on_error == "raise":
+        if packed_tables.failure and self.execution.on_error == "raise":
             del self.running[future]
             raise RunFailed(f"run {packed_tables.failure}")
         with reporting_disk_errors(self.files.place.parent):
@@ -353,13 +362,13 @@ class _Work:
         self.queue.learn(chunk, packed_tables.cpu_s)
         self.cpu_s = _DECAY * self.cpu_s + packed_tables.cpu_s
         self.lasted_s = _DECAY * self.lasted_s + packed_tables.lasted_s
-        self.how.finished(chunk.runs)
+        self.execution.finished(chunk.runs)
         self.report_remaining()
 
     def report_remaining(self) -> None:
         left_s = self.seconds_to(self.target)
         if left_s is not None:
-            self.how.left(left_s)
+            self.execution.left(left_s)
 
     def seconds_to(self, years: int) -> float | None:
         """Estimate the seconds needed to reach this many replications; None if unknown."""

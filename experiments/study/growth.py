@@ -12,14 +12,14 @@ import numpy as np
 
 from sengu.experiments.results.atomic_write import atomic_write
 from sengu.experiments.results.checksums import COMPLETE, digest
-from sengu.experiments.results.parquet import Rows, places_of, read_rows, rows_of
+from sengu.experiments.results.parquet import Rows, count_rows, read_row_ranges, read_rows
 from sengu.experiments.results.schema import TABLES
 from sengu.experiments.study.chunk_files import CHUNKS, ChunkFiles, PackedChunk, as_stream
 from sengu.experiments.study.errors import StudyError, StudyRefused
 from sengu.experiments.study.plan import Chunk, Study
-from sengu.experiments.study.spec_json import SPEC, as_bytes, changes, study_from
+from sengu.experiments.study.spec_json import SPEC, as_bytes, describe_changes, study_from
 from sengu.experiments.study.storage import (
-    failed_in,
+    count_failed_runs,
     read_document,
     reporting_disk_errors,
     require_complete,
@@ -34,12 +34,14 @@ _CPU_S_PER_EVENT: Final = 50e-6
 
 def can_grow(directory: Path, study: Study) -> bool:
     """Return whether ``directory`` contains a complete study with the first years of ``study``."""
-    if failed_in(directory) is None:
+    if count_failed_runs(directory) is None:
         return False
-    return not changes(read_document(directory), study, directory, may_have_fewer_years=True)
+    return not describe_changes(
+        read_document(directory), study, directory, may_have_fewer_years=True
+    )
 
 
-def longer(directory: Path, years: int) -> tuple[Study, int]:
+def plan_extension(directory: Path, years: int) -> tuple[Study, int]:
     """Return the study in ``directory`` extended to ``years``, and the number of stored runs.
 
     Raises StudyRefused if this version of sengu does not reproduce the stored results.
@@ -47,13 +49,13 @@ def longer(directory: Path, years: int) -> tuple[Study, int]:
     require_complete(directory)
     study = study_from({**read_document(directory), "years": years}, directory)
     require_code(directory, study)
-    stored_runs = rows_of(directory, "runs")
+    stored_runs = count_rows(directory, "runs")
     require_same_results_of_all(directory, study, study.runs - stored_runs)
     return study, stored_runs
 
 
 @contextmanager
-def grown(directory: Path, study: Study) -> Iterator[ChunkFiles]:
+def reopen_extended(directory: Path, study: Study) -> Iterator[ChunkFiles]:
     """Convert the complete study in ``directory`` into the unfinished ``study``.
 
     Its runs and recorded version are preserved. The complete study is restored if writing fails
@@ -91,7 +93,7 @@ def _write(file: Path, content: bytes) -> None:
 def _chunks(directory: Path, study: Study) -> Iterator[tuple[Chunk, PackedChunk]]:
     """Yield the stored years as packed chunks, none of which spans an interim check."""
     looks = list(study.stages())
-    places = {name: places_of(directory, name) for name in TABLES}
+    places = {name: read_row_ranges(directory, name) for name in TABLES}
     for number, study_point in enumerate(study.points):
         point = study_point.design_name, study_point.profile_name
         ranges = {name: by_point.get(point, Rows(0, 0)) for name, by_point in places.items()}

@@ -23,7 +23,7 @@ from sengu.experiments.study.estimators.importance_sampling.study import (
 )
 from sengu.experiments.study.pace import Pace
 from sengu.experiments.study.plan import Study
-from sengu.experiments.study.precision import INCIDENT_LOOKS, Wanted
+from sengu.experiments.study.precision import INCIDENT_LOOKS, PointMetric
 from sengu.experiments.study.stopping import Costs, IncidentMean, Look
 
 _SUPPORTED: Final = frozenset(metric.word for metric in ESTIMATED)
@@ -42,8 +42,8 @@ class IncidentLooks:
     def __init__(self, study: Study, map_over: Map, left: Callable[[float], object]) -> None:
         self.study, self.map_over, self.left = study, map_over, left
         self.pace, self.done, self.ahead = Pace(), 0, 0
-        self.works: dict[Wanted, IncidentWork] = {}
-        self.studies: dict[Wanted, IncidentStudy] = {}
+        self.works: dict[PointMetric, IncidentWork] = {}
+        self.studies: dict[PointMetric, IncidentStudy] = {}
         self.sizes = list(INCIDENT_LOOKS)
         self.promising = False
         self.budget = math.inf
@@ -105,7 +105,7 @@ class IncidentLooks:
         """Return the cost of the incidents so far, in events."""
         return sum(work.events for work in self.works.values())
 
-    def _count_done(self, wanted: Wanted) -> int:
+    def _count_done(self, wanted: PointMetric) -> int:
         return self.works[wanted].incidents if wanted in self.works else 0
 
     def _on_progress(self, incidents: int) -> None:
@@ -116,7 +116,7 @@ class IncidentLooks:
         if left_s is not None:
             self.left(left_s)
 
-    def _estimate_cost(self, wanted: Sequence[Wanted], costs: Costs) -> float:
+    def _estimate_cost(self, wanted: Sequence[PointMetric], costs: Costs) -> float:
         """Estimate the cost of the next check, in events."""
         events = 0.0
         for target in wanted:
@@ -125,7 +125,7 @@ class IncidentLooks:
             events += (self.sizes[0] - done) * cost
         return events
 
-    def _simulate(self, wanted: Wanted, size: int) -> IncidentStudy:
+    def _simulate(self, wanted: PointMetric, size: int) -> IncidentStudy:
         """Extend a point's incident study to ``size`` incidents, and return its estimate."""
         work = self.works.get(wanted)
         if work is None:
@@ -135,7 +135,7 @@ class IncidentLooks:
             work.double()
         return work.study()
 
-    def _start_work(self, wanted: Wanted) -> IncidentWork:
+    def _start_work(self, wanted: PointMetric) -> IncidentWork:
         point = next(
             point
             for point in self.study.points

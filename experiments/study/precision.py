@@ -20,7 +20,7 @@ from sengu.experiments.results.statistics.stopping import (
     FIRST_LOOK,
     bound_share,
     look_sizes,
-    reach_share,
+    relative_half_width,
 )
 
 if TYPE_CHECKING:
@@ -59,7 +59,7 @@ class Reach(NamedTuple):
     events: int | None
 
 
-class Wanted(NamedTuple):
+class PointMetric(NamedTuple):
     """A metric of a point whose mean is not yet precise enough."""
 
     design: str
@@ -120,24 +120,26 @@ class Precision:
                     yield Reach(design, profile, metric, math.inf, None)
                     continue
                 interval = STOPPABLE[metric](sample)
-                yield Reach(design, profile, metric, reach_share(interval), interval.events)
+                yield Reach(design, profile, metric, relative_half_width(interval), interval.events)
 
-    def wanted(self, reaches: Sequence[Reach], names: Sequence[tuple[str, str]]) -> list[Wanted]:
+    def wanted(
+        self, reaches: Sequence[Reach], names: Sequence[tuple[str, str]]
+    ) -> list[PointMetric]:
         """Return the means that are not yet precise enough."""
         return [
-            Wanted(reach.design, reach.profile, reach.metric)
+            PointMetric(reach.design, reach.profile, reach.metric)
             for reach in reaches
             if reach.share > self.bound
         ]
 
     def reaches_by(
-        self, reaches: Sequence[Reach], means: Mapping[Wanted, Estimate]
+        self, reaches: Sequence[Reach], means: Mapping[PointMetric, Estimate]
     ) -> Iterator[Reach]:
         """Like `reaches`, but using ``means`` from incident mode where available."""
         for reach in reaches:
-            estimate = means.get(Wanted(reach.design, reach.profile, reach.metric))
+            estimate = means.get(PointMetric(reach.design, reach.profile, reach.metric))
             if estimate is not None:
-                share = reach_share(estimate.interval)
+                share = relative_half_width(estimate.interval)
                 yield reach._replace(share=share, events=estimate.interval.events)
             else:
                 yield reach

@@ -17,10 +17,10 @@ from sengu.experiments.results.formatting import format_minutes, format_seconds
 from sengu.experiments.results.metrics import CLASS_DOWN, DOWNTIME
 from sengu.experiments.results.statistics.interval import INCIDENT, UNMET_CAUSES, Interval
 from sengu.experiments.results.statistics.unknown_rates import (
-    Unknown,
-    Unmet,
+    RateUncertainty,
+    UndersampledCause,
+    has_uncertain_rate,
     least_known,
-    says_how_sure,
     with_unknown_rates,
 )
 from sengu.experiments.results.summary import DesignSummary
@@ -36,7 +36,7 @@ if TYPE_CHECKING:
 Numbers = dict[str, Interval]
 
 
-def with_ranges(summary: DesignSummary, unknown: Unknown) -> DesignSummary:
+def with_ranges(summary: DesignSummary, unknown: RateUncertainty) -> DesignSummary:
     """Add the intervals for uncertain rates to a summary, and describe that of the downtime."""
     mean, parts = summary.numbers[DOWNTIME.number], summary.unserved_minutes_by_cause
     interval = _downtime_range(summary, DOWNTIME.number, unknown)
@@ -65,7 +65,7 @@ def with_ranges(summary: DesignSummary, unknown: Unknown) -> DesignSummary:
     )
 
 
-def _allow_for_unmet(summary: DesignSummary, unknown: Unknown) -> Numbers:
+def _allow_for_unmet(summary: DesignSummary, unknown: RateUncertainty) -> Numbers:
     """Return the downtimes with upper bounds that allow for causes that were hardly sampled."""
     numbers = {}
     for name in (CLASS_DOWN.number, DOWNTIME.number):
@@ -78,12 +78,12 @@ def _allow_for_unmet(summary: DesignSummary, unknown: Unknown) -> Numbers:
     return numbers | uptime_numbers(numbers[DOWNTIME.number])
 
 
-def _downtime_range(summary: DesignSummary, name: str, unknown: Unknown) -> Interval:
+def _downtime_range(summary: DesignSummary, name: str, unknown: RateUncertainty) -> Interval:
     interval = with_unknown_rates(summary.numbers[name], summary.by_cause(name), unknown)
     return replace(interval, high=min(interval.high or 0.0, MINUTES_PER_YEAR))
 
 
-def _add_harm_ranges(numbers: Numbers, by_cause: HarmByCause, unknown: Unknown) -> Numbers:
+def _add_harm_ranges(numbers: Numbers, by_cause: HarmByCause, unknown: RateUncertainty) -> Numbers:
     """Add the intervals for split brain and lost writes under uncertain rates."""
     return numbers | {
         f"{name}_with_unknown_rates": with_unknown_rates(numbers[name], parts, unknown)
@@ -109,7 +109,7 @@ def _describe_driver(cause: str) -> str:
     return f"Most of that range comes from the rate of {cause}."
 
 
-TIMES: Final = 4.0
+MIN_FAULTS_PER_TARGET: Final = 4.0
 """The mean number of faults per target that a sample needs. Measured in `test_rare_causes.py`: the
 95 % interval then has 95 % coverage, and 86 % with half as many years.
 """
@@ -117,7 +117,7 @@ TIMES: Final = 4.0
 NOTABLE: Final = 0.1
 """Chosen: a cause matters if it could add this share of the downtime."""
 
-OF_DOWNTIME: Final = (
+DOWNTIME_METRICS: Final = (
     *("availability", "nines", "uptime", "uptime_nines"),
     *(DOWNTIME.number, CLASS_DOWN.number),
 )
@@ -140,7 +140,7 @@ class RareCause(NamedTuple):
     @property
     def years(self) -> float:
         """The years needed for each target to fail often enough."""
-        return TIMES * self.every_s / YEAR_S
+        return MIN_FAULTS_PER_TARGET * self.every_s / YEAR_S
 
 
 def with_rare_causes(summaries: Iterable[DesignSummary], document: Document) -> list[DesignSummary]:
@@ -170,16 +170,17 @@ def _add_rate_ranges(
     rates = {
         cause: fault.every
         for cause, fault in profile.faults.items()
-        if fault.every is not None and says_how_sure(fault.every)
+        if fault.every is not None and has_uncertain_rate(fault.every)
     }
     if not (summary.numbers and rates):
         return summary
     if summary.numbers[DOWNTIME.number].period == INCIDENT:
         rare = ()  # Incident mode has sampled them.
     unmet = (
-        Unmet(cause.cause, cause.minutes, round(cause.strikes * summary.years)) for cause in rare
+        UndersampledCause(cause.cause, cause.minutes, round(cause.strikes * summary.years))
+        for cause in rare
     )
-    return with_ranges(summary, Unknown(rates, tuple(unmet)))
+    return with_ranges(summary, RateUncertainty(rates, tuple(unmet)))
 
 
 def rare_causes(
@@ -205,7 +206,7 @@ def rare_causes(
 def _too_rare(profile: ProfileSpec, years: float) -> Iterator[tuple[str, float]]:
     """Yield the name and MTBF of each cause that is too rare for this many years."""
     for cause, fault in profile.faults.items():
-        if fault.every is not None and TIMES * fault.every.mean_s > years * YEAR_S:
+        if fault.every is not None and MIN_FAULTS_PER_TARGET * fault.every.mean_s > years * YEAR_S:
             yield cause, fault.every.mean_s
 
 
@@ -230,7 +231,7 @@ def _mark_too_few(summary: DesignSummary, rare: list[RareCause]) -> DesignSummar
         return value if is_bounded else replace(value, needed=needed)
 
     prefix = f"{summary.runs:,} {summary.period}{' is' if summary.runs == 1 else 's are'} too few"
-    marked = {name: mark(summary.numbers[name]) for name in OF_DOWNTIME}
+    marked = {name: mark(summary.numbers[name]) for name in DOWNTIME_METRICS}
 
     def by_cause(causes: Numbers) -> Numbers:
         return causes | {

@@ -14,13 +14,18 @@ from typing import TYPE_CHECKING, Any, Final, NamedTuple
 from sengu.experiments.results.checksums import COMPLETE, digest
 from sengu.experiments.results.estimates import uptime_numbers
 from sengu.experiments.results.metrics import DOWNTIME, LONG_SPLIT_BRAIN_S
-from sengu.experiments.results.parquet import batches, read_columns, read_tables, rows_of
+from sengu.experiments.results.parquet import batches, count_rows, read_columns, read_tables
 from sengu.experiments.results.schema import TABLES
 from sengu.experiments.results.summary import summarise_stored
 from sengu.experiments.results.tables import Tables, table_from_rows
 from sengu.experiments.study.rare_causes import with_rare_causes
-from sengu.experiments.study.spec_json import SPEC, changes
-from sengu.experiments.study.storage import failed_in, json_object_in, read_document, stopping_in
+from sengu.experiments.study.spec_json import SPEC, describe_changes
+from sengu.experiments.study.storage import (
+    count_failed_runs,
+    read_document,
+    read_json_object,
+    read_stopping,
+)
 from sengu.experiments.study.version_check import require_same_results_of_all
 
 if TYPE_CHECKING:
@@ -65,7 +70,7 @@ class StudyResult:
     @cached_property
     def stopping(self) -> Stopping | None:
         """The outcome of the stopping rule; None for a study without one."""
-        return stopping_in(self.directory)
+        return read_stopping(self.directory)
 
     @cached_property
     def tables(self) -> Tables:
@@ -78,8 +83,8 @@ class StudyResult:
         return Tables(**{**empty, name: read_columns(self.directory, name, columns)})
 
     def summaries(self) -> list[DesignSummary]:
-        """Return the summary of each point; see `summaries_in`."""
-        return summaries_in(self.directory, self.long_split_brain_s)
+        """Return the summary of each point; see `read_summaries`."""
+        return read_summaries(self.directory, self.long_split_brain_s)
 
     def first_failure(self) -> FailedRun | None:
         """Return the first failed run in table order, if any."""
@@ -91,7 +96,7 @@ class StudyResult:
         return None
 
 
-def summaries_in(
+def read_summaries(
     directory: Path, long_split_brain_s: float = LONG_SPLIT_BRAIN_S
 ) -> list[DesignSummary]:
     """Return the summary of each point of a study, reading one point at a time.
@@ -99,7 +104,7 @@ def summaries_in(
     Means from incident mode replace those from whole years. A summary is marked if it has too few
     years for a rare cause.
     """
-    stopping = stopping_in(directory)
+    stopping = read_stopping(directory)
     overrides: dict[tuple[str, str], dict[str, Interval]] = {}
     if stopping is not None:
         for mean in stopping.means:
@@ -118,21 +123,21 @@ def summaries_in(
     return with_rare_causes(summaries, read_document(directory))
 
 
-def already_there(directory: Path, study: Study) -> StudyResult | None:
+def load_if_complete(directory: Path, study: Study) -> StudyResult | None:
     """Return the stored result if ``directory`` contains this study in full, else None.
 
     A study that was ended early, by a time limit or ``--as-is``, may get further this time and does
     not count. Raises StudyRefused if its files are damaged, or this version of sengu gives
     different results.
     """
-    failed = failed_in(directory)
-    if failed is None or changes(read_document(directory), study, directory):
+    failed = count_failed_runs(directory)
+    if failed is None or describe_changes(read_document(directory), study, directory):
         return None
-    stopping = stopping_in(directory)
+    stopping = read_stopping(directory)
     if stopping is not None and stopping.limit == "time":
         return None
     years = study.replications if stopping is None else stopping.looks[-1].years
-    stored_runs = rows_of(directory, "runs")
+    stored_runs = count_rows(directory, "runs")
     if stored_runs != years * len(study.points):
         return None
     require_same_results_of_all(directory, study, stored_runs)
@@ -145,7 +150,7 @@ def failed_run(row: Mapping[str, object]) -> FailedRun:
     return FailedRun(name, str(row["error"]).strip().splitlines()[-1])
 
 
-def provenance_of(result: StudyResult) -> dict[str, Any]:
+def read_provenance(result: StudyResult) -> dict[str, Any]:
     """Return the data that identifies a study, so that a reported figure can be traced to it.
 
     That is sengu's version and source hash, the seed, years, horizon, engine and points. ``spec``
@@ -159,7 +164,7 @@ def provenance_of(result: StudyResult) -> dict[str, Any]:
     identity["points"] = [{name: point[name] for name in names} for point in document["points"]]
     # For a study that was ended early, 0.1.0 reported the requested years; keep that.
     if result.stopping is not None or identity["version"] != "0.1.0":
-        identity["years"] = json_object_in(result.directory / COMPLETE)["years"]
+        identity["years"] = read_json_object(result.directory / COMPLETE)["years"]
     if result.stopping is not None:
         identity["stopping"] = result.stopping.to_json()
     return identity

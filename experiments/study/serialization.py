@@ -16,7 +16,7 @@ from sengu.models.base.spec.quantities import file_key
 from sengu.sim import laws
 from sengu.sim.distributions import Distribution
 
-LAW: Final = "=law"
+DISTRIBUTION_KEY: Final = "=law"
 """The key that marks a distribution; names in a spec cannot contain ``=``."""
 
 _DISTRIBUTIONS: Final[dict[str, Any]] = {
@@ -57,10 +57,10 @@ def _encode(value: Any, dumped: Any) -> Any:
 def _encode_distribution(distribution: Distribution) -> dict[str, Any]:
     name = type(distribution).__name__
     if _DISTRIBUTIONS.get(name) is not type(distribution):
-        return {LAW: name, "text": repr(distribution)}
+        return {DISTRIBUTION_KEY: name, "text": repr(distribution)}
     fields = dataclasses.fields(_DISTRIBUTIONS[name])
     return {
-        LAW: name,
+        DISTRIBUTION_KEY: name,
         **{field.name: _encode_parameter(getattr(distribution, field.name)) for field in fields},
     }
 
@@ -77,11 +77,11 @@ def _decode(document: Any) -> Any:
     if not isinstance(document, dict):
         return document
     values = {key: _decode(item) for key, item in document.items()}
-    return _decode_distribution(values) if LAW in values else values
+    return _decode_distribution(values) if DISTRIBUTION_KEY in values else values
 
 
 def _decode_distribution(values: dict[str, Any]) -> Distribution:
-    name = values.pop(LAW)
+    name = values.pop(DISTRIBUTION_KEY)
     if name not in _DISTRIBUTIONS:
         raise ValueError(f"the distribution {str(name)[:_MAX_VALUE_LENGTH]} cannot be read back")
     try:
@@ -96,7 +96,7 @@ def _decode_distribution(values: dict[str, Any]) -> Distribution:
 
 def differences(old: Any, new: Any, path: str = "") -> Iterator[str]:
     """Yield ``path: was x, now y`` for each value in which two documents differ."""
-    if isinstance(old, dict) and isinstance(new, dict) and LAW not in {*old, *new}:
+    if isinstance(old, dict) and isinstance(new, dict) and DISTRIBUTION_KEY not in {*old, *new}:
         for key in dict.fromkeys([*old, *new]):
             inner = f"{path}.{key}" if path else str(key)
             yield from differences(old.get(key), new.get(key), inner)
@@ -107,8 +107,10 @@ def differences(old: Any, new: Any, path: str = "") -> Iterator[str]:
 def _format_value(value: Any) -> str:
     if value is None:
         return "unset"
-    if isinstance(value, dict) and LAW in value:
-        parameters = ", ".join(f"{key}={item}" for key, item in value.items() if key != LAW)
-        value = f"{value[LAW]}({parameters})"
+    if isinstance(value, dict) and DISTRIBUTION_KEY in value:
+        parameters = ", ".join(
+            f"{key}={item}" for key, item in value.items() if key != DISTRIBUTION_KEY
+        )
+        value = f"{value[DISTRIBUTION_KEY]}({parameters})"
     text = " ".join(str(value).split())
     return text if len(text) <= _MAX_VALUE_LENGTH else f"{text[:_MAX_VALUE_LENGTH]}..."

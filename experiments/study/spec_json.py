@@ -121,7 +121,7 @@ def _round_trip(study: Study) -> Document:
     return document
 
 
-def migrated(document: Document, directory: Path) -> Document:
+def migrate(document: Document, directory: Path) -> Document:
     """Convert a document from any earlier version to the current format.
 
     Raises StudyRefused, naming the required version, if the format is newer.
@@ -137,7 +137,7 @@ def migrated(document: Document, directory: Path) -> Document:
     return {**document, "format": FORMAT}
 
 
-def is_of_this_source(document: Document) -> bool:
+def has_same_source(document: Document) -> bool:
     """Return whether sengu's source is unchanged since the study was stored."""
     return document.get("source") == source_digest()
 
@@ -173,11 +173,11 @@ def study_from(document: Document, directory: Path) -> Study:
     except (KeyError, TypeError, ValueError, AttributeError) as error:
         reason = " ".join(str(error).split())[:200]
         raise StudyRefused(f"{directory / SPEC}: cannot be read back: {reason}") from None
-    if not is_of_this_source(document):
+    if not has_same_source(document):
         now = _without_later_options(document, now)
     if now != document:
         raise StudyRefused(
-            f"{directory}: cannot be run as it was stored: {in_short(document, now)}"
+            f"{directory}: cannot be run as it was stored: {summarise_differences(document, now)}"
         )
     return study
 
@@ -192,7 +192,7 @@ def _without_later_options(stored: Any, current: Any) -> Any:
     return current
 
 
-def changes(
+def describe_changes(
     document: Document, study: Study, directory: Path, *, may_have_fewer_years: bool = False
 ) -> str:
     """Summarise how a stored study differs from ``study``, or return "" if it does not.
@@ -203,7 +203,7 @@ def changes(
     if may_have_fewer_years and document.get("years", math.inf) < study.replications:
         document = {**document, "years": study.replications}
     stored = _without_texts(_round_trip(_without_idle_faults(study_from(document, directory))))
-    return in_short(stored, _without_texts(_round_trip(_without_idle_faults(study))))
+    return summarise_differences(stored, _without_texts(_round_trip(_without_idle_faults(study))))
 
 
 def _without_idle_faults(study: Study) -> Study:
@@ -233,7 +233,7 @@ def _without_texts(value: Any) -> Any:
     return value
 
 
-def in_short(old: Document, new: Document) -> str:
+def summarise_differences(old: Document, new: Document) -> str:
     """Describe the first few differences between two documents, or return "" if equal."""
     named = (_with_named_points(old, new), _with_named_points(new, old))
     remaining = differences(*(named if named[0] != named[1] else (old, new)))

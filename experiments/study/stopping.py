@@ -25,7 +25,7 @@ from sengu.experiments.study.plan import Chunk, Study
 from sengu.experiments.study.precision import MEASURED, Reach
 from sengu.experiments.study.rare_causes import rare_causes
 
-OF_DOWNTIME: Final = ("downtime", "availability")
+DOWNTIME_METRICS: Final = ("downtime", "availability")
 """The goal metrics that a rare cause may affect."""
 
 COUNTED: Final = ("kernel_events", "faults")
@@ -212,7 +212,7 @@ class Looks:
             reach._replace(
                 share=max(reach.share, self.goal.bound * math.sqrt(needed[reach.profile]))
             )
-            if reach.metric in OF_DOWNTIME and needed[reach.profile] > 1
+            if reach.metric in DOWNTIME_METRICS and needed[reach.profile] > 1
             else reach
             for reach in self.goal.reaches(self.names, samples)
         )

@@ -17,18 +17,18 @@ from typing import Any, Final
 
 from sengu.experiments.results.atomic_write import atomic_write, remove_unfinished
 from sengu.experiments.results.checksums import COMPLETE, TABLES_KEY, checksum, digest
-from sengu.experiments.results.parquet import TableWriter, rows_of
+from sengu.experiments.results.parquet import TableWriter, count_rows
 from sengu.experiments.results.schema import TABLES, ResultsError
 from sengu.experiments.study.chunk_files import (
     CHUNKS,
     ChunkFiles,
     DamagedChunk,
     ForeignChunk,
-    runs_in,
+    count_saved_runs,
 )
 from sengu.experiments.study.errors import StudyError, StudyRefused
 from sengu.experiments.study.plan import Chunk, Study
-from sengu.experiments.study.spec_json import SPEC, as_bytes, document_of, migrated, study_from
+from sengu.experiments.study.spec_json import SPEC, as_bytes, document_of, migrate, study_from
 from sengu.experiments.study.stopping import Stopping
 
 TABLE_FILES: Final = tuple(f"{name}.parquet" for name in TABLES)
@@ -54,19 +54,19 @@ def read_document(directory: Path) -> dict[str, Any]:
     """
     path = directory / SPEC
     try:
-        return migrated(json_object_in(path), directory)
+        return migrate(read_json_object(path), directory)
     except (FileNotFoundError, NotADirectoryError):
         raise StudyRefused(f"{directory}: contains no study: there is no {path}") from None
 
 
-def json_object_in(path: Path) -> dict[str, Any]:
+def read_json_object(path: Path) -> dict[str, Any]:
     """Read a JSON object; raises FileNotFoundError if missing, and StudyRefused if unreadable."""
     try:
         document = json.loads(path.read_bytes())
     except (FileNotFoundError, NotADirectoryError):
         raise
     except OSError as error:
-        raise StudyRefused(f"{path}: cannot be read: {reason(error)}") from None
+        raise StudyRefused(f"{path}: cannot be read: {describe_os_error(error)}") from None
     except (ValueError, RecursionError):
         raise StudyRefused(f"{path}: is damaged: not valid JSON") from None
     if not isinstance(document, dict):
@@ -89,7 +89,7 @@ def locked(directory: Path) -> Iterator[None]:
     try:
         descriptor = os.open(directory, os.O_RDONLY)
     except OSError as error:
-        raise StudyRefused(f"{directory}: cannot be read: {reason(error)}") from None
+        raise StudyRefused(f"{directory}: cannot be read: {describe_os_error(error)}") from None
     try:
         fcntl.flock(descriptor, fcntl.LOCK_EX | fcntl.LOCK_NB)
     except OSError as error:
@@ -108,7 +108,7 @@ def reporting_disk_errors(directory: Path) -> Iterator[None]:
     try:
         yield
     except OSError as error:
-        raise StudyError(f"{directory}: cannot be written: {reason(error)}") from None
+        raise StudyError(f"{directory}: cannot be written: {describe_os_error(error)}") from None
 
 
 def begin(directory: Path, study: Study) -> ChunkFiles:
@@ -175,8 +175,8 @@ def reporting_edits(directory: Path) -> Iterator[None]:
         yield
     except ForeignChunk:
         raise StudyRefused(
-            f"{directory / SPEC}: was changed after the {runs_in(directory)} saved runs were made; "
-            "undo the change, or start over with `sengu run --force`"
+            f"{directory / SPEC}: was changed after the {count_saved_runs(directory)} saved runs "
+            "were made; undo the change, or start over with `sengu run --force`"
         ) from None
 
 
@@ -211,14 +211,14 @@ def _own_checksum(document: dict[str, Any]) -> str:
     return digest(json.dumps(document).encode())
 
 
-def failed_in(directory: Path) -> int | None:
+def count_failed_runs(directory: Path) -> int | None:
     """Return the number of failed runs of a complete study, or None if it is incomplete.
 
     Raises StudyRefused if its files are damaged or belong to different studies.
     """
     path = directory / COMPLETE
     try:
-        record = json_object_in(path)
+        record = read_json_object(path)
     except (FileNotFoundError, NotADirectoryError):
         return None
     if {TABLES_KEY, _CHECKSUM_KEY} & {*record} and record.pop(_CHECKSUM_KEY, None) != _own_checksum(
@@ -231,9 +231,11 @@ def failed_in(directory: Path) -> int | None:
     try:
         if record.get("spec") != digest((directory / SPEC).read_bytes()):
             raise StudyRefused(f"{directory / SPEC}: was changed after the study was run")
-        stored_runs = rows_of(directory, "runs")
+        stored_runs = count_rows(directory, "runs")
     except OSError as error:
-        raise StudyRefused(f"{directory / SPEC}: cannot be read: {reason(error)}") from None
+        raise StudyRefused(
+            f"{directory / SPEC}: cannot be read: {describe_os_error(error)}"
+        ) from None
     except ResultsError as error:
         raise StudyRefused(str(error)) from None
     if stored_runs != runs:
@@ -246,7 +248,7 @@ def failed_in(directory: Path) -> int | None:
 
 def require_complete(directory: Path) -> int:
     """Return the number of failed runs; raises StudyRefused if the study is incomplete."""
-    failed = failed_in(directory)
+    failed = count_failed_runs(directory)
     if failed is None:
         hint = (
             f"; `sengu resume {quote(str(directory))}` finishes it"
@@ -257,7 +259,7 @@ def require_complete(directory: Path) -> int:
     return failed
 
 
-def stopping_in(directory: Path) -> Stopping | None:
+def read_stopping(directory: Path) -> Stopping | None:
     """Read the outcome of a complete study's stopping rule; None if it has none."""
     with suppress(OSError, ValueError, KeyError, TypeError):
         return Stopping.from_json(json.loads((directory / COMPLETE).read_bytes())["stopping"])
@@ -272,6 +274,6 @@ def _clear(directory: Path) -> None:
     remove_unfinished(directory, FILES.__contains__)
 
 
-def reason(error: OSError) -> str:
+def describe_os_error(error: OSError) -> str:
     """Return a short description of a file system error."""
     return (os.strerror(error.errno) if error.errno else str(error)).lower()

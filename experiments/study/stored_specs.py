@@ -10,8 +10,8 @@ from sengu.experiments.spec.catalogue import load_design, load_profile
 from sengu.experiments.spec.shipped import shipped
 from sengu.experiments.study.errors import StudyRefused
 from sengu.experiments.study.plan import Study, StudyPoint
-from sengu.experiments.study.serialization import LAW, from_json, to_json
-from sengu.experiments.study.spec_json import Document, changes, is_of_this_source
+from sengu.experiments.study.serialization import DISTRIBUTION_KEY, from_json, to_json
+from sengu.experiments.study.spec_json import Document, describe_changes, has_same_source
 from sengu.experiments.study.storage import read_document
 from sengu.models.base.spec.base import StrictModel
 
@@ -36,15 +36,15 @@ def match_stored_study(study: Study, directory: Path) -> tuple[Study, str]:
     """
     try:
         document = read_document(directory)
-        if is_of_this_source(document):
+        if has_same_source(document):
             return study, ""
-        difference = changes(document, study, directory, may_have_fewer_years=True)
+        difference = describe_changes(document, study, directory, may_have_fewer_years=True)
         if not difference:
             return study, ""
         earlier = replace(
             study, points=tuple(_roll_back(point, document) for point in study.points)
         )
-        if not changes(document, earlier, directory, may_have_fewer_years=True):
+        if not describe_changes(document, earlier, directory, may_have_fewer_years=True):
             return earlier, difference
     except (StudyRefused, LookupError, ValueError):
         pass  # `claim_directory` reports a missing or different study.
@@ -71,7 +71,10 @@ def _remove_additions(spec: M, stored: Any, shipped_spec: M) -> M:
 
 def _prune(requested: Any, stored: Any, current: Any) -> Any:
     """Drop the keys of ``requested`` that ``stored`` lacks and that have their shipped value."""
-    if not all(isinstance(side, dict) and LAW not in side for side in (requested, stored, current)):
+    if not all(
+        isinstance(side, dict) and DISTRIBUTION_KEY not in side
+        for side in (requested, stored, current)
+    ):
         return requested
     return {
         key: _prune(value, stored.get(key), current.get(key))

@@ -23,12 +23,12 @@ from sengu.experiments.simulation.recording.simulation import simulate_all
 from sengu.experiments.study.chunk_files import ChunkFiles
 from sengu.experiments.study.errors import StudyRefused
 from sengu.experiments.study.plan import Chunk, Study
-from sengu.experiments.study.spec_json import is_of_this_source
+from sengu.experiments.study.spec_json import has_same_source
 from sengu.experiments.study.storage import read_document
 from sengu.models.script.code import missing_code_error
 
-AT_STAKE_FOR_ONE: Final = 10
-MOST_COMPARED: Final = 20
+RUNS_PER_COMPARISON: Final = 10
+MAX_COMPARISONS: Final = 20
 
 _IGNORED_COLUMNS: Final = ("error", "kernel_events")
 """Columns that may differ between versions: tracebacks and the number of kernel events."""
@@ -54,10 +54,10 @@ def require_same_results(
 ) -> None:
     """Raise StudyRefused if this version does not reproduce the ``saved`` chunks."""
     document = read_document(directory)
-    if not saved or is_of_this_source(document):
+    if not saved or has_same_source(document):
         return
     saved_runs = sum(chunk.runs for chunk in saved)
-    runs = chosen_runs(saved, study.runs - saved_runs)
+    runs = choose_runs(saved, study.runs - saved_runs)
     needed = [
         c for c in sorted(saved) if any(c.point == p and r in c.replications for p, r in runs)
     ]
@@ -77,9 +77,9 @@ def require_same_results_of_all(directory: Path, study: Study, at_stake: int) ->
     ``at_stake`` is the number of runs that would be reused or added.
     """
     document = read_document(directory)
-    if is_of_this_source(document):
+    if has_same_source(document):
         return
-    runs = chosen_runs(_stored_runs(directory, study), at_stake)
+    runs = choose_runs(_stored_runs(directory, study), at_stake)
     columns = {name: [column.name for column in table] for name, table in TABLES.items()}
     difference = first_difference(study, runs, lambda name: batches(directory, name, columns[name]))
     if difference:
@@ -102,10 +102,10 @@ def _stored_by(document: Mapping[str, Any]) -> str:
     return f"by sengu {document['version']}, and this version gives different results"
 
 
-def chosen_runs(chunks: Iterable[Chunk], at_stake: int) -> Runs:
+def choose_runs(chunks: Iterable[Chunk], at_stake: int) -> Runs:
     """Choose the stored runs to simulate again, given the number of runs at stake."""
     runs = [(chunk.point, run) for chunk in sorted(chunks) for run in chunk.replications]
-    number = min(len(runs), MOST_COMPARED, max(1, at_stake // AT_STAKE_FOR_ONE))
+    number = min(len(runs), MAX_COMPARISONS, max(1, at_stake // RUNS_PER_COMPARISON))
     spread = [runs[index * len(runs) // number] for index in range(number)]
     covered = {point for point, _ in spread}
     first_runs = dict(reversed(runs))

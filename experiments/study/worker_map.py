@@ -14,7 +14,7 @@ from sengu.experiments.study.dask_cluster import ClusterLost, dask_executor
 from sengu.experiments.study.errors import StudyError
 from sengu.experiments.study.interruption import interruptible, interruptions_deferred
 from sengu.experiments.study.workers import (
-    FirstHere,
+    LocalFirstExecutor,
     MapInOrder,
     map_in_order,
     process_pool,
@@ -55,7 +55,7 @@ def worker_map(
             yield partial(map_with_help, pool)
     else:
         with process_pool(workers) as pool:
-            yield partial(map_in_order, FirstHere(pool))
+            yield partial(map_in_order, LocalFirstExecutor(pool))
 
 
 def map_with_help(pool: Executor, work: Callable[[T], R], items: Iterable[T]) -> Iterator[R]:

@@ -79,7 +79,7 @@ def processors() -> int:
     return max(1, floor(min(ceil(min(available or 1, allowed.processors)), workers)))
 
 
-class InThisProcess(Executor):
+class InlineExecutor(Executor):
     """An executor that runs work on submission; an interruption propagates to the caller."""
 
     def stop_work(self) -> None:
@@ -113,7 +113,7 @@ class Workers(ProcessPoolExecutor):
         stop, self._stop = context.Pipe(duplex=False)
         # This starts multiprocessing's resource tracker, which must outlive a closed terminal.
         with signals_blocked(_TERMINAL_SIGNALS):
-            super().__init__(workers, context, begin_worker, (stop, patient))
+            super().__init__(workers, context, init_worker, (stop, patient))
 
     def submit(self, fn: Callable[P, T], /, *args: P.args, **kwargs: P.kwargs) -> Future[T]:
         """Submit ``fn``; any workers started for it ignore Ctrl-C and SIGTERM."""
@@ -127,7 +127,7 @@ class Workers(ProcessPoolExecutor):
         self._stop.close()
 
 
-class FirstHere(Executor):
+class LocalFirstExecutor(Executor):
     """An executor that runs the first seconds of work in this process, and the rest in a pool.
 
     Many studies finish before new processes could start.
@@ -142,7 +142,7 @@ class FirstHere(Executor):
         if self._spent_s >= _STARTUP_S:
             return self._pool.submit(fn, *args, **kwargs)
         began_s = time.monotonic()
-        done = InThisProcess().submit(fn, *args, **kwargs)
+        done = InlineExecutor().submit(fn, *args, **kwargs)
         self._spent_s += time.monotonic() - began_s
         return done
 
@@ -255,7 +255,7 @@ def _retry_abort(unraisable: sys.UnraisableHookArgs) -> None:
         sys.__unraisablehook__(unraisable)
 
 
-def begin_worker(stop: Connection, patient: bool = False) -> None:
+def init_worker(stop: Connection, patient: bool = False) -> None:
     """Initialise a worker: watch the parent, and collect garbage only between runs.
 
     The parent closes ``stop`` to abort the worker's task.

@@ -17,7 +17,7 @@ import sengu
 from sengu.experiments.commands.board.routes import ROUTES
 from sengu.experiments.commands.board.simulator import OutdatedError, Simulator
 from sengu.experiments.commands.board.state import BoardState
-from sengu.experiments.study.workers import InThisProcess
+from sengu.experiments.study.workers import InlineExecutor
 from sengu.sim.process_lock import PROCESS_LOCK
 
 DESIGNS: Final = ("redis-cluster-3-hosts", "patroni-3-sites", "galera-haproxy", "deck-full")
@@ -42,7 +42,7 @@ def time_edit(board: BoardState, edit: Mapping[str, object]) -> float:
 def time_moves(name: str) -> Iterator[float]:
     """Yield the CPU seconds for the move of each host."""
     design = sengu.design(name)
-    simulator = Simulator(pool=lambda *count, **options: InThisProcess())
+    simulator = Simulator(pool=lambda *count, **options: InlineExecutor())
     board = BoardState(name, design.text, Path("unused.yaml"), simulator=simulator)
     time_edit(board, {"settings": []})  # Opening the board loads the modules and the profile.
     for host, spec in design.spec.hosts.items():

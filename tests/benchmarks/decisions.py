@@ -20,7 +20,7 @@ from typing import Final, NamedTuple
 from sengu.experiments.results.metrics import metric_of
 from sengu.experiments.results.parquet import read_columns
 from sengu.experiments.results.statistics.decision import distance
-from sengu.experiments.study.decision import WORTH
+from sengu.experiments.study.decision import DEFAULT_MARGIN
 from sengu.experiments.study.stopping import Stopping
 from tests.benchmarks.earlier import cpu_of, unpack
 

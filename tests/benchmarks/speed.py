@@ -31,7 +31,7 @@ from sengu.experiments.simulation.recording.garbage import (
 from sengu.experiments.simulation.recording.recorder import Recorder
 from sengu.experiments.simulation.world.building import build_world
 from sengu.experiments.simulation.world.faults import targets_of
-from sengu.experiments.study.chunk_files import packed
+from sengu.experiments.study.chunk_files import pack_tables
 from sengu.experiments.study.chunk_work import chunk_tables, run_chunk
 from sengu.sim.clock import YEAR_NS, from_seconds
 from sengu.sim.engine import Kernel

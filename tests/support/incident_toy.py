@@ -15,14 +15,14 @@ import numpy as np
 from sengu.experiments.study.estimators.importance_sampling.cycles import (
     STREAM_SIZE,
     Cycle,
-    even_points,
+    stratified_points,
 )
 from sengu.experiments.study.estimators.importance_sampling.failure_biasing import (
     BaseProposals,
 )
 from sengu.experiments.study.estimators.importance_sampling.proposal import (
     NO_FAULT,
-    FaultLaws,
+    FaultDistributions,
     Mixture,
     Start,
 )
@@ -40,7 +40,7 @@ FIX_S: Final = 600.0
 _PARTNERS = np.array([[0.0, 1.0, 0.0], [1.0, 0.0, 0.0], [0.5, 0.5, 0.0]])
 _REPAIR = Exponential(REPAIR_S)
 TOY: Final = BaseProposals.of(
-    FaultLaws(RATES_PER_S, (_REPAIR, _REPAIR, None)),
+    FaultDistributions(RATES_PER_S, (_REPAIR, _REPAIR, None)),
     np.array([0, 0, 1]),
     _PARTNERS,
 )
@@ -70,7 +70,7 @@ def toy_stream(
     """
     cycles, before = [], "whole"
     fixes = Kernel(seed=20261130, replication=number).stream("fix")
-    for point in even_points(20261130, number)[:size]:
+    for point in stratified_points(20261130, number)[:size]:
         start = mixture.in_state(before).sample(point)
         lasted_s = start.duration_s or REPAIR_S
         left_s = lasted_s - start.second_after_s

@@ -18,7 +18,7 @@ from sengu.experiments.fmea.annual.estimate import YearlyTotal
 from sengu.experiments.fmea.annual.estimator import estimate_year
 from sengu.experiments.fmea.survey import TrialBatch
 from sengu.experiments.study.workers import (
-    InThisProcess,
+    InlineExecutor,
     MapInOrder,
     Workers,
     WorkStopped,
@@ -32,7 +32,7 @@ if TYPE_CHECKING:
 
 T = TypeVar("T")
 R = TypeVar("R")
-Pool = Workers | InThisProcess
+Pool = Workers | InlineExecutor
 
 _CACHED_BATCHES: Final = 20_000
 """Chosen: a batch of trials takes some hundred bytes, and a design has about 50."""

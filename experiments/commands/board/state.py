@@ -17,7 +17,7 @@ from sengu.experiments.api.designs import Design, Profile, parse_design
 from sengu.experiments.api.prices import NO_PRICES, Prices
 from sengu.experiments.commands.board.simulator import Simulator
 from sengu.experiments.results.atomic_write import atomic_write
-from sengu.experiments.study.analysis.assumed_rates import KINDS, sites_of
+from sengu.experiments.study.analysis.assumed_rates import KINDS, infer_site_kind
 
 if TYPE_CHECKING:
     from sengu.experiments.api.argument_types import ProfileLike
@@ -71,7 +71,7 @@ class BoardState:
         """
         if self.profile is not None:
             return None
-        return design.spec.network.sites or sites_of(self.design(self.original).spec).kind
+        return design.spec.network.sites or infer_site_kind(self.design(self.original).spec).kind
 
     def profile_of(self, design: Design) -> Profile:
         """Return the fault profile of a design."""

@@ -22,7 +22,11 @@ from sengu.experiments.results.formatting import (
     format_seconds,
     short_number,
 )
-from sengu.experiments.study.analysis.assumed_rates import STRUCK, often, rate_of
+from sengu.experiments.study.analysis.assumed_rates import (
+    TARGET_LABELS,
+    format_frequency,
+    mtbf_path,
+)
 from sengu.sim.clock import parse_duration, to_seconds
 
 if TYPE_CHECKING:
@@ -88,15 +92,15 @@ def main_rates(
     harm_s = defaultdict[str, float](float)
     for source in year.faults:
         harm_s[source.source.cause] += source.trouble_s
-    others = {text: often(to_seconds(parse_duration(text))) for text in _MTBFS}
+    others = {text: format_frequency(to_seconds(parse_duration(text))) for text in _MTBFS}
     for rank, cause in enumerate(sorted(harm_s, key=harm_s.__getitem__, reverse=True)):
         fault = profile.faults.get(cause)
-        if fault and fault.every and (rank < _MAIN_RATES or rate_of(cause, fault) in changed):
-            targets = STRUCK[fault.on] if isinstance(fault.on, str) else ", ".join(fault.on)
+        if fault and fault.every and (rank < _MAIN_RATES or mtbf_path(cause, fault) in changed):
+            targets = TARGET_LABELS[fault.on] if isinstance(fault.on, str) else ", ".join(fault.on)
             lasts = f", for {format_seconds(fault.lasts.mean_s)} on average" if fault.lasts else ""
             yield {
                 "cause": cause,
                 "meaning": f"{fault.in_words}: {targets}{lasts}",
-                "path": rate_of(cause, fault),
-                "values": {"": often(fault.every.mean_s)} | others,
+                "path": mtbf_path(cause, fault),
+                "values": {"": format_frequency(fault.every.mean_s)} | others,
             }

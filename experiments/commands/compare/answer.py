@@ -15,9 +15,9 @@ from sengu.experiments.commands.faults.answer import TRIALS, single_faults
 from sengu.experiments.figures.stored_study import hosts_of
 from sengu.experiments.fmea.contrast import contrast_designs
 from sengu.experiments.results.metrics import SPLIT_BRAIN_RISK
-from sengu.experiments.results.summary_table import plain
+from sengu.experiments.results.summary_table import replace_infinities
 from sengu.experiments.spec.phrases import join_words
-from sengu.experiments.study.analysis.assumed_rates import rates_of
+from sengu.experiments.study.analysis.assumed_rates import describe_study_rates
 from sengu.experiments.study.analysis.comparison_table import (
     confidences_of,
     describe_decisions,
@@ -31,7 +31,7 @@ from sengu.experiments.study.analysis.paired_comparison import NEEDED, Ranking, 
 from sengu.experiments.study.analysis.recommendation import Recommendation, recommend_by_years
 from sengu.experiments.study.execution import Execution
 from sengu.experiments.study.plan import Study
-from sengu.experiments.study.result import StudyResult, provenance_of
+from sengu.experiments.study.result import StudyResult, read_provenance
 from sengu.experiments.study.storage import read_document
 
 if TYPE_CHECKING:
@@ -113,7 +113,7 @@ class Comparison(Answer):
         decisions = describe_decisions(ranked, stored.stopping) if stored.stopping else ()
         ranges = [summary.range_told for summary in summaries if summary.range_told]
         hosts = hosts_of(read_document(stored.directory))
-        result = cls(ranked, hosts, decisions, notes, ranges, rates_of(stored), faults)
+        result = cls(ranked, hosts, decisions, notes, ranges, describe_study_rates(stored), faults)
         result.ending = derive_exit_status(stored)
         result._stored, result.summaries = stored, summaries
         decided = stored.stopping.decided if stored.stopping else None
@@ -134,13 +134,13 @@ class Comparison(Answer):
 
     def json(self) -> object:
         """Return the study's provenance, the sentences and the rankings."""
-        study = {} if self._stored is None else provenance_of(self._stored)
+        study = {} if self._stored is None else read_provenance(self._stored)
         risks = [
             {
                 "design": summary.design,
                 "profile": summary.profile,
                 "longer_than_s": summary.long_split_brain_s,
-                "value": plain(asdict(summary.numbers[SPLIT_BRAIN_RISK.number])),
+                "value": replace_infinities(asdict(summary.numbers[SPLIT_BRAIN_RISK.number])),
             }
             for summary in self.summaries
         ]

@@ -70,7 +70,7 @@ def compare(
     options |= {"decide": decide, "worth": worth, "max_years": max_years}
     first = partial(print_fault_contrast, sentences)
     result, notes = simulate_designs(
-        designs, profile, execution, out, force=force, first=first, **options
+        designs, profile, execution, out, force=force, before_start=first, **options
     )
     result.long_split_brain_s = long_split_brain_s
     return Comparison.of(result, notes, sentences)

@@ -65,7 +65,9 @@ class Variant(YearlyTotal):
 
     def helps(self, harm: str, before: Variant) -> bool:
         """Return whether the reduction of a harm is large enough, and significant."""
-        return self.may_help(harm, before) and self.reduction(harm, before).surely_more
+        return (
+            self.may_help(harm, before) and self.reduction(harm, before).is_significantly_positive
+        )
 
     def worse(self, before: Variant) -> list[str]:
         """Return the harms that increase significantly. Any of them makes a change a trade-off."""

@@ -10,7 +10,7 @@ from sengu.experiments.figures.picture import NotDrawable, Place
 from sengu.experiments.figures.stored_study import StoredStudy
 from sengu.experiments.figures.timeline import MAX_ROWS, draw_timeline, harm_title
 from sengu.experiments.results.metrics import HARM
-from sengu.experiments.results.wording import cause_words
+from sengu.experiments.results.wording import cause_label
 from sengu.experiments.simulation.timeline.timeline import Timeline, tables_of
 from sengu.experiments.spec.phrases import capital
 
@@ -117,4 +117,4 @@ def incident_title(incident: dict[str, Any]) -> str:
     """Return a title with the cause and the impact: ``Host crash (a01): users down for 12 min``."""
     harm = harm_title(*(float(incident[metric.column]) for metric in HARM))
     target = f" ({incident['target']})" if incident["target"] else ""
-    return f"{capital(cause_words(incident['cause']))}{target}: {harm}"
+    return f"{capital(cause_label(incident['cause']))}{target}: {harm}"

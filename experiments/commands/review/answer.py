@@ -12,7 +12,7 @@ from sengu.experiments.api.studies import derive_exit_status
 from sengu.experiments.commands.review.page import render_page
 from sengu.experiments.results.atomic_write import atomic_write
 from sengu.experiments.spec.phrases import pluralise
-from sengu.experiments.study.analysis.assumed_rates import rates_of
+from sengu.experiments.study.analysis.assumed_rates import describe_study_rates
 
 if TYPE_CHECKING:
     from rich.table import Table
@@ -38,7 +38,7 @@ class Page(Answer):
         review = self._review
         verdicts = [*(slo.text for slo in self.results.promised), *self.results.decisions]
         yield from format_paragraph(verdicts)
-        yield from format_paragraph(rates_of(review.stored))
+        yield from format_paragraph(describe_study_rates(review.stored))
         yield f"{self.place}: {pluralise(len(review.designs), 'design')}, {review.years} years each"
 
     def json(self) -> object:

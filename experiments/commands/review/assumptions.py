@@ -9,10 +9,10 @@ from typing import TYPE_CHECKING, Final, NamedTuple
 
 from sengu.experiments.results.estimates import FEW_YEARS
 from sengu.experiments.results.formatting import format_percent, format_rate, format_seconds
-from sengu.experiments.results.wording import cause_words
+from sengu.experiments.results.wording import cause_label
 from sengu.experiments.simulation.world.faults import targets_of
 from sengu.experiments.spec.phrases import join_words, pluralise
-from sengu.experiments.study.analysis.assumed_rates import STRUCK, sites_assumed
+from sengu.experiments.study.analysis.assumed_rates import TARGET_LABELS, describe_assumed_sites
 from sengu.sim.clock import YEAR_S
 
 if TYPE_CHECKING:
@@ -74,7 +74,7 @@ def caveats(review: Review) -> Iterator[tuple[str, str]]:
         yield from ((label + suffix, text) for label, text in _provenance(review, name))
     widest = max((design.spec for design in review.designs.values()), key=lambda d: len(d.sites))
     for name, profile in review.profiles.items():
-        yield "Failure rates", f"Profile {name}. {sites_assumed(widest, name, profile)}"
+        yield "Failure rates", f"Profile {name}. {describe_assumed_sites(widest, name, profile)}"
         if cause := main_cause(review.annual[review.subject, name], profile):
             yield "Main cause", cause
     if any(round(summary.years) < FEW_YEARS for summary in review.summaries(review.subject)):
@@ -111,7 +111,7 @@ def main_cause(year: YearlyTotal, profile: ProfileSpec) -> str:
         return ""
     entry = max(entries, key=lambda entry: seconds[entry.name])
     share = format_percent(round(seconds[entry.name] / year.mean_of("down_s"), 2))
-    cause = cause_words(entry.name)
+    cause = cause_label(entry.name)
     return f"{cause}, with {share} of the downtime: {entry.text} ({entry.status})."
 
 
@@ -143,7 +143,7 @@ def operator_tasks(people: PeopleSpec) -> dict[str, Distribution]:
 
 def _describe_fault(fault: FaultSpec) -> str:
     """Describe a fault, such as "each host hangs twice a year, typically for 5 s"."""
-    target = STRUCK[fault.on] if isinstance(fault.on, str) else join_words([*fault.on], "or")
+    target = TARGET_LABELS[fault.on] if isinstance(fault.on, str) else join_words([*fault.on], "or")
     effect = _EFFECTS.get(fault.fault, f"has the fault {fault.fault}")
     if fault.every is None:
         rate = f"at {format_percent(fault.at_boot or 0)} of its boots"

@@ -17,15 +17,15 @@ from sengu.experiments.api.arguments import (
     read_long_split_brain,
 )
 from sengu.experiments.api.designs import Design
-from sengu.experiments.api.planning import MOST_YEARS_TO_DECIDE, build_study, read_variations
+from sengu.experiments.api.planning import MAX_YEARS_TO_DECIDE, build_study, read_variations
 from sengu.experiments.api.prices import NO_PRICES, Prices
 from sengu.experiments.api.progress import Notes
-from sengu.experiments.commands.run.promises import Asked
+from sengu.experiments.commands.run.promises import SloRequest
 from sengu.experiments.fmea.table import design_words
 from sengu.experiments.results.metrics import LONG_SPLIT_BRAIN_S
 from sengu.experiments.spec.catalogue import split_overrides
 from sengu.experiments.study.analysis.promise import AT_MOST
-from sengu.experiments.study.decision import WORTH
+from sengu.experiments.study.decision import DEFAULT_MARGIN
 from sengu.models.script.blocks import option_for_scripts
 
 if TYPE_CHECKING:
@@ -55,7 +55,7 @@ class PagePlan:
     variations: Mapping[str, Study]
     command: str
     incidents: int
-    slo: Asked | None
+    slo: SloRequest | None
     prices: Prices
     long_split_brain_s: float
 
@@ -71,9 +71,9 @@ def page_plan(
     varied: Varied = (),
     incidents: int = 2,
     decide: str | None = None,
-    worth: float = WORTH,
-    max_years: int | None = MOST_YEARS_TO_DECIDE,
-    slo: Asked | None = None,
+    worth: float = DEFAULT_MARGIN,
+    max_years: int | None = MAX_YEARS_TO_DECIDE,
+    slo: SloRequest | None = None,
     prices: Prices = NO_PRICES,
     long_split_brain: str = "60s",
 ) -> PagePlan:
@@ -138,7 +138,7 @@ def _read_ranges(varied: Varied) -> dict[str, Sequence[str]]:
     return {variation.path: variation.values for variation in variations}
 
 
-def _slo_options(slo: Asked | None) -> list[str]:
+def _slo_options(slo: SloRequest | None) -> list[str]:
     if slo is None:
         return []
     at_most = [] if slo.at_most == AT_MOST else ["--at-most", f"{100 * slo.at_most:.10g}%"]
@@ -149,8 +149,8 @@ def _decision_options(decide: str | None, worth: float, max_years: int | None) -
     if decide is None:
         return []
     words = ["--decide", decide]
-    words += ["--worth", f"{100 * worth:g}%"] if worth != WORTH else []
-    is_default = max_years in (None, MOST_YEARS_TO_DECIDE)
+    words += ["--worth", f"{100 * worth:g}%"] if worth != DEFAULT_MARGIN else []
+    is_default = max_years in (None, MAX_YEARS_TO_DECIDE)
     return words if is_default else [*words, "--max-years", str(max_years)]
 
 

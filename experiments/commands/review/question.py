@@ -95,12 +95,12 @@ def review(
     from sengu.experiments.commands.review.answer import write_page
     from sengu.experiments.commands.review.plan import page_plan
     from sengu.experiments.commands.review.review import run_review
-    from sengu.experiments.commands.run.promises import asked_of
+    from sengu.experiments.commands.run.promises import read_slo
 
     _require_html(Path(out))
     if profile is None:
         profile = choose_profile_name(designs, settings)
-    slo, execution = asked_of(promise, at_most), build_execution(workers, dask, max_time)
+    slo, execution = read_slo(promise, at_most), build_execution(workers, dask, max_time)
     options: Any = {"years": years, "seed": seed, "horizon": horizon, "settings": settings}
     options |= {"decide": decide, "worth": worth, "max_years": max_years, "slo": slo}
     options["prices"] = read_prices(host_costs, minute_costs)

@@ -17,7 +17,7 @@ from sengu.experiments.fmea.annual.table import (
 from sengu.experiments.fmea.contrast import QUOTED, contrast_designs
 from sengu.experiments.results.formatting import format_percent
 from sengu.experiments.results.metrics import SPLIT_BRAIN_RISK
-from sengu.experiments.results.wording import probability_words
+from sengu.experiments.results.wording import format_probability
 from sengu.experiments.spec.phrases import capital, join_words, pluralise
 from sengu.experiments.study.analysis.promise import percent
 from sengu.sim.clock import YEAR_S
@@ -121,7 +121,7 @@ def describe_year(review: Review, design: str, profile: str) -> str:
         sentences.append("No client was seen writing to both masters.")
     for summary in review.summaries(design) if sentences else ():
         if summary.profile == profile:
-            risk = probability_words(summary.numbers[SPLIT_BRAIN_RISK.number])
+            risk = format_probability(summary.numbers[SPLIT_BRAIN_RISK.number])
             sentences.append(f"{summary.label_of(SPLIT_BRAIN_RISK.number)}: {risk}.")
     return " ".join([*sentences, describe_first_year(year)]).rstrip()
 
@@ -154,7 +154,7 @@ def years_with_change(
         figures = [
             (label, format_mean(before, harm), format_mean(after, harm))
             for harm, label in HEADLINE.items()
-            if after.reduction(harm, before).more_than_chance
+            if after.reduction(harm, before).is_significant
         ]
         moved = [(label, old, new) for label, old, new in figures if old != new]
         yield profile, moved, needs + yearly_cost(after, hosts, review.plan.prices)

@@ -25,13 +25,18 @@ from sengu.experiments.api.studies import continue_study, derive_exit_status
 from sengu.experiments.commands.compare.answer import Comparison
 from sengu.experiments.commands.run.data_frames import plain_tables, with_varied
 from sengu.experiments.commands.run.headline import headline
-from sengu.experiments.commands.run.promises import Asked, Promises, exit_code_of, require_shares
+from sengu.experiments.commands.run.promises import (
+    Promises,
+    SloRequest,
+    require_shares,
+    slo_exit_code,
+)
 from sengu.experiments.figures.metrics_table import metrics_table
 from sengu.experiments.results.metrics import DOWNTIME, HARM_COLUMNS, SPLIT_BRAIN_RISK, WRITES_LOST
 from sengu.experiments.results.summary import DesignSummary, summarise_stored
 from sengu.experiments.results.summary_table import render_summary, to_json
 from sengu.experiments.results.tables import Tables
-from sengu.experiments.study.analysis.assumed_rates import points_of, rates_of
+from sengu.experiments.study.analysis.assumed_rates import describe_study_rates, read_points
 from sengu.experiments.study.analysis.loads import read_balances, render_balances
 from sengu.experiments.study.analysis.periods import (
     CHANCE_COLUMNS,
@@ -41,14 +46,19 @@ from sengu.experiments.study.analysis.periods import (
     chances,
     downtime_column,
 )
-from sengu.experiments.study.analysis.promise import AT_MOST, Promise, promises_of
+from sengu.experiments.study.analysis.promise import AT_MOST, Promise, check_slo
 from sengu.experiments.study.analysis.stages import stuck_clients
 from sengu.experiments.study.analysis.sweep import render_sweep
 from sengu.experiments.study.analysis.sweep_metrics import with_sweep_numbers
 from sengu.experiments.study.decision import Decision
 from sengu.experiments.study.execution import Execution, end_study
-from sengu.experiments.study.result import StudyResult, provenance_of
-from sengu.experiments.study.storage import failed_in, read_document, require_complete, stopping_in
+from sengu.experiments.study.result import StudyResult, read_provenance
+from sengu.experiments.study.storage import (
+    count_failed_runs,
+    read_document,
+    read_stopping,
+    require_complete,
+)
 from sengu.models.base.spec.remarks import user_stacklevel
 from sengu.sim.clock import NS_PER_S
 
@@ -89,7 +99,7 @@ class Results(Answer):
         self,
         stored: StudyResult,
         notes: Sequence[str] = (),
-        slo: Asked | None = None,
+        slo: SloRequest | None = None,
         site_losses: Sequence[str] = (),
     ) -> None:
         self._stored, self._slo, self._site_losses = stored, slo, tuple(site_losses)
@@ -172,7 +182,7 @@ class Results(Answer):
         Raises ValueError if a share is not between 0 and 1, or if no run lasts a month.
         """
         require_shares(share, at_most)
-        return Promises(promises_of(self._stored, share, at_most))
+        return Promises(check_slo(self._stored, share, at_most))
 
     @cached_property
     def promised(self) -> Sequence[Promise]:
@@ -183,7 +193,7 @@ class Results(Answer):
     def ending(self) -> ExitStatus:  # type: ignore[override]
         """Exit code 1 if runs failed, a goal was not reached, or the SLO is missed."""
         status = derive_exit_status(self._stored)
-        return status._replace(exit_code=status.exit_code or exit_code_of(self.promised))
+        return status._replace(exit_code=status.exit_code or slo_exit_code(self.promised))
 
     def _by_period(self, period: str) -> pd.DataFrame:
         read_choice("period", period, list(PERIODS))
@@ -375,17 +385,17 @@ class Results(Answer):
         """The data stores of all designs."""
         return [
             *dict.fromkeys(
-                name for point in points_of(self._stored) for name in point.design.stores
+                name for point in read_points(self._stored) for name in point.design.stores
             )
         ]
 
     def parts(self) -> Iterable[Table | str]:
         """Return the main metrics; `summary` has the rest."""
-        summaries, points = self._stored.summaries(), points_of(self._stored)
+        summaries, points = self._stored.summaries(), read_points(self._stored)
         return [
             *format_paragraph([*(verdict.text for verdict in self.promised), *self._site_losses]),
             *format_paragraph(self.decisions),
-            *headline(summaries, rates_of(self._stored), self._stores),
+            *headline(summaries, describe_study_rates(self._stored), self._stores),
             *stuck_clients(self.directory, summaries, points),
             *render_balances(read_balances(self.directory, summaries), points),
             *format_notes(self.notes),
@@ -408,7 +418,7 @@ class Results(Answer):
 
     def json(self) -> object:
         """Return the study's provenance, decisions, SLO verdicts and all metrics."""
-        document: dict[str, object] = {**provenance_of(self._stored), "failed": self.failed}
+        document: dict[str, object] = {**read_provenance(self._stored), "failed": self.failed}
         if self.decisions:
             document["decisions"] = [*self.decisions]
         if self.promised:
@@ -428,10 +438,10 @@ def open_study(directory: Path | str, *, scripts: Script | Sequence[Script] = ()
     return Results(StudyResult(path, require_complete(path)))
 
 
-def resumed(
+def resume_results(
     directory: Path,
     execution: Execution,
-    slo: Asked | None,
+    slo: SloRequest | None,
     long_split_brain_s: float,
     *,
     as_is: bool,
@@ -439,8 +449,8 @@ def resumed(
     """Resume a study, or load it if it is complete."""
     document, failed, stopping = (
         read_document(directory),
-        failed_in(directory),
-        stopping_in(directory),
+        count_failed_runs(directory),
+        read_stopping(directory),
     )
     more_time = execution.max_time_s is not None
     if more_time and "precision" not in document:
@@ -454,7 +464,7 @@ def resumed(
         results = Results(stored, slo=slo)
         # The stopping outcome was reported when the study finished.
         message = f"{directory}: is already complete{ignored}"
-        results.ending = ExitStatus(exit_code_of(results.promised), (message,))
+        results.ending = ExitStatus(slo_exit_code(results.promised), (message,))
         return results
     stored = end_study(directory) if as_is else continue_study(directory, execution)
     stored.long_split_brain_s = long_split_brain_s

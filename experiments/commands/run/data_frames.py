@@ -22,12 +22,12 @@ def plain_tables(stored: Tables) -> Tables:
     NaN. A column is appended for each swept parameter, and ``incidents`` also gets the month.
     """
     designs = list(dict.fromkeys(stored.runs["design"]))
-    tables = Tables(*(with_varied(plain(table), designs) for table in stored))
+    tables = Tables(*(with_varied(with_numpy_types(table), designs) for table in stored))
     month = tables.incidents["start_s"] // (YEAR_S / MONTHS_A_YEAR) + 1
     return tables._replace(incidents=tables.incidents.assign(month=month.astype("int64")))
 
 
-def plain(table: pd.DataFrame) -> pd.DataFrame:
+def with_numpy_types(table: pd.DataFrame) -> pd.DataFrame:
     """Replace pandas' nullable types, which NumPy treats as objects."""
     kinds = {
         name: "int64" if kind == "Int64" and not table[name].isna().any() else "float64"

@@ -21,7 +21,7 @@ from sengu.experiments.results.metrics import (
     HARM_COLUMNS,
     PAGES,
     Metric,
-    as_called,
+    canonical_spelling,
 )
 from sengu.experiments.study.analysis.sweep_metrics import SWEPT
 from sengu.experiments.study.decision import Decision
@@ -84,7 +84,7 @@ def figure_of(
 
 def _metric(study: StoredStudy, kind: str) -> str:
     known = METRICS[kind]
-    word = as_called(study.choice.metric or "downtime", known)
+    word = canonical_spelling(study.choice.metric or "downtime", known)
     return known[read_choice("metric", word, [*known])]
 
 
@@ -159,7 +159,7 @@ def _swept_metric(word: str, numbers: Collection[str]) -> Metric:
     if word in numbers:
         other = Metric("", word, number=word, word=word, name=word)
         return next((metric for metric in SWEPT if metric.number == word), other)
-    return known[read_choice("metric", as_called(word, known), [*known])]
+    return known[read_choice("metric", canonical_spelling(word, known), [*known])]
 
 
 def _heat(study: StoredStudy, place: Place) -> Axes:
@@ -239,7 +239,7 @@ def _years_needed(study: StoredStudy, word: str) -> dict[tuple[str, str], int]:
     """Return the years required by each design and profile whose sample is too small."""
     number = {"availability": "availability"} | {metric.word: metric.number for metric in HARM}
     means = {
-        (point.design, point.profile): point.told(number.get(word, ""))
+        (point.design, point.profile): point.estimate(number.get(word, ""))
         for point in study.finished_summaries
     }
     return {point: mean.needed for point, mean in means.items() if mean and mean.needed}
@@ -266,10 +266,10 @@ def _load(study: StoredStudy, place: Place) -> Axes:
 def _tornado(study: StoredStudy, place: Place) -> Axes:
     from sengu.experiments.figures.tornado import plot_tornado
     from sengu.experiments.results.schema import ResultsError
-    from sengu.experiments.study.analysis.one_at_a_time import as_frame, kept
+    from sengu.experiments.study.analysis.one_at_a_time import as_frame, load_effects
 
     try:
-        table = as_frame(kept(study.directory))
+        table = as_frame(load_effects(study.directory))
     except ResultsError as error:
         raise NotDrawable(str(error)) from None
     return plot_tornado(table, place.axes(), sample=study.sample, grow=place.grows)

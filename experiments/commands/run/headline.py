@@ -9,8 +9,8 @@ from typing import TYPE_CHECKING, Final
 from sengu.experiments.api.display import format_paragraph
 from sengu.experiments.results.metrics import DOWNTIME, SPLIT_BRAIN, SPLIT_BRAIN_RISK, WRITES_LOST
 from sengu.experiments.results.number_table import ROUGH_NOTE, number_cell, stacked_cell
-from sengu.experiments.results.summary_table import by_incidents, by_store, small_sample
-from sengu.experiments.results.wording import CAUSES, enough, probability_words
+from sengu.experiments.results.summary_table import by_store, incident_mode_note, small_sample_note
+from sengu.experiments.results.wording import CAUSES, format_probability, required_sample_size
 from sengu.experiments.spec.phrases import join_words
 
 if TYPE_CHECKING:
@@ -47,10 +47,11 @@ def headline(
             profile, [summary for summary in summaries if summary.profile == profile], stores
         )
     omits_mistakes = any(summary.unknown and summary.profile != MISTAKES for summary in summaries)
-    notes = (
-        f"{_WITHOUT_MISTAKES * omits_mistakes}{small_sample(summaries)}{by_incidents(summaries)}"
+    notes = _WITHOUT_MISTAKES * omits_mistakes
+    notes += small_sample_note(summaries) + incident_mode_note(summaries)
+    means = (
+        summary.estimate(metric.number) for summary in summaries for metric in (DOWNTIME, *ROWS)
     )
-    means = (summary.told(metric.number) for summary in summaries for metric in (DOWNTIME, *ROWS))
     rough = f" {ROUGH_NOTE}" * any(mean is not None and mean.is_rough for mean in means)
     yield f"In brackets: 95 % confidence interval (CI) of the sampling error.{rough}{notes}"
 
@@ -73,7 +74,7 @@ def _profile_table(
     format_cell: Callable[..., str] = (
         partial(stacked_cell, width=width) if len(summaries) > 1 else number_cell
     )
-    downtimes = (summary.told(DOWNTIME.number) for summary in summaries)
+    downtimes = (summary.estimate(DOWNTIME.number) for summary in summaries)
     table.add_row(
         "downtime", *(format_cell(downtime, number=DOWNTIME.format) for downtime in downtimes)
     )
@@ -87,7 +88,7 @@ def _profile_table(
         # Name the stores, or readers will assume that the row is about the most important one.
         per_store = [*by_store(summaries, name)]
         suffix = f"\n  {join_words(stores)} together" if len(stores) > 1 and not per_store else ""
-        table.add_row(label + suffix, *(cell(summary.told(name)) for summary in summaries))
+        table.add_row(label + suffix, *(cell(summary.estimate(name)) for summary in summaries))
         for store, values in per_store:
             table.add_row(f"  of {store}", *map(cell, values))
         if name == SPLIT_BRAIN.number:
@@ -98,7 +99,7 @@ def _profile_table(
 def _rate_range(summary: DesignSummary) -> str:
     """Format the downtime interval under uncertain rates, or "" if it is uninformative."""
     interval = summary.rate_range(DOWNTIME.number)
-    if interval is None or not interval.estimate or interval.says_nothing:
+    if interval is None or not interval.estimate or interval.is_too_wide:
         return ""
     return interval.ci(DOWNTIME.format, brief=True)
 
@@ -107,7 +108,7 @@ def risk_row(summaries: Sequence[DesignSummary]) -> list[str]:
     """Return the row of the split-brain risk: its label, then a cell per summary."""
     name = SPLIT_BRAIN_RISK.number
     label = max(summaries, key=lambda summary: summary.runs).label_of(name)
-    return [label, *(probability_words(summary.numbers.get(name)) for summary in summaries)]
+    return [label, *(format_probability(summary.numbers.get(name)) for summary in summaries)]
 
 
 def _describe_sample(summaries: Iterable[DesignSummary]) -> str:
@@ -123,6 +124,6 @@ def _worst_cause(summary: DesignSummary, format_cell: Callable[..., str]) -> str
     worst = max(causes, key=lambda name: causes[name].estimate, default="")
     if not worst or not causes[worst].estimate:
         return "-"
-    qualifier = "perhaps " if enough(causes[worst]) else ""
+    qualifier = "perhaps " if required_sample_size(causes[worst]) else ""
     amount = format_cell(causes[worst], number=DOWNTIME.format)
     return f"{qualifier}{CAUSES.get(worst, worst)}\n{amount}"

@@ -21,23 +21,23 @@ if TYPE_CHECKING:
     from sengu.experiments.study.execution import Execution
     from sengu.experiments.study.plan import Study
 
-NOT_SURE: Final = 3
+EXIT_UNDECIDED: Final = 3
 """The exit code of an undecided SLO; 2 is reserved for usage errors."""
 
 
-class Asked(NamedTuple):
+class SloRequest(NamedTuple):
     """A requested availability SLO, and the share of months that may miss it."""
 
     share: float
     at_most: float
 
 
-def asked_of(promise: float | None, at_most: float) -> Asked | None:
+def read_slo(promise: float | None, at_most: float) -> SloRequest | None:
     """Return the requested SLO, if any; raises ArgumentError for a share outside (0, 1)."""
     if promise is None:
         return None
     require_shares(promise, at_most)
-    return Asked(promise, at_most)
+    return SloRequest(promise, at_most)
 
 
 def require_shares(promise: float, at_most: float) -> None:
@@ -50,15 +50,17 @@ def require_shares(promise: float, at_most: float) -> None:
             raise ArgumentError(name, message)
 
 
-def exit_code_of(verdicts: Sequence[Promise]) -> int:
-    """Return 0 if every design meets the SLO, 1 if any misses it, and `NOT_SURE` if undecided."""
+def slo_exit_code(verdicts: Sequence[Promise]) -> int:
+    """Return 0 if every design meets the SLO, 1 if any misses it, or `EXIT_UNDECIDED`."""
     answers = {verdict.answer for verdict in verdicts}
     if "no" in answers:
         return 1
-    return NOT_SURE if "not sure yet" in answers else 0
+    return EXIT_UNDECIDED if "not sure yet" in answers else 0
 
 
-def add_site_losses(sentences: list[str], slo: Asked, study: Study, execution: Execution) -> None:
+def add_site_losses(
+    sentences: list[str], slo: SloRequest, study: Study, execution: Execution
+) -> None:
     """Append a sentence for each lasting outage after a site loss, which few years contain."""
     allowed = format_elapsed(allowed_s("month", slo.share))
     designs = {point.design_name: point.design for point in study.points}

@@ -75,9 +75,9 @@ def run(
     from sengu.experiments.api.arguments import read_long_split_brain
     from sengu.experiments.api.studies import build_execution, simulate_designs
     from sengu.experiments.commands.run.answer import Results
-    from sengu.experiments.commands.run.promises import add_site_losses, asked_of
+    from sengu.experiments.commands.run.promises import add_site_losses, read_slo
 
-    slo, execution = asked_of(promise, at_most), build_execution(workers, dask, max_time)
+    slo, execution = read_slo(promise, at_most), build_execution(workers, dask, max_time)
     long_split_brain_s = read_long_split_brain(long_split_brain)
     goal: Any = {"precision": precision, "metrics": metrics, "max_years": max_years}
     goal |= {"decide": decide, "worth": worth}
@@ -132,14 +132,14 @@ def resume(
     from sengu.experiments.api.arguments import read_long_split_brain
     from sengu.experiments.api.designs import load_scripts
     from sengu.experiments.api.studies import build_execution
-    from sengu.experiments.commands.run.answer import resumed
-    from sengu.experiments.commands.run.promises import asked_of
+    from sengu.experiments.commands.run.answer import resume_results
+    from sengu.experiments.commands.run.promises import read_slo
     from sengu.models.script.code import use_code
 
-    slo, execution = asked_of(promise, at_most), build_execution(workers, dask, max_time)
+    slo, execution = read_slo(promise, at_most), build_execution(workers, dask, max_time)
     long_split_brain_s = read_long_split_brain(long_split_brain)
     with use_code(load_scripts(scripts)):
-        return resumed(Path(directory), execution, slo, long_split_brain_s, as_is=as_is)
+        return resume_results(Path(directory), execution, slo, long_split_brain_s, as_is=as_is)
 
 
 @question(examples=("sengu adjust results",), typed={"directory": "DIR"})

@@ -21,10 +21,15 @@ from sengu.experiments.api.progress import Notes
 from sengu.experiments.api.studies import simulate_study
 from sengu.experiments.commands.run.answer import Results
 from sengu.experiments.results.formatting import short_number
-from sengu.experiments.results.metrics import as_called
-from sengu.experiments.results.number_table import ROUGH_NOTE, more_cell, number_cell, number_table
+from sengu.experiments.results.metrics import canonical_spelling
+from sengu.experiments.results.number_table import (
+    ROUGH_NOTE,
+    difference_cell,
+    number_cell,
+    number_table,
+)
 from sengu.experiments.study.analysis.global_sensitivity import (
-    LEAST_BLOCKS,
+    MIN_BLOCKS,
     Floats,
     Method,
     NotInstalled,
@@ -34,11 +39,11 @@ from sengu.experiments.study.analysis.global_sensitivity import (
 )
 from sengu.experiments.study.analysis.one_at_a_time import (
     MEASURES,
+    annual_heading,
     as_frame,
     effects,
     end_points,
-    keep,
-    yearly_words,
+    save_effects,
 )
 from sengu.experiments.study.analysis.ranges import Range, range_of
 from sengu.experiments.study.execution import Execution
@@ -110,7 +115,7 @@ def analyse_sensitivity(
     **study_options: Any,
 ) -> Sensitivity:
     """Simulate the ends of each range, or a joint sample; see also `build_varied_study`."""
-    metric = read_choice("metric", as_called(metric, MEASURES), tuple(MEASURES))
+    metric = read_choice("metric", canonical_spelling(metric, MEASURES), tuple(MEASURES))
     read_choice("method", method, METHODS)
     try:
         ranges = [range_of(variation) for variation in read_variations(vary)]
@@ -131,7 +136,7 @@ def analyse_sensitivity(
     if cube is None:
         estimates = effects(stored, ranges, metric)
         frame = as_frame(estimates)
-        keep(frame, stored.directory)
+        save_effects(frame, stored.directory)
         table = effects_table(estimates, metric)
         return Sensitivity(frame, table, results)
     values, errors = point_means(stored, metric, len(cube))
@@ -139,10 +144,10 @@ def analyse_sensitivity(
         indices = analyse(cast("Method", method), ranges, cube, values, errors, seed)
     except ValueError as error:
         raise ArgumentError("method", f"{method}: {error}") from None
-    keep(indices.table, stored.directory, f"{method}.csv")
+    save_effects(indices.table, stored.directory, f"{method}.csv")
     excluded = f", {indices.left_out} excluded for failed runs" if indices.left_out else ""
     title = (
-        f"{yearly_words(metric)}, by {method}: {indices.blocks} samples{excluded}; sampling"
+        f"{annual_heading(metric)}, by {method}: {indices.blocks} samples{excluded}; sampling"
         f" noise is at most {100 * min(indices.noise_share, 1.0):.0f} % of the variance"
     )
     return Sensitivity(indices.table, indices_table(indices.table, title), results)
@@ -154,7 +159,7 @@ def _sample_cube(method: Method, ranges: Sequence[Range], samples: int, seed: in
         if not span.kind:
             message = f"'{span.path}': Morris and Sobol need two numbers or two durations"
             raise ArgumentError("vary", message)
-    read_integer("samples", samples, LEAST_BLOCKS, MOST_SAMPLES)
+    read_integer("samples", samples, MIN_BLOCKS, MOST_SAMPLES)
     if method == "sobol" and samples & (samples - 1):
         raise ArgumentError("samples", f"Sobol's sequence needs a power of two, not {samples}")
     try:
@@ -199,7 +204,7 @@ def effects_table(estimates: Sequence[Effect], metric: str) -> Table:
     for effect in estimates:
         table.add_row(effect.parameter, style="bold")
         for end in (effect.low, effect.high):
-            cells = number_cell(end.mean, number=number), more_cell(end.more, number)
+            cells = number_cell(end.mean, number=number), difference_cell(end.more, number)
             table.add_row(f"  {end.value}", *cells)
     return table
 

@@ -19,8 +19,8 @@ from sengu.experiments.commands.run.answer import Results
 from sengu.experiments.results.estimates import FEW_YEARS
 from sengu.experiments.results.summary_table import to_json
 from sengu.experiments.spec.phrases import pluralise
-from sengu.experiments.study.analysis.assumed_rates import points_of
-from sengu.experiments.study.analysis.loads import differ, read_balances, render_balances
+from sengu.experiments.study.analysis.assumed_rates import read_points
+from sengu.experiments.study.analysis.loads import is_load_notable, read_balances, render_balances
 from sengu.experiments.study.analysis.no_effect import describe_ineffective
 from sengu.experiments.study.analysis.stages import stuck_clients
 from sengu.experiments.study.analysis.sweep import combinations, label, render_sweep
@@ -103,14 +103,14 @@ class Sweep(Results):
         return self._parts(complete=True)
 
     def _parts(self, *, complete: bool) -> Iterable[Table | str]:
-        summaries, points = self._points, points_of(self._stored)
+        summaries, points = self._points, read_points(self._stored)
         runs = max(summary.runs + summary.failed for summary in summaries)
         sample = pluralise(runs, summaries[0].period)
         title = f"{self.base} under {summaries[0].profile}, {sample} for each row"
         yield render_sweep(summaries, title, complete=complete)
         balances = read_balances(self.directory, summaries)
         ineffective = describe_ineffective(summaries, self.paths, points[0]) if points else []
-        if differ(balances):
+        if is_load_notable(balances):
             yield from render_balances(balances, points)
         if self.conclusion:
             yield f"Conclusion: {self.conclusion}"

@@ -70,7 +70,7 @@ class Goal:
             return self.excess(candidate) < self.excess(other)
         if not self.at_most:
             gain = candidate.reduction("trouble_s", other)
-            return gain.surely_more and gain.estimate > MIN_GAIN_S
+            return gain.is_significantly_positive and gain.estimate > MIN_GAIN_S
         savings = [b - a for a, b in zip(candidate.waits_s, other.waits_s, strict=True)]
         return fmean(savings) > max(
             MIN_GAIN_S, _SIGNIFICANCE_Z * stdev(savings) / sqrt(len(savings))

@@ -29,8 +29,8 @@ from sengu.experiments.results.metrics import (
 from sengu.experiments.results.statistics.compound_poisson import compound_bounds
 from sengu.experiments.results.statistics.interval import INCIDENT, Interval
 from sengu.experiments.results.statistics.unknown_rates import (
-    Unknown,
-    says_how_sure,
+    RateUncertainty,
+    has_uncertain_rate,
     with_unknown_rates,
 )
 from sengu.models.assembly.design.design import DesignSpec
@@ -182,12 +182,12 @@ class YearlyTotal:
         rates = {
             cause: every
             for cause, faults in by_cause.items()
-            if (every := faults[0].source.every) is not None and says_how_sure(every)
+            if (every := faults[0].source.every) is not None and has_uncertain_rate(every)
         }
         if not rates:
             return None
         parts = {cause: self.only(faults).interval_of(harm) for cause, faults in by_cause.items()}
-        return with_unknown_rates(self.interval_of(harm), parts, Unknown(rates))
+        return with_unknown_rates(self.interval_of(harm), parts, RateUncertainty(rates))
 
     def reduction(self, harm: str, baseline: YearlyTotal) -> Interval:
         """Return how much less of a harm there is than in ``baseline``, with its 95 % interval."""

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import NamedTuple
 
-from sengu.experiments.simulation.recording.failovers import SILENCES
+from sengu.experiments.simulation.recording.failovers import TRANSIENT_KINDS
 from sengu.experiments.simulation.world.building import build_world
 from sengu.experiments.spec.profile import ProfileSpec
 from sengu.models.assembly.design.design import DesignSpec
@@ -67,7 +67,7 @@ def list_sources(design: DesignSpec, profile: ProfileSpec) -> list[IncidentSourc
                 source.cause,
                 target,
                 YEAR_S / source.every.mean_s,
-                spec.fault in SILENCES,
+                spec.fault in TRANSIENT_KINDS,
                 spec.every,
                 drawn and drawn[0],
                 number,

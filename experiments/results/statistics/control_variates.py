@@ -19,7 +19,7 @@ the variance of an observation is 9 to 10 times smaller:
     plain         .949   .942   .941   .953   .941
     adjusted      .929   .937   .927   .956   .960
 
-Samples of fewer than `LEAST` observations are not adjusted.
+Samples of fewer than `MIN_OBSERVATIONS` observations are not adjusted.
 """
 
 from __future__ import annotations
@@ -32,7 +32,7 @@ from numpy.typing import NDArray
 Floats = NDArray[np.float64]
 Ints = NDArray[np.int64]
 
-LEAST: Final = 30
+MIN_OBSERVATIONS: Final = 30
 """The minimum sample size; below it the interval undercovers for little gain."""
 
 FOLDS: Final = 5
@@ -62,7 +62,7 @@ def adjusted(values: Floats, controls: Floats, folds: Ints | None = None) -> Flo
         raise ValueError(f"values {values.shape} and controls {controls.shape} do not fit")
     fold = np.arange(values.size) % FOLDS if folds is None else folds
     residuals = values.astype(np.float64, copy=True)
-    if values.size < LEAST:
+    if values.size < MIN_OBSERVATIONS:
         return residuals
     for number in range(FOLDS):
         held_out, training = fold == number, fold != number

@@ -9,9 +9,9 @@ outage on either side:
     low  = the same for the negated differences
 
 S is the sum of the n differences, and V and T are its second and third central moments. `w` is
-`ROOM` times `unseen_factor` (`compound_poisson.py`) times the largest observed difference, either
-of that sign or overall, whichever gives less. The assumption is the same: the tail of durations is
-no heavier than a lognormal with `HEAVIEST_LOG_SD`.
+`UNSEEN_SCALE` times `unseen_factor` (`compound_poisson.py`) times the largest observed
+difference, either of that sign or overall, whichever gives less. The assumption is the same: the
+tail of durations is no heavier than a lognormal with `HEAVIEST_LOG_SD`.
 
 `difference_of_designs` also uses the intervals of both means, which are based on individual
 outages: ten years give few values, but may contain hundreds of outages.
@@ -53,7 +53,7 @@ from sengu.experiments.results.statistics.means import finite_sample, never_seen
 
 Floats = NDArray[np.float64]
 
-ROOM: Final = 0.7
+UNSEEN_SCALE: Final = 0.7
 """Fitted: the lowest coverage is .957 with this factor, and .92 with 0.5."""
 
 
@@ -142,7 +142,7 @@ def gaps(more: Floats, less: Floats) -> Floats:
     return differences
 
 
-def turned(interval: Interval) -> Interval:
+def negate(interval: Interval) -> Interval:
     """Return the interval of the opposite difference."""
     low, high = (None if bound is None else -bound for bound in (interval.high, interval.low))
     # Subtracting from 0.0 avoids a negative zero.
@@ -212,7 +212,7 @@ def _unseen_difference(scaled: Floats, seen: int) -> float:
     """Return the unseen positive difference, relative to the largest absolute difference."""
     positive = scaled[scaled > 0]
     counts = np.array([seen, max(1, positive.size)], dtype=np.float64)
-    overall, same_sign = ROOM * unseen_factor(counts)
+    overall, same_sign = UNSEEN_SCALE * unseen_factor(counts)
     return float(min(overall, same_sign * positive.max()) if positive.size else overall)
 
 

@@ -3,7 +3,7 @@
 The rule for a relative error g follows A. M. Law, "Simulation Modeling and Analysis", section
 9.4.1: check at predetermined sample sizes, and stop when both half-widths are at most
 g' = g / (1 + g) of the estimate. If the interval covers the true value, the relative error is then
-at most g. Sizes start at 100 and grow by `GROWTH`; stopping needs at least `LEAST_EVENTS` events.
+at most g. Sizes start at 100 and grow by `GROWTH`; stopping needs at least `MIN_EVENTS` events.
 
 Stopping at the first narrow interval could bias the result: a sample with only short outages looks
 precise, and is too low. The effect is small and is not corrected. The rule tests the interval's
@@ -48,7 +48,7 @@ FIRST_LOOK: Final = 100
 GROWTH: Final = math.sqrt(2.0)
 """Chosen: the size doubles every second check, so a study overshoots by at most 1.4 times."""
 
-LEAST_EVENTS: Final = THIN_EVENTS
+MIN_EVENTS: Final = THIN_EVENTS
 """The minimum number of events for a mean that is not rough."""
 
 
@@ -66,7 +66,7 @@ def bound_share(error_share: float) -> float:
     return error_share / (1.0 + error_share)
 
 
-def reach_share(interval: Interval) -> float:
+def relative_half_width(interval: Interval) -> float:
     """Return an interval's half-width relative to its estimate; inf if it is uninformative.
 
     It is uninformative if a bound is missing, or if there are too few events for a mean.
@@ -74,6 +74,6 @@ def reach_share(interval: Interval) -> float:
     low, high, centre = interval.low, interval.high, interval.estimate
     if low is None or high is None or centre == 0:
         return math.inf
-    if interval.thin or (interval.events is not None and interval.events < LEAST_EVENTS):
+    if interval.thin or (interval.events is not None and interval.events < MIN_EVENTS):
         return math.inf
     return max(high - centre, centre - low) / abs(centre)

@@ -49,7 +49,7 @@ _MIN_LOW_SHARE: Final = 1e-4
 
 
 @dataclass(frozen=True)
-class Unmet:
+class UndersampledCause:
     """A cause that the simulated years may have undersampled.
 
     Attributes:
@@ -63,14 +63,14 @@ class Unmet:
 
 
 @dataclass(frozen=True)
-class Unknown:
+class RateUncertainty:
     """The uncertainty of the failure rates behind a design's years under a profile.
 
     ``rates`` maps causes to distributions that specify the uncertainty of their mean.
     """
 
     rates: dict[str, Distribution]
-    unmet: tuple[Unmet, ...] = ()
+    unmet: tuple[UndersampledCause, ...] = ()
 
     def times(self, cause: str) -> Floats | float:
         """Return draws of the ratio of a cause's true rate to its rate in the profile."""
@@ -82,7 +82,7 @@ class Unknown:
         )
 
 
-def says_how_sure(distribution: Distribution | None) -> bool:
+def has_uncertain_rate(distribution: Distribution | None) -> bool:
     """Return whether a distribution specifies the uncertainty of its mean."""
     return isinstance(distribution, (Counted, Ranged))
 
@@ -98,7 +98,7 @@ def rate_bounds(distribution: Distribution, confidence: float = 0.95) -> tuple[f
     return float(low), float(high)
 
 
-def with_unknown_rates(mean: Interval, parts: Parts, unknown: Unknown) -> Interval:
+def with_unknown_rates(mean: Interval, parts: Parts, unknown: RateUncertainty) -> Interval:
     """Widen the interval of a mean to include rate uncertainty, at the same confidence level."""
     draws = _sample_mean(mean, "the mean") * _sample_rate_ratio(parts, unknown)
     return _with_quantile_bounds(mean, draws, draws + _sample_missed_harm(unknown))
@@ -107,7 +107,7 @@ def with_unknown_rates(mean: Interval, parts: Parts, unknown: Unknown) -> Interv
 def difference_with_unknown_rates(
     difference: Interval,
     parts: tuple[Parts, Parts],
-    unknown: tuple[Unknown, Unknown],
+    unknown: tuple[RateUncertainty, RateUncertainty],
 ) -> Interval:
     """Like `with_unknown_rates`, for the first mean minus the second under shared rates."""
     more, less = parts
@@ -130,7 +130,7 @@ def difference_with_unknown_rates(
     )
 
 
-def least_known(parts: Parts, unknown: Unknown) -> str:
+def least_known(parts: Parts, unknown: RateUncertainty) -> str:
     """Return the cause whose rate uncertainty widens the interval most, or "" if none does."""
     widths = {
         cause: parts[cause].estimate
@@ -185,7 +185,7 @@ def _stratified_uniforms(name: str) -> Floats:
     return np.asarray((order + 0.5) / DRAWS, dtype=np.float64)
 
 
-def _sample_rate_ratio(parts: Parts, unknown: Unknown) -> Floats:
+def _sample_rate_ratio(parts: Parts, unknown: RateUncertainty) -> Floats:
     """Sample the average rate ratio, weighted by each cause's contribution."""
     rescaled, total = np.zeros(DRAWS), np.zeros(DRAWS)
     for cause, part in parts.items():
@@ -220,7 +220,7 @@ def _sample_error(difference: Interval) -> Floats:
     )
 
 
-def _sample_missed_harm(unknown: Unknown) -> Floats:
+def _sample_missed_harm(unknown: RateUncertainty) -> Floats:
     """Sample the harm that undersampled causes may add, from the share of faults that do it."""
     from scipy.special import betaincinv
 

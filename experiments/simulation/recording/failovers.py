@@ -28,7 +28,7 @@ from sengu.sim.watch import Watch
 _GRACE_NS = from_seconds(60)
 
 
-SILENCES: Final = (
+TRANSIENT_KINDS: Final = (
     *("hang", "slow", "disk-stall", "isolate", "cut", "loss", "delay", "starve", "detour"),
     *("partition", "flap"),
 )
@@ -96,7 +96,7 @@ class Silences:
             self._latest, self._was_short = fault.number, False
             self._pending[fault.number] = 0
             return
-        is_short = fault.kind in SILENCES and self._kernel.now - fault.start_ns <= SHORT_NS
+        is_short = fault.kind in TRANSIENT_KINDS and self._kernel.now - fault.start_ns <= SHORT_NS
         failovers = self._pending.pop(fault.number, 0)
         self.needless += failovers * is_short
         if fault.number == self._latest:

@@ -17,7 +17,7 @@ import numpy as np
 from numpy.typing import NDArray
 
 from sengu.experiments.results.metrics import ADJUSTED, Metric
-from sengu.experiments.results.parquet import batches, places_of, read_columns
+from sengu.experiments.results.parquet import batches, read_columns, read_row_ranges
 from sengu.experiments.results.statistics.control_variates import adjusted
 from sengu.experiments.results.statistics.differences import difference, difference_of_designs, gaps
 from sengu.experiments.results.statistics.interval import Interval
@@ -81,7 +81,7 @@ def adjusted_means(directory: Path, metrics: Sequence[Metric] = ADJUSTED) -> lis
             "study again"
         )
     runs = read_columns(directory, "runs", [*_RUNS, *(metric.column for metric in metrics)])
-    places = places_of(directory, "controls")
+    places = read_row_ranges(directory, "controls")
     summaries = summarise_stored(directory)
     means: list[AdjustedMean] = []
     for profile, profile_runs in runs.groupby("profile", sort=False):

@@ -59,7 +59,7 @@ _NEAR_NS: Final = NS_PER_S // 1000
 """Chosen, one way: round trips between zones of an AWS region take 0.5 to 1.5 ms (flashgrid.io,
 "Latencies between AWS availability zones", 2023)."""
 
-STRUCK: Final = {
+TARGET_LABELS: Final = {
     "hosts": "each host",
     "busy-hosts": "each host with a busy disk",
     "sites": "each site",
@@ -71,7 +71,7 @@ STRUCK: Final = {
 """Descriptions of fault targets, by their selector in a profile."""
 
 
-class Guess(NamedTuple):
+class SiteKindGuess(NamedTuple):
     """The inferred kind of a design's sites, and the reason, if there is one.
 
     ``is_stated`` means that the design or a site's name states the kind. Latency is weaker
@@ -89,11 +89,11 @@ class Guess(NamedTuple):
         return KINDS[self.kind].profile
 
 
-def sites_of(design: DesignSpec) -> Guess:
+def infer_site_kind(design: DesignSpec) -> SiteKindGuess:
     """Return the kind of a design's sites: as stated, else from their names or latency."""
     network = design.network
     if network.sites is not None:
-        return Guess(network.sites, "the design says so", is_stated=True)
+        return SiteKindGuess(network.sites, "the design says so", is_stated=True)
     with_data = {
         design.hosts[program.host].site
         for program in design.programs()
@@ -103,16 +103,20 @@ def sites_of(design: DesignSpec) -> Guess:
     for site in sorted(with_data if len(with_data) > 1 else design.sites):
         for word in re.findall("[a-z]+", site.lower()):
             if word in _KIND_BY_WORD:
-                return Guess(_KIND_BY_WORD[word], f"a site is called {site}", is_stated=True)
+                return SiteKindGuess(
+                    _KIND_BY_WORD[word], f"a site is called {site}", is_stated=True
+                )
     if len(design.sites) > 1 and network.between_sites:
         kind = "regions" if network.between_sites > _NEAR_NS else "zones"
         delay_ms = network.between_sites / NS_PER_S * 1000
         if network.between_sites == parse_duration(NETWORK["between-sites"]):
             if _are_zones(design.sites):
-                return Guess("zones", f"a site is called {design.sites[0]}", is_stated=True)
-            return Guess(kind, f"{delay_ms:g} ms are assumed between sites", is_assumed=True)
-        return Guess(kind, f"the sites are {delay_ms:g} ms apart")
-    return Guess("zones", "")
+                return SiteKindGuess("zones", f"a site is called {design.sites[0]}", is_stated=True)
+            return SiteKindGuess(
+                kind, f"{delay_ms:g} ms are assumed between sites", is_assumed=True
+            )
+        return SiteKindGuess(kind, f"the sites are {delay_ms:g} ms apart")
+    return SiteKindGuess("zones", "")
 
 
 def _are_zones(sites: Sequence[str]) -> bool:
@@ -128,7 +132,7 @@ def describe_rates(
     ``name`` is the profile's name. ``causes`` are the causes of downtime, largest first.
     """
     sites, links = (
-        _describe_sites(sites_of(design), name, profile),
+        _describe_sites(infer_site_kind(design), name, profile),
         _describe_links(design, profile),
     )
     if sites:
@@ -141,7 +145,7 @@ def describe_rates(
         yield main_cause
 
 
-def points_of(stored: StudyResult) -> tuple[StudyPoint, ...]:
+def read_points(stored: StudyResult) -> tuple[StudyPoint, ...]:
     """Return the points of a study, or none if this version cannot read them."""
     try:
         return study_from(read_document(stored.directory), stored.directory).points
@@ -149,12 +153,12 @@ def points_of(stored: StudyResult) -> tuple[StudyPoint, ...]:
         return ()
 
 
-def rates_of(stored: StudyResult) -> list[str]:
+def describe_study_rates(stored: StudyResult) -> list[str]:
     """Return the `describe_rates` sentences for each profile of a study, if it can be read.
 
     With several designs, they describe the one with the most sites and the largest overall cause.
     """
-    if not (points := points_of(stored)):
+    if not (points := read_points(stored)):
         return []
     minutes: dict[str, Counter[str]] = {}
     for summary in stored.summaries():
@@ -171,24 +175,24 @@ def rates_of(stored: StudyResult) -> list[str]:
     return sentences
 
 
-def kind_of(name: str, profile: ProfileSpec) -> Sites | None:
+def profile_site_kind(name: str, profile: ProfileSpec) -> Sites | None:
     """Return the kind of sites that a profile is for, by its name or that of its base."""
     shipped = {sites.profile: sites for sites in KINDS.values()}
     return shipped.get(name) or shipped.get(profile.extends or "")
 
 
-def sites_assumed(design: DesignSpec, name: str, profile: ProfileSpec) -> str:
+def describe_assumed_sites(design: DesignSpec, name: str, profile: ProfileSpec) -> str:
     """Describe the sites and links that a result assumes, without command-line hints."""
-    own, guess = kind_of(name, profile), sites_of(design)
+    own, guess = profile_site_kind(name, profile), infer_site_kind(design)
     sentences = [f"Failures are assumed as in {own.words}."] if own else []
     if own and guess.is_stated and KINDS[guess.kind] != own:
         sentences.append(f"The sites of this design are {KINDS[guess.kind].words}.")
     return " ".join([*sentences, _describe_links(design, profile)]).strip()
 
 
-def _describe_sites(guess: Guess, name: str, profile: ProfileSpec) -> str:
+def _describe_sites(guess: SiteKindGuess, name: str, profile: ProfileSpec) -> str:
     """Name the sites that a shipped profile is for, and a better one if it does not fit."""
-    if (own := kind_of(name, profile)) is None:
+    if (own := profile_site_kind(name, profile)) is None:
         return ""
     rates = f"The rates are those of {own.words} ({name})"
     better = KINDS[guess.kind]
@@ -223,7 +227,7 @@ def _describe_links(design: DesignSpec, profile: ProfileSpec) -> str:
     subject = (
         "The link between two sites" if len({*rates_per_s.values()}) == 1 else f"The link {worst}"
     )
-    return f"{subject} fails {often(1 / rates_per_s[worst])}."
+    return f"{subject} fails {format_frequency(1 / rates_per_s[worst])}."
 
 
 def _describe_main_cause(cause: str, profile: ProfileSpec) -> str:
@@ -236,11 +240,11 @@ def _describe_main_cause(cause: str, profile: ProfileSpec) -> str:
     rate = f"MTBF {format_seconds(mean_s)} for {_describe_targets(fault)}"
     return (
         f"Main cause: {cause} (assumed {rate}).\n"
-        f"To use your own rate: --set profile.{rate_of(cause, fault)}={other}"
+        f"To use your own rate: --set profile.{mtbf_path(cause, fault)}={other}"
     )
 
 
-def rate_of(cause: str, fault: FaultSpec) -> str:
+def mtbf_path(cause: str, fault: FaultSpec) -> str:
     """Return the ``--set`` path of a fault's MTBF in a profile."""
     return f"faults.{cause}.every{'' if isinstance(fault.every, Fixed) else '.mean'}"
 
@@ -252,10 +256,10 @@ _EXAMPLE_MTBFS: Final = {"1y": 730 * _DAY_S, "30d": 60 * _DAY_S, "1d": 2 * _DAY_
 
 
 def _describe_targets(fault: FaultSpec) -> str:
-    return STRUCK[fault.on] if isinstance(fault.on, str) else ", ".join(fault.on)
+    return TARGET_LABELS[fault.on] if isinstance(fault.on, str) else ", ".join(fault.on)
 
 
-def often(mean_s: float) -> str:
+def format_frequency(mean_s: float) -> str:
     """Format a mean time between events: ``once in 4 years``, ``once a year``."""
     number, _, unit = format_seconds(mean_s).partition(" ")
     return f"once a {unit}" if number == "1" else f"once in {number} {unit}"

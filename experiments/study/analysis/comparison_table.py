@@ -23,8 +23,8 @@ from sengu.experiments.results.metrics import (
 from sengu.experiments.results.number_table import ROUGH_NOTE, number_table, stacked_cell
 from sengu.experiments.results.statistics.decision import CONFIDENCE, RISK
 from sengu.experiments.results.statistics.interval import INCIDENT, UNKNOWN_RATES
-from sengu.experiments.results.summary_table import plain, small_sample
-from sengu.experiments.results.wording import formatter_of, probability_words, without_unit
+from sengu.experiments.results.summary_table import replace_infinities, small_sample_note
+from sengu.experiments.results.wording import format_probability, formatter_of, without_unit
 from sengu.experiments.study.analysis.metric_table import render_metrics
 from sengu.experiments.study.analysis.paired_comparison import Ranking, Standing, flips
 from sengu.experiments.study.analysis.pareto import pareto_front
@@ -172,7 +172,7 @@ def render_rankings(
         "In brackets: 95 % CI. More than the best: the paired difference; (!) marks a\n"
         f"significant one. Worse in: the share of {period}s in which the best did better.\n"
         f"{ROUGH_NOTE}{_confidence_note(shown)}{_pairing_note(shown)}{_estimator_note(shown)}"
-        f"{_rates_note(shown)}{small_sample(summaries)}",
+        f"{_rates_note(shown)}{small_sample_note(summaries)}",
     )
     for ranking in shown:
         table.add_row(without_unit(ranking.metric.title), style="bold")
@@ -183,7 +183,7 @@ def render_rankings(
             table.add_row(summaries[0].label_of(SPLIT_BRAIN_RISK.number), style="bold")
             risks = {each.design: each.numbers[SPLIT_BRAIN_RISK.number] for each in summaries}
             for rank, design in enumerate(sorted(risks, key=lambda name: risks[name].estimate), 1):
-                table.add_row(f"  {rank} {design}", probability_words(risks[design], "\n"))
+                table.add_row(f"  {rank} {design}", format_probability(risks[design], "\n"))
     return table
 
 
@@ -272,7 +272,7 @@ def _plain_rankings(rankings: Sequence[Ranking]) -> list[dict[str, object]]:
             "runs": ranking.runs,
             "standings": [
                 {
-                    **{key: plain(value) for key, value in asdict(standing).items()},
+                    **{key: replace_infinities(value) for key, value in asdict(standing).items()},
                     "sure": standing.sure,
                 }
                 for standing in ranking.standings

@@ -36,7 +36,7 @@ LEVELS: Final = 4
 _FOR_SEED_0: Final = 2**32 - 1
 """The substitute for seed 0: the largest seed that NumPy accepts, so unlikely to be in use."""
 
-LEAST_BLOCKS: Final = 4
+MIN_BLOCKS: Final = 4
 """The minimum number of blocks for a bootstrap interval."""
 
 
@@ -115,13 +115,13 @@ def analyse(
         results: the metric at each, shape (n,); NaN where no run has finished.
         errors: the standard error of each result, shape (n,).
 
-    Raises ValueError if fewer than `LEAST_BLOCKS` blocks are complete, or all results are equal.
+    Raises ValueError if fewer than `MIN_BLOCKS` blocks are complete, or all results are equal.
     """
     size = block_size(method, len(ranges))
     is_complete = np.isfinite(results).reshape(-1, size).all(axis=1)
     is_used = np.repeat(is_complete, size)
     blocks, dropped = int(is_complete.sum()), int((~is_complete).sum())
-    if blocks < LEAST_BLOCKS:
+    if blocks < MIN_BLOCKS:
         raise ValueError(
             f"only {blocks} of {is_complete.size} samples have finished, which is too few"
         )

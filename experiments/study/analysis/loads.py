@@ -12,7 +12,7 @@ import numpy as np
 
 from sengu.experiments.results.formatting import format_minutes, short_number
 from sengu.experiments.results.number_table import number_cell, number_table
-from sengu.experiments.results.parquet import places_of, read_rows
+from sengu.experiments.results.parquet import read_row_ranges, read_rows
 from sengu.experiments.results.statistics.interval import Interval
 from sengu.experiments.results.statistics.means import mean
 
@@ -56,7 +56,7 @@ class Balance:
 
 def read_balances(directory: Path, summaries: Sequence[DesignSummary]) -> list[Balance]:
     """Return the balance of each application that others call; reads one point at a time."""
-    places = places_of(directory, "loads")
+    places = read_row_ranges(directory, "loads")
     return [
         balance
         for summary in summaries
@@ -96,7 +96,7 @@ def _mean_level(values: NDArray[np.float64], period: str, largest: float = math.
     return replace(interval, high=interval.high and min(interval.high, largest))
 
 
-def differ(balances: Sequence[Balance]) -> bool:
+def is_load_notable(balances: Sequence[Balance]) -> bool:
     """Return whether an instance's share differs by 1 % between points, or any is overloaded."""
     first: dict[str, Mapping[str, float]] = {}
     for balance in balances:

@@ -8,7 +8,7 @@ from typing import TYPE_CHECKING, Final
 
 from sengu.experiments.results.metrics import SPLIT_BRAIN_RISK, Metric
 from sengu.experiments.results.number_table import ROUGH_NOTE, number_table, stacked_cell
-from sengu.experiments.results.wording import probability_words
+from sengu.experiments.results.wording import format_probability
 from sengu.experiments.spec.phrases import join_words
 
 if TYPE_CHECKING:
@@ -95,9 +95,9 @@ def _heading(summary: DesignSummary, metric: Metric) -> str:
 
 
 def _cell(summary: DesignSummary, metric: Metric, mark: str, width: int, has_interval: bool) -> str:
-    value = summary.told(metric.number)
+    value = summary.estimate(metric.number)
     if metric == SPLIT_BRAIN_RISK:
-        text = probability_words(value, f"{mark}\n")
+        text = format_probability(value, f"{mark}\n")
     else:
         text = stacked_cell(value, metric.format, mark, width)
     if has_interval:

@@ -34,7 +34,7 @@ if TYPE_CHECKING:
     from sengu.experiments.results.summary import DesignSummary
     from sengu.experiments.study.result import StudyResult
 
-AS_IT_IS: Final = "as it is"
+BASELINE: Final = "as it is"
 
 SENSITIVITY: Final = "sensitivity.csv"
 """The name of the table's file in the study directory."""
@@ -51,7 +51,7 @@ MEASURES: Final[dict[str, Metric]] = {
 """Metrics by command-line name."""
 
 
-def yearly_words(metric: str) -> str:
+def annual_heading(metric: str) -> str:
     """Return a heading for a metric with its unit: ``downtime, min a year``."""
     unit = MEASURES[metric].unit
     return f"{metric}{f',{unit}' if unit else ''} a year"
@@ -64,7 +64,7 @@ def end_points(ranges: Sequence[Range]) -> list[tuple[str, str | None]]:
         for span in ranges
         for value in (span.low, span.high)
     ]
-    return [(AS_IT_IS, None), *ends]
+    return [(BASELINE, None), *ends]
 
 
 def yearly_values(runs: pd.DataFrame, metric: str) -> pd.DataFrame:
@@ -102,7 +102,7 @@ class Effect(NamedTuple):
         return max(means) - min(means)
 
 
-def runs_of(result: StudyResult, metric: str) -> pd.DataFrame:
+def read_runs(result: StudyResult, metric: str) -> pd.DataFrame:
     """Return the columns of a study's runs that `effects_among` needs."""
     columns = ("design", "profile", "replication", "status", "horizon_s", MEASURES[metric].column)
     return result.only("runs", columns).runs
@@ -110,7 +110,7 @@ def runs_of(result: StudyResult, metric: str) -> pd.DataFrame:
 
 def effects(result: StudyResult, ranges: Sequence[Range], metric: str) -> list[Effect]:
     """Return the effect of each range, largest first; ranges without a run are omitted."""
-    return effects_among(runs_of(result, metric), result.summaries(), ranges, metric)
+    return effects_among(read_runs(result, metric), result.summaries(), ranges, metric)
 
 
 def effects_among(
@@ -119,14 +119,14 @@ def effects_among(
     """Like `effects`, for runs and summaries whose designs are named as in `end_points`."""
     measure = MEASURES[metric]
     numbers = {summary.design: summary.numbers.get(measure.number) for summary in summaries}
-    base = numbers[AS_IT_IS]
+    base = numbers[BASELINE]
     if base is None:
         return []
 
     def end(path: str, value: str) -> End | None:
         name = f"{path}={value}"
         mean = numbers.get(name)
-        more = difference_between(runs, summaries, measure, name, AS_IT_IS)
+        more = difference_between(runs, summaries, measure, name, BASELINE)
         return None if mean is None or more is None else End(value, mean, more)
 
     results = []
@@ -163,13 +163,13 @@ def as_frame(results: Sequence[Effect]) -> pd.DataFrame:
     return pd.DataFrame(rows)
 
 
-def keep(table: pd.DataFrame, directory: Path, name: str = SENSITIVITY) -> None:
+def save_effects(table: pd.DataFrame, directory: Path, name: str = SENSITIVITY) -> None:
     """Write the table to the study directory, where ``sengu plot tornado`` finds it."""
     with atomic_write(directory / name) as path:
         table.to_csv(path, index=False)
 
 
-def kept(directory: Path) -> list[Effect]:
+def load_effects(directory: Path) -> list[Effect]:
     """Load the effects of a sensitivity study; raises ResultsError for any other study.
 
     The stored table only says what was varied. The estimates are recomputed from the runs by this

@@ -70,7 +70,7 @@ class Standing:
     @property
     def sure(self) -> bool:
         """Whether the best design is significantly better than this one."""
-        return self.difference is not None and self.difference.surely_more
+        return self.difference is not None and self.difference.is_significantly_positive
 
 
 @dataclass(frozen=True)
@@ -210,7 +210,7 @@ def _standings(
     confidence: float,
 ) -> tuple[Standing, ...]:
     means = means_of(values, summaries, metric)
-    reported = {summary.design: summary.told(metric.number) for summary in summaries}
+    reported = {summary.design: summary.estimate(metric.number) for summary in summaries}
     by_incidents = any(mean.period == INCIDENT for mean in means.values())
 
     def mean_of(design: str) -> float:

@@ -75,7 +75,7 @@ class _ProfileComparison:
             return -1
         if difference.p_any_high is not None:
             return 0
-        return 1 if difference.surely_more else -1
+        return 1 if difference.is_significantly_positive else -1
 
     def is_beaten(self, design: str) -> bool:
         """Return whether a design on the front significantly dominates this one."""

@@ -110,7 +110,7 @@ def _distribute_harm(
     return totals
 
 
-class Bad(NamedTuple):
+class BadPeriodCounts(NamedTuple):
     """The number of bad periods in each run, and the number of periods per run."""
 
     counts: list[int]
@@ -119,12 +119,12 @@ class Bad(NamedTuple):
 
 def bad_periods(
     periods: pd.DataFrame, column: str, more_than: float, period: str
-) -> Iterator[tuple[str, str, Bad]]:
+) -> Iterator[tuple[str, str, BadPeriodCounts]]:
     """Yield design, profile and the counts of periods in which a column exceeds a limit."""
     for (design, profile), point_periods in periods.groupby(["design", "profile"], sort=False):
         is_bad = (point_periods[column] > more_than).astype("int64")
         counts = is_bad.groupby(point_periods["replication"], sort=False).sum().tolist()
-        yield str(design), str(profile), Bad(counts, int(point_periods[period].max()))
+        yield str(design), str(profile), BadPeriodCounts(counts, int(point_periods[period].max()))
 
 
 def chances(periods: pd.DataFrame, column: str, more_than: float, period: str) -> pd.DataFrame:

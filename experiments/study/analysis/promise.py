@@ -26,7 +26,7 @@ from sengu.experiments.results.statistics.interval import Interval
 from sengu.experiments.results.statistics.rates import proportion
 from sengu.experiments.results.statistics.shares import runs_to_decide, share_of_periods
 from sengu.experiments.results.statistics.unknown_rates import (
-    Unknown,
+    RateUncertainty,
     least_known,
     with_unknown_rates,
 )
@@ -36,7 +36,7 @@ from sengu.experiments.study.analysis.periods import (
     HARMS,
     NOT_STORED,
     PERIODS,
-    Bad,
+    BadPeriodCounts,
     bad_periods,
     by_period,
     downtime_column,
@@ -82,7 +82,7 @@ class Broken(NamedTuple):
     high: float
 
     @classmethod
-    def of(cls, bad: Bad) -> Broken:
+    def of(cls, bad: BadPeriodCounts) -> Broken:
         """Build from the per-run counts of bad periods."""
         share = share_of_periods(*bad)
         assert share.low is not None and share.high is not None
@@ -92,7 +92,9 @@ class Broken(NamedTuple):
         """Return a copy with the bounds of an interval."""
         return self._replace(low=interval.low or 0.0, high=min(interval.high or 0.0, 1.0))
 
-    between = with_bounds  # Released name.
+    def between(self, found: Interval) -> Broken:
+        """The released name of `with_bounds`."""
+        return self.with_bounds(found)
 
     @property
     def share(self) -> float:
@@ -231,7 +233,7 @@ def _format_years(number: float) -> str:
     return f"{short_number(size)} {unit}{'s' * (size >= 1.05)}"
 
 
-def promises_of(result: StudyResult, share: float, at_most: float = AT_MOST) -> list[Promise]:
+def check_slo(result: StudyResult, share: float, at_most: float = AT_MOST) -> list[Promise]:
     """Apply `promises` to a finished study."""
     runs = result.only("runs", _NEEDED["runs"]).runs
     incidents = result.only("incidents", _NEEDED["incidents"]).incidents
@@ -304,7 +306,9 @@ def promises(
     ]
 
 
-def _with_unknown_rates(verdict: Promise, bad: Bad, unknown: Unknown | None) -> Promise:
+def _with_unknown_rates(
+    verdict: Promise, bad: BadPeriodCounts, unknown: RateUncertainty | None
+) -> Promise:
     """Revise a verdict for the uncertainty of the failure rates."""
     if unknown is None:
         return verdict
@@ -337,7 +341,9 @@ def allowed_s(period: str, share: float) -> float:
     return (1 - share) * PERIODS[period]
 
 
-def _count_misses(periods: pd.DataFrame, period: str, share: float) -> Iterator[tuple[Point, Bad]]:
+def _count_misses(
+    periods: pd.DataFrame, period: str, share: float
+) -> Iterator[tuple[Point, BadPeriodCounts]]:
     """Yield each point's counts of the periods that miss the SLO."""
     for design, profile, bad in bad_periods(
         periods, "unserved_s", allowed_s(period, share), period
@@ -345,7 +351,7 @@ def _count_misses(periods: pd.DataFrame, period: str, share: float) -> Iterator[
         yield (design, profile), bad
 
 
-def _decide(bad: Bad, at_most: float, *, is_known: bool) -> tuple[Answer, int | None]:
+def _decide(bad: BadPeriodCounts, at_most: float, *, is_known: bool) -> tuple[Answer, int | None]:
     """Return whether the SLO is met, and the years needed if that is undecided.
 
     ``is_known`` says whether the sample includes the rare causes. Without them there is no yes,

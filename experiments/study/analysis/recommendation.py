@@ -187,7 +187,9 @@ class _Evidence:
         self.differences, self.metrics = differences, metrics
         self._mean_of, self._decided = mean_of, decided
         self.better = {
-            pair: tuple(metric for metric, less in by_metric.items() if less.surely_more)
+            pair: tuple(
+                metric for metric, less in by_metric.items() if less.is_significantly_positive
+            )
             for pair, by_metric in differences.items()
         }
         self.decisive = {

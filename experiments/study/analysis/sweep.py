@@ -145,7 +145,7 @@ def render_sweep(
 
     Unless ``complete``, metrics that were never observed are omitted.
     """
-    times = [time for point in summaries if (time := point.told(DETECTION_TIME.number))]
+    times = [time for point in summaries if (time := point.estimate(DETECTION_TIME.number))]
     highs = (time.high for time in times if time.high is not None)
     has_detection = max((time.low or 0.0 for time in times), default=0) > min(highs, default=inf)
     metrics = [DOWNTIME, *[DETECTION_TIME] * has_detection, FAILOVERS_FALSE]

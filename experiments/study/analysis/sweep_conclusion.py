@@ -196,7 +196,7 @@ def _effect(
         is_apart = _lies_below(before, after) or _lies_below(after, before)
         return effect if is_apart and effect.has_levels else None
     change = difference_between(runs, points, metric, end.design, start.design, 1 - error_rate)
-    if change is not None and change.more_than_chance and effect.has_levels:
+    if change is not None and change.is_significant and effect.has_levels:
         return effect
     values = paired_years(runs[runs["design"].isin([start.design, end.design])], metric)
     if values is None or len(values) < 2:

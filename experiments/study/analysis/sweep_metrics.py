@@ -78,7 +78,7 @@ def with_sweep_numbers(directory: Path, summaries: Sequence[DesignSummary]) -> l
 
 def shown_value(summary: DesignSummary, metric: Metric) -> Interval | None:
     """Return a point's value in the unit of `shown_label`; the split-brain risk is in per cent."""
-    value = summary.told(metric.number)
+    value = summary.estimate(metric.number)
     if value is None or metric != SPLIT_BRAIN_RISK:
         return value
     low, high = (100 * (bound or 0.0) for bound in (value.low, value.high))

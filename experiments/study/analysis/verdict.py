@@ -65,7 +65,7 @@ class Verdict(NamedTuple):
     @property
     def is_open(self) -> bool:
         """Whether neither the mean nor the paired years show which design is better."""
-        is_decided = self.more.surely_more or self.apart.is_significant()
+        is_decided = self.more.is_significantly_positive or self.apart.is_significant()
         return self.more.p_any_high is None and not is_decided
 
     def text(self, under: str = "") -> str:
@@ -76,7 +76,7 @@ class Verdict(NamedTuple):
                 f"No difference in {self.metric.name} between {best} and {other} in any "
                 f"{self.period}"
             )
-        if self.more.surely_more:
+        if self.more.is_significantly_positive:
             amount = self.more.text(self.metric.format, " a year")
             return f"{best} has {less} than {other}{under}, by {amount}"
         fewer, more, years = self.apart
@@ -110,7 +110,12 @@ class Verdict(NamedTuple):
         if self.metric != DOWNTIME:
             return ""
         low, high = self.more.low, self.more.high
-        if self.more.surely_more or low is None or high is None or self.more.needed is not None:
+        if (
+            self.more.is_significantly_positive
+            or low is None
+            or high is None
+            or self.more.needed is not None
+        ):
             return ""
         bound = max(-low, high)
         if not 0 < bound < _CLOSE * self.best_mean:
@@ -150,5 +155,5 @@ def unsure(rankings: Iterable[Ranking], name: str = "{}") -> list[Verdict]:
         verdict
         for ranking in rankings
         for verdict in verdicts(ranking, name)
-        if not verdict.more.surely_more
+        if not verdict.more.is_significantly_positive
     ]

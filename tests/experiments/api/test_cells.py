@@ -52,7 +52,7 @@ def test_interrupted_cell_resumes(
     assert 0 < Interrupting.saved < 6
     assert len(interrupted.traceback) == 3
     assert interrupted.value.__notes__ == [
-        f"{Interrupting.saved} runs are kept: the same call goes on with them"
+        f"{Interrupting.saved} runs are saved; repeat the call to resume"
     ]
     reported = []
     monkeypatch.setattr(progress.Progress, "finished", lambda self, runs: reported.append(runs))
@@ -121,7 +121,7 @@ def test_incident_is_selected_by_id_row_or_rank(results: sengu.Results) -> None:
 @pytest.mark.parametrize(
     ("name", "hint"),
     [
-        ("plot", "figure('ccdf') is a picture"),
+        ("plot", "figure('ccdf') draws a figure"),
         ("df", "tables.runs, tables.incidents and others are data frames"),
         ("to_frame", "tables.runs"),
         ("to_csv", "results.tables.incidents.to_csv('incidents.csv')"),

@@ -110,7 +110,7 @@ def test_a_stored_study_is_not_overwritten(capsys: pytest.CaptureFixture[str]) -
     assert main(["demo", "--out", "results"]) == 2
     errors = capsys.readouterr().err
     assert "is part of a stored study" in errors
-    assert "holds another study" in errors
+    assert "contains another complete study" in errors
     assert _snapshot() == before
 
 

@@ -50,7 +50,7 @@ def test_unknown_name_raises_attribute_error() -> None:
     [
         (lambda: sengu.run("deck-redis", "cloud-2015", years=0), "years: must be from 1 to"),
         (lambda: sengu.run("deck-redis", "cloud-2015", years=2.5), "expected a whole number"),
-        (lambda: sengu.run([], "cloud-2015"), "designs: there are none"),
+        (lambda: sengu.run([], "cloud-2015"), "designs: at least one is required"),
         (lambda: sengu.run(["deck-redis"] * 2, "cloud-2015"), "two designs are called"),
         (lambda: sengu.run("deck-redis", "cloud-2015", horizon="2"), "horizon: "),
         (lambda: sengu.run("deck-redis", "cloud-2015", horizon=5), "horizon: expected a string"),

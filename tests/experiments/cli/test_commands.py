@@ -151,10 +151,10 @@ def test_finished_study_is_neither_repeated_nor_overwritten(
     written_ns = table.stat().st_mtime_ns
     assert main(["run", *words]) == 0
     second = capsys.readouterr()
-    assert second.out == first and "has this study already" in second.err
+    assert second.out == first and "already contains this study" in second.err
     assert main(["run", *words, "--seed", "1"]) == 2
     errors = capsys.readouterr().err
-    assert "holds another study, which is complete: seed: 0 there, 1 here" in errors
+    assert "contains another complete study: seed: was 0, now 1" in errors
     assert table.stat().st_mtime_ns == written_ns
     assert main(["run", *words, "--seed", "1", "--force"]) == 0
     assert table.stat().st_mtime_ns != written_ns
@@ -191,7 +191,7 @@ def test_run_refuses_a_foreign_directory(
     (tmp_path / "thesis.tex").write_text("x")
     command = ["run", "deck-redis", *SHORT, "--out", str(tmp_path)]
     assert main(command) == 2
-    assert "is not empty and holds no study" in capsys.readouterr().err
+    assert "is not empty and contains no study" in capsys.readouterr().err
     assert [path.name for path in tmp_path.iterdir()] == ["thesis.tex"]
     assert main([*command, "--force"]) == 0
 
@@ -205,7 +205,7 @@ def test_one_familiar_file_name_does_not_make_a_study(
     own_file.write_text("mine", encoding="utf-8")
     words = ["run", "deck-redis", "--profile", "no-faults", "--years", "1", "--out", str(tmp_path)]
     assert main(words) == 2
-    assert "is not empty and holds no study" in capsys.readouterr().err
+    assert "is not empty and contains no study" in capsys.readouterr().err
     assert own_file.read_text(encoding="utf-8") == "mine"
 
 

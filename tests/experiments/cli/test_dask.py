@@ -18,7 +18,7 @@ from sengu.experiments.commands.review import answer
 from sengu.experiments.commands.sensitivity.question import sensitivity
 from sengu.experiments.results.schema import TABLES
 from sengu.experiments.study import execution, worker_map
-from sengu.experiments.study.workers import InThisProcess
+from sengu.experiments.study.workers import InlineExecutor
 
 DESIGNS = ["deck-redis", "deck-redis-never-moved"]
 SHORT = ["--profile", "cloud-2015", "--horizon", "5d"]

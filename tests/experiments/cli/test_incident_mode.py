@@ -74,7 +74,7 @@ def test_the_table_and_json_agree(capsys: pytest.CaptureFixture[str]) -> None:
         ),
         (("--incidents", "0"), "--incidents"),
         (("--estimator", "incidnet"), "did you mean 'incident'?"),
-        (("--profile", "no-faults"), "no fault of the profile strikes anything"),
+        (("--profile", "no-faults"), "no fault of the profile affects anything"),
     ],
 )
 def test_invalid_options_are_reported(

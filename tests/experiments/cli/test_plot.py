@@ -105,10 +105,10 @@ def test_without_out_the_file_has_the_name_of_the_kind(
     ("words", "message"),
     [
         (["ccfd", "STUDY"], "there is no figure 'ccfd'; did you mean 'ccdf'?"),
-        (["ccdf", "EMPTY"], "holds no study"),
+        (["ccdf", "EMPTY"], "contains no study"),
         (["paired", "STUDY", "--design", "deck-full"], "paired needs two designs"),
         (["heat", "STUDY"], "a map needs a sweep over two values"),
-        (["tornado", "STUDY"], "holds no sensitivities"),
+        (["tornado", "STUDY"], "is not a sensitivity study"),
         (
             ["nines", "STUDY", "--design", "dekc"],
             "no design 'dekc'; available: deck-full, deck-full-m",

@@ -223,7 +223,7 @@ def test_resuming_a_complete_study_prints_its_summary(
     before = (tmp_path / "runs.parquet").stat().st_mtime_ns
     assert main(["resume", str(tmp_path)]) == 0
     printed = capsys.readouterr()
-    assert (printed.out, printed.err) == (summary, f"sengu: {tmp_path}: is complete already\n")
+    assert (printed.out, printed.err) == (summary, f"sengu: {tmp_path}: is already complete\n")
     assert (tmp_path / "runs.parquet").stat().st_mtime_ns == before
     assert main(["resume", str(tmp_path), "--json"]) == 0
     assert json.loads(capsys.readouterr().out)["summaries"][0]["runs"] == 3
@@ -250,7 +250,7 @@ def test_a_path_without_a_study_is_reported(
     (tmp_path / "spec.json").write_text("{")
     for name, message in {
         "": "is damaged",
-        "nowhere": "holds no study",
+        "nowhere": "contains no study",
         "spec.json": "no study",
     }.items():
         assert main(["resume", str(tmp_path / name)]) == 2
@@ -259,7 +259,7 @@ def test_a_path_without_a_study_is_reported(
         assert message in printed.err and printed.err.count("\n") == 1
     (tmp_path / "spec.json").write_text("{}")
     assert main(["resume", str(tmp_path)]) == 2
-    assert "holds no unfinished study" in capsys.readouterr().err
+    assert "contains no unfinished study" in capsys.readouterr().err
 
 
 def test_an_unfinished_study_is_not_overwritten(

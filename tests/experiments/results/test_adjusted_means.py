@@ -8,7 +8,7 @@ import numpy as np
 import pytest
 from numpy.typing import NDArray
 
-from sengu.experiments.results.statistics.control_variates import LEAST, adjusted
+from sengu.experiments.results.statistics.control_variates import MIN_OBSERVATIONS, adjusted
 from sengu.experiments.results.statistics.interval import Interval
 from sengu.experiments.results.statistics.means import mean
 
@@ -34,7 +34,7 @@ def a_study(random: np.random.Generator, years: int, noise: int) -> tuple[Floats
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize(("years", "noise"), [(LEAST, 8), (100, 20)])
+@pytest.mark.parametrize(("years", "noise"), [(MIN_OBSERVATIONS, 8), (100, 20)])
 def test_the_mean_is_not_biased_and_intervals_hold(years: int, noise: int) -> None:
     """Weights fitted to what they correct would draw the mean, and make it look too sure."""
     random = np.random.default_rng(20261127)
@@ -79,7 +79,7 @@ def test_nothing_to_go_by_changes_nothing(controls: Floats) -> None:
     np.testing.assert_array_equal(adjusted(values, controls), values)
 
 
-@pytest.mark.parametrize("years", [1, 2, LEAST - 1])
+@pytest.mark.parametrize("years", [1, 2, MIN_OBSERVATIONS - 1])
 def test_few_years_are_left_as_they_are(years: int) -> None:
     """A study of a year has nothing to learn weights from, and would fail or look too sure."""
     values, controls = a_study(np.random.default_rng(11), years, 4)

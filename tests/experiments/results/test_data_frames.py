@@ -12,7 +12,7 @@ import pytest
 from scipy import stats
 
 import sengu
-from sengu.experiments.commands.run.data_frames import plain, with_varied
+from sengu.experiments.commands.run.data_frames import with_numpy_types, with_varied
 from sengu.experiments.results.schema import TABLES
 from sengu.experiments.results.statistics.shares import share_of_periods
 from sengu.experiments.study.analysis.periods import HARMS, by_period, periods_in
@@ -49,7 +49,7 @@ def test_numpy_and_scipy_take_the_tables_as_they_are(results: sengu.Results) -> 
 def test_a_failed_run_is_no_zero() -> None:
     """Means would count a run that ended in a traceback as one without downtime."""
     table = pd.DataFrame({"pages": pd.array([1, None], dtype="Int64"), "n": [1, 2]})
-    found = plain(table)
+    found = with_numpy_types(table)
     assert found["pages"].dtype == "float64" and found["pages"].isna().tolist() == [False, True]
 
 

@@ -184,7 +184,7 @@ def test_few_outages_have_bounds_and_say_on_what_they_rest() -> None:
         ([1.0, float("nan")], None, "failed runs"),
         ([1.0, -1.0], None, "below 0"),
         ([1.0, 2.0], [1.0, 1.0], "add up to"),
-        ([1.0, 0.0], [1.0, 0.0], "no part may be 0"),
+        ([1.0, 0.0], [1.0, 0.0], "parts must be above 0"),
     ],
 )
 def test_samples_that_cannot_be_are_refused(

@@ -13,8 +13,8 @@ import sengu
 from sengu.experiments.cli import main
 from sengu.experiments.results.statistics.interval import Interval
 from sengu.experiments.results.statistics.unknown_rates import (
-    Unknown,
-    Unmet,
+    RateUncertainty,
+    UndersampledCause,
     difference_with_unknown_rates,
     rate_bounds,
     with_unknown_rates,
@@ -45,27 +45,27 @@ def test_rates_have_the_bounds_that_their_counts_allow() -> None:
 def test_with_sure_rates_the_range_is_that_of_the_years() -> None:
     """Whoever has counted well would be told of doubts that nobody has."""
     mean = minutes(4)
-    found = with_unknown_rates(mean, {"cut": mean}, Unknown({"cut": MANY}))
+    found = with_unknown_rates(mean, {"cut": mean}, RateUncertainty({"cut": MANY}))
     assert (found.low, found.high) == pytest.approx((mean.low, mean.high), rel=0.02)
 
 
 def test_what_the_years_have_hardly_met_is_in_the_range() -> None:
     """A zone that fails once in forty years would cost nothing after ten good ones."""
     mean = minutes(4)
-    unmet = Unmet("zone", 20.0, 1)
-    high = with_unknown_rates(mean, {"cut": mean}, Unknown({"cut": MANY}, (unmet,))).high
+    unmet = UndersampledCause("zone", 20.0, 1)
+    high = with_unknown_rates(mean, {"cut": mean}, RateUncertainty({"cut": MANY}, (unmet,))).high
     assert high is not None and 15 < high < 25
 
 
 def test_designs_are_compared_under_the_same_rates() -> None:
     """Each could be down eight times as long, and still one is always the better."""
     worse, better = minutes(8), minutes(4)
-    unknown = Unknown({"cut": FEW})
+    unknown = RateUncertainty({"cut": FEW})
     apart = difference_with_unknown_rates(
         minutes(4), ({"cut": worse}, {"cut": better}), (unknown, unknown)
     )
     range_of_worse = with_unknown_rates(worse, {"cut": worse}, unknown)
-    assert apart.more_than_chance
+    assert apart.is_significant
     assert range_of_worse.low is not None and range_of_worse.low < better.estimate
 
 
@@ -89,7 +89,7 @@ def test_readers_are_told_what_would_narrow_it(apart: float, narrowed: str) -> N
     numbers = {"unserved_minutes_per_year": minutes(4.1, apart)}
     summary = summary_of(numbers, parts)
     known = Counted.in_years(8, 8) if apart > 0.5 else FEW
-    told = with_ranges(summary, Unknown({"cut": known, "crash": FEW})).range_told
+    told = with_ranges(summary, RateUncertainty({"cut": known, "crash": FEW})).range_told
     assert told.startswith("With uncertain rates, the downtime of a is 4.1 min a year (")
     assert told.endswith(narrowed)
 
@@ -103,7 +103,9 @@ def test_what_is_lost_is_as_unsure_as_the_downtime(harm: str) -> None:
         summary_of(numbers, {"cut": minutes(4)}), harm_by_cause={harm: {"cut": split}}
     )
     # What the years have hardly met costs downtime: nobody knows that it loses writes.
-    told = with_ranges(summary, Unknown({"cut": FEW}, (Unmet("zone", 500.0, 1),)))
+    told = with_ranges(
+        summary, RateUncertainty({"cut": FEW}, (UndersampledCause("zone", 500.0, 1),))
+    )
     downtime, found = (told.rate_range(name) for name in numbers)
     assert found is not None and found.low is not None and found.high is not None
     assert found.low < 10 and 40 < found.high < 80
@@ -116,7 +118,7 @@ def test_a_table_says_one_thing_of_the_downtime() -> None:
     numbers = {"nines": few, "unserved_minutes_per_year": few, "pages_per_year": minutes(2)}
     plain = summary_of(numbers, {"cut": minutes(4)})
     assert [plain.in_table(name) for name in numbers] == [*numbers.values()]
-    told = with_ranges(plain, Unknown({"cut": FEW}, (Unmet("zone", 500.0, 1),)))
+    told = with_ranges(plain, RateUncertainty({"cut": FEW}, (UndersampledCause("zone", 500.0, 1),)))
     for one, unsure in ((plain, False), (told, True)):
         out = io.StringIO()
         Console(file=out, width=100).print(render_summary([one]))
@@ -146,7 +148,7 @@ def test_the_same_range_is_in_python() -> None:
     results = sengu.run(["sentinel-2-hosts", "sentinel-3-hosts"], "evidence-2026", years=3)
     summary = results.summary().of("sentinel-2-hosts")
     assert summary.range_told in " ".join(str(results).split())
-    found = summary.told("downtime_minutes_per_year")
+    found = summary.estimate("downtime_minutes_per_year")
     assert found is not None and found.needed is None
     (ranking, *_) = results.compare().rankings
     assert ranking.standings[0].value.needed is None

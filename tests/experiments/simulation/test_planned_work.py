@@ -148,7 +148,7 @@ def test_patch_days_are_reported_separately(tmp_path: Path) -> None:
     assert 60 < down_s < careless.tables.incidents["downtime_s"].sum() / 2
     (counted,), (left_out,) = (results.promise(0.999999) for results in (careful, careless))
     assert counted.months.seen == 12 and "Planned work (patch-day) counts." in counted.text
-    assert left_out.months.seen == 0 and "Planned work (patch-day) is left out." in left_out.text
+    assert left_out.months.seen == 0 and "Planned work (patch-day) is excluded." in left_out.text
     (summary,) = careful.summary().designs
     spec = parse_spec(PATCH_DAY % ("yes", "yes"), "patches.yaml", ProfileSpec)
     assert main_cause(summary, spec).startswith(

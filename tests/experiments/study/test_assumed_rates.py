@@ -6,7 +6,7 @@ import pytest
 
 from sengu.experiments.api.designs import parse_design
 from sengu.experiments.spec.catalogue import load_profile, split_overrides
-from sengu.experiments.study.analysis.assumed_rates import KINDS, describe_rates, sites_of
+from sengu.experiments.study.analysis.assumed_rates import KINDS, describe_rates, infer_site_kind
 from sengu.models.assembly.design.design import DesignSpec
 
 YEAR_S = 365.25 * 86_400
@@ -41,7 +41,7 @@ def between(sites: str, network: str = "{}", witness: str = "") -> DesignSpec:
 )
 def test_a_design_has_the_rates_of_its_rooms_and_links(design: DesignSpec, kind: str) -> None:
     """Two rooms of a factory would be promised what holds for the zones of a cloud."""
-    guess = sites_of(design)
+    guess = infer_site_kind(design)
     assert guess.kind == kind
     profile = load_profile(guess.profile)[1]
     (whose, *_) = describe_rates(design, guess.profile, profile, [])

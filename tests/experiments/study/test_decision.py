@@ -143,14 +143,14 @@ def test_a_run_of_several_designs_says_first_what_is_decided(
     assert capsys.readouterr().out == first
     assert main(["compare", *words, *asked, "--out", str(out)]) == 1
     told = capsys.readouterr()
-    assert "has this study already" in told.err and "least downtime" not in told.out
+    assert "already contains this study" in told.err and "least downtime" not in told.out
     assert sengu.open_study(out).decisions[0] in " ".join(first.split())
 
 
 @pytest.mark.parametrize(
     ("words", "message"),
     [
-        (["sentinel-2-hosts", "--decide", "downtime"], "--decide: needs two designs or more"),
+        (["sentinel-2-hosts", "--decide", "downtime"], "--decide: needs at least two designs"),
         (["a", "b", "--decide", "downtime", "--precision", "5%"], "cannot be combined"),
         (["a", "b", "--max-years", "9"], "--max-years: requires --decide or --precision"),
         (["a", "b", "--decide", "downtime", "--metric", "pages"], "--metric: requires --precision"),

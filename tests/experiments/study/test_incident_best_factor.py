@@ -14,7 +14,7 @@ from sengu.experiments.study.estimators.importance_sampling.failure_biasing impo
 )
 from sengu.experiments.study.estimators.importance_sampling.proposal import (
     NO_FAULT,
-    FaultLaws,
+    FaultDistributions,
     Start,
 )
 from sengu.experiments.study.estimators.importance_sampling.weighted_sample import (
@@ -24,7 +24,7 @@ from sengu.experiments.study.estimators.importance_sampling.weighted_sample impo
 from sengu.experiments.study.estimators.importance_sampling.yearly_mean import best_factor
 
 BASE = BaseProposals.of(
-    FaultLaws(np.array([9e-7, 1e-7]), (None, None)),
+    FaultDistributions(np.array([9e-7, 1e-7]), (None, None)),
     np.array([0, 1]),
     np.full((2, 2), 0.5),
 )

@@ -12,9 +12,9 @@ from sengu.experiments.simulation.world.world import World
 from sengu.experiments.study.estimators.importance_sampling.cycles import (
     StreamOrder,
     driven_world,
-    even_points,
     simulate_stream,
     sobol_points,
+    stratified_points,
 )
 from sengu.experiments.study.estimators.importance_sampling.failure_biasing import (
     base_proposals,
@@ -134,7 +134,7 @@ def test_starts_are_spread_as_scipy_spreads_them() -> None:
 
 def test_what_an_incident_meets_says_nothing_of_the_next_one() -> None:
     """The same fault twice in a row would be met less often than it is weighted for."""
-    points = np.array([even_points(7, number) for number in range(640)])
+    points = np.array([stratified_points(7, number) for number in range(640)])
     assert ((points > 0) & (points < 1)).all()
     # The first incidents of 32 streams are spread evenly, as are the second ones ...
     places = np.floor(points[:32, 0, 1] * 8).astype(int)

@@ -21,7 +21,7 @@ from sengu.experiments.study.estimators.importance_sampling.yearly_mean import E
 from sengu.experiments.study.execution import run_study
 from sengu.experiments.study.incident_looks import IncidentLooks
 from sengu.experiments.study.plan import Study, StudyPoint
-from sengu.experiments.study.precision import Precision, Reach, Wanted
+from sengu.experiments.study.precision import PointMetric, Precision, Reach
 from sengu.experiments.study.stopping import Costs, Look, Stopping
 from sengu.models.assembly.design.design import DesignSpec
 from tests.support.lone_design import LONE
@@ -29,7 +29,7 @@ from tests.support.shipped_specs import design_of, profile_of
 from tests.validation.coverage.estimators import POINT, ToyIncidents
 
 LAB = "clean-lab"
-A, B = Wanted("a", LAB, "downtime"), Wanted("b", LAB, "downtime")
+A, B = PointMetric("a", LAB, "downtime"), PointMetric("b", LAB, "downtime")
 
 
 def mean(estimate: float, low: float, high: float | None) -> Interval:
@@ -87,9 +87,11 @@ def test_years_go_on_where_they_cost_less() -> None:
     goal = Precision(0.05, incidents=True)
     looks = IncidentLooks(Study((point,), 1000, precision=goal), map, lambda incidents: None)
     near = Look(100, (Reach("a", LAB, "downtime", 1.05 * goal.bound, 50),))
-    assert looks.take(near, Costs(1000.0, 100.0), lambda times: True) is None and not looks.found
+    assert looks.take(near, Costs(1000.0, 100.0), lambda times: True) is None and not looks.studies
     unheard = Look(100, (Reach("a", LAB, "recovery-debt", 9.0, 50),))
-    assert looks.take(unheard, Costs(1000.0, 100.0), lambda times: True) is None and not looks.found
+    assert (
+        looks.take(unheard, Costs(1000.0, 100.0), lambda times: True) is None and not looks.studies
+    )
 
 
 def test_incidents_that_take_more_than_expected_wait_for_the_years() -> None:

@@ -18,7 +18,9 @@ from sengu.experiments.study.estimators.importance_sampling.adaptation import (
     adapted_proposal,
     first_mixture,
 )
-from sengu.experiments.study.estimators.importance_sampling.control_variates import less_expected
+from sengu.experiments.study.estimators.importance_sampling.control_variates import (
+    subtract_expected,
+)
 from sengu.experiments.study.estimators.importance_sampling.cycles import (
     STREAM_SIZE,
     Cycle,
@@ -107,7 +109,7 @@ def test_what_a_fault_usually_brings_is_not_left_to_weights() -> None:
         sample = WeightedSample(
             [IncidentStream(incidents, 0) for incidents in alike], TOY, [mixture]
         )
-        off.append([sample.mean - truth, less_expected(sample).mean - truth])
+        off.append([sample.mean - truth, subtract_expected(sample).mean - truth])
     as_weighted, less = np.sqrt(np.square(off).mean(axis=0))
     assert less < as_weighted / 10 and less < 2e-3 * truth
 

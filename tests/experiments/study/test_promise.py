@@ -8,7 +8,7 @@ import pytest
 
 import sengu
 from sengu.experiments.cli import main
-from sengu.experiments.commands.run.promises import exit_code_of
+from sengu.experiments.commands.run.promises import slo_exit_code
 from sengu.experiments.study.analysis.promise import Promise, promises
 from sengu.sim.clock import YEAR_S
 
@@ -63,7 +63,7 @@ def test_months_years_and_causes_are_those_of_the_incidents() -> None:
     [
         (0.02, 1000, 0.01, "yes", "a credit once in 59 years (95 % CI 37 to 100 years)"),
         (0.06, 400, 0.001, "no", " has more than 21 min 55 s of downtime, "),
-        (0.12, 50, 0.01, "not sure yet", "years would decide. About 1 month in"),
+        (0.12, 50, 0.01, "not sure yet", "years would settle it. About 1 month in"),
         (3.0, 100, 0.01, "no", "times a year (95 % CI"),
         (0.0, 100, 0.01, "yes", "None of 1,200 months has more than 21 min 55 s of downtime: "
          "expect "
@@ -142,8 +142,8 @@ def test_the_exit_code_tells_yes_no_and_not_yet_apart(
     assert "under cloud-2026: not sure yet whether" in capsys.readouterr().out
     open_answer, worse = promise(0.12, 50), promise(0.9, 50)
     assert (open_answer.answer, worse.answer) == ("not sure yet", "no")
-    assert exit_code_of([open_answer]) == 3
-    assert exit_code_of([open_answer, worse]) == 1
+    assert slo_exit_code([open_answer]) == 3
+    assert slo_exit_code([open_answer, worse]) == 1
     for wrong in ("150%", "0", "100%", "lots"):
         assert main([*few, "--promise", wrong]) == 2
         assert "--promise: expected a share" in capsys.readouterr().err

@@ -10,7 +10,7 @@ from sengu.experiments.api.planning import ADVANCED_OPTIONS, AdvancedOptions, bu
 from sengu.experiments.commands.run.answer import Results
 from sengu.experiments.results.statistics.compound_poisson import rare_mean
 from sengu.experiments.study.execution import run_study
-from sengu.experiments.study.rare_causes import TIMES, rare_causes
+from sengu.experiments.study.rare_causes import MIN_FAULTS_PER_TARGET, rare_causes
 from tests.support.downtime_samples import downtime_samples, holds
 
 SAMPLES = 1_500
@@ -34,7 +34,7 @@ def coverage(years: int) -> float:
 def test_so_many_years_are_enough_for_a_rare_cause() -> None:
     """An interval would be printed that holds in 75 of 100 studies and promises 95."""
     assert coverage(int(EVERY_YEARS)) < 0.8
-    assert coverage(int(TIMES * EVERY_YEARS)) > 0.94
+    assert coverage(int(MIN_FAULTS_PER_TARGET * EVERY_YEARS)) > 0.94
 
 
 def test_a_study_that_may_have_missed_a_cause_says_so() -> None:

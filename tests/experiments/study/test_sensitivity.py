@@ -110,7 +110,7 @@ def test_a_sample_with_a_failed_point_is_left_out_as_a_whole() -> None:
     results[: 4 * 27] = np.nan
     with pytest.raises(ValueError, match="only 3 of 30 samples"):
         analyse("morris", RANGES, points, results, np.zeros(len(points)), 2)
-    with pytest.raises(ValueError, match="came out equal"):
+    with pytest.raises(ValueError, match="gave equal results"):
         analyse("morris", RANGES, points, np.ones(len(points)), np.zeros(len(points)), 2)
 
 

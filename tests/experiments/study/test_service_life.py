@@ -10,7 +10,7 @@ import pytest
 import sengu
 from sengu.experiments.api.planning import ADVANCED_OPTIONS, AdvancedOptions
 from sengu.experiments.results.statistics.clustering import design_effect
-from sengu.experiments.study.spec_json import FORMAT, migrated
+from sengu.experiments.study.spec_json import FORMAT, migrate
 
 # After its first failover the master is on b, with two of the three Sentinels, and stays there.
 ONE_WAY = {
@@ -89,7 +89,7 @@ def test_a_study_with_fresh_starts_grows_with_fresh_starts(tmp_path: Path) -> No
     assert run(years=4, out=tmp_path).tables.runs["service_year"].tolist() == [1] * 4
     document = json.loads((tmp_path / "spec.json").read_text())
     assert document.pop("life_runs") == 1
-    assert migrated(document | {"format": 4}, tmp_path) == document | {
+    assert migrate(document | {"format": 4}, tmp_path) == document | {
         "format": FORMAT,
         "life_runs": 1,
     }

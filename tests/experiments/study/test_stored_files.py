@@ -88,7 +88,7 @@ def test_a_file_of_the_same_name_is_not_written_over(tmp_path: Path) -> None:
     pd.DataFrame({"athlete": ["a"], "km": [42.2]}).to_parquet(table)
     for path in (spec, table):
         before = path.read_bytes()
-        with pytest.raises(StudyRefused, match=f"{path}: is not from sengu"):
+        with pytest.raises(StudyRefused, match=f"{path}: is not a sengu file"):
             finish_study(study(), Execution(), path.parent, force=True)
         assert path.read_bytes() == before
 
@@ -101,7 +101,7 @@ def test_an_edited_spec_loses_no_years(ending: object, whole: Path, tmp_path: Pa
     kept = spec.read_text()
     spec.write_text(kept.replace('"seed": 3', '"seed": 4'))
     arguments = [tmp_path, Execution()] if ending is resume_study else [tmp_path]
-    with pytest.raises(StudyRefused, match=r"is not what the 5 runs there were made from"):
+    with pytest.raises(StudyRefused, match=r"was changed after the 5 saved runs were made"):
         ending(*arguments)  # type: ignore[operator]
     assert sorted((tmp_path / "chunks").iterdir()) == chunks
     spec.write_text(kept)
@@ -177,7 +177,7 @@ def test_a_name_that_is_no_utf_8_is_refused_before_the_simulation(
     assert main(["run", *SHORT, "--out", os.fsdecode(b"caf\xe9")]) == 2
     first, second = capsys.readouterr().err.splitlines()
     assert "is not UTF-8; rename the file" in first
-    assert "is not UTF-8; name another directory" in second
+    assert "is not UTF-8; choose another directory" in second
 
 
 def test_a_table_that_may_not_be_read_is_not_called_damaged(

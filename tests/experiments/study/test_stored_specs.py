@@ -48,5 +48,5 @@ def test_the_same_command_continues_with_the_stored_profile(stored: Path) -> Non
 @pytest.mark.parametrize("setting", [f"{FELT_FROM}=1s", "profile.people.crew=7"])
 def test_a_value_that_the_user_sets_is_never_dropped(stored: Path, setting: str) -> None:
     """A what-if would silently be answered with the years of another profile."""
-    with pytest.raises(sengu.StudyRefused, match="holds another study"):
+    with pytest.raises(sengu.StudyRefused, match="contains another complete study"):
         _run(2, stored, setting)

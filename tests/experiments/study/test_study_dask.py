@@ -10,7 +10,12 @@ import pytest
 
 from sengu.experiments.results.schema import TABLES
 from sengu.experiments.spec.catalogue import load_design, load_profile
-from sengu.experiments.study.dask_cluster import LOCAL, ClusterLost, dask_executor, run_by_the_same
+from sengu.experiments.study.dask_cluster import (
+    LOCAL,
+    ClusterLost,
+    dask_executor,
+    run_if_same_source,
+)
 from sengu.experiments.study.errors import StudyRefused
 from sengu.experiments.study.execution import Execution, run_study
 from sengu.experiments.study.plan import Study, StudyPoint
@@ -60,7 +65,7 @@ def test_a_scheduler_that_does_not_answer_is_told(
 def test_what_is_no_address_is_refused_at_once(address: str) -> None:
     """Dask says so after half a minute, in a traceback."""
     with (
-        pytest.raises(StudyRefused, match=r"write an address as tcp://"),
+        pytest.raises(StudyRefused, match=r"expected an address such as tcp://"),
         dask_executor(address, 1),
     ):
         raise AssertionError
@@ -69,9 +74,9 @@ def test_what_is_no_address_is_refused_at_once(address: str) -> None:
 def test_a_worker_with_another_source_is_refused() -> None:
     """Half of the years would come from another program."""
     call = pickle.dumps((max, (2, 3), {}))
-    assert run_by_the_same(source_digest(), call) == 3
-    with pytest.raises(StudyRefused, match="a worker has another sengu"):
-        run_by_the_same("0" * 16, call)
+    assert run_if_same_source(source_digest(), call) == 3
+    with pytest.raises(StudyRefused, match="a worker has a different sengu"):
+        run_if_same_source("0" * 16, call)
 
 
 def test_a_lost_cluster_ends_a_study_like_a_killed_worker() -> None:

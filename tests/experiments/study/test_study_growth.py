@@ -64,7 +64,7 @@ def test_a_cluster_that_refuses_leaves_a_study_as_it_was(
     before = {path.name: path.read_bytes() for path in tmp_path.iterdir()}
 
     def refused(*_: object) -> None:
-        raise StudyRefused("--dask: a worker has another sengu")
+        raise StudyRefused("--dask: a worker has a different sengu")
 
     if late:
         monkeypatch.setattr(execution, "packed_chunk", refused)
@@ -99,4 +99,4 @@ def test_a_study_that_ran_out_of_time_gets_more(
     main(["resume", str(tmp_path), "--max-time", "1h", "--workers", "1"])
     after = json.loads((tmp_path / "complete.json").read_text("utf-8"))
     assert before["stopping"]["limit"] == "time" and after["stopping"]["limit"] != "time"
-    assert f"{before['runs']} of at most 40 runs are there" in capsys.readouterr().err
+    assert f"{before['runs']} of at most 40 runs already done" in capsys.readouterr().err

@@ -18,10 +18,10 @@ from sengu.experiments.results.statistics.compound_poisson import rare_mean
 from sengu.experiments.results.statistics.interval import Interval
 from sengu.experiments.results.statistics.stopping import (
     GROWTH,
-    LEAST_EVENTS,
+    MIN_EVENTS,
     bound_share,
     look_sizes,
-    reach_share,
+    relative_half_width,
 )
 from sengu.experiments.spec.load import parse_spec
 from sengu.experiments.spec.profile import ProfileSpec
@@ -32,7 +32,7 @@ from sengu.experiments.study.plan import Study, StudyPoint
 from sengu.experiments.study.precision import Precision, Reach
 from sengu.experiments.study.spec_json import as_bytes, document_of, study_from
 from sengu.experiments.study.stopping import Look, Stopping
-from sengu.experiments.study.storage import begin, reopen, stopping_in
+from sengu.experiments.study.storage import begin, read_stopping, reopen
 from sengu.models.assembly.design.design import DesignSpec
 from sengu.sim.clock import NS_PER_S
 from tests.support.lone_design import LONE
@@ -116,12 +116,12 @@ def test_an_estimate_is_within_the_error_if_its_interval_holds() -> None:
 
 def test_what_was_hardly_seen_is_not_precise() -> None:
     """Three equal outages would end a study at its first look."""
-    few = rare_mean(np.array([1.0] * (LEAST_EVENTS - 1) + [0.0] * 100))
-    many = rare_mean(np.array([1.0] * 4 * LEAST_EVENTS + [0.0] * 100))
-    assert reach_share(few) == math.inf
-    assert 0.1 < reach_share(many) < 0.5
-    assert reach_share(rare_mean(np.zeros(1000), largest=1.0)) == math.inf
-    assert reach_share(Interval(5.0, None, 6.0, "", 10, 100)) == math.inf
+    few = rare_mean(np.array([1.0] * (MIN_EVENTS - 1) + [0.0] * 100))
+    many = rare_mean(np.array([1.0] * 4 * MIN_EVENTS + [0.0] * 100))
+    assert relative_half_width(few) == math.inf
+    assert 0.1 < relative_half_width(many) < 0.5
+    assert relative_half_width(rare_mean(np.zeros(1000), largest=1.0)) == math.inf
+    assert relative_half_width(Interval(5.0, None, 6.0, "", 10, 100)) == math.inf
 
 
 def test_the_years_needed_grow_with_the_square() -> None:
@@ -188,7 +188,7 @@ def test_an_interruption_does_not_move_the_end(
 def test_years_that_do_not_suffice_are_told(tmp_path: Path) -> None:
     """A study at its limit would pass for one that knows what it was asked."""
     result = run_study(study(120, metrics=("downtime", "split-brain")), directory=tmp_path)
-    stopping = stopping_in(tmp_path)
+    stopping = read_stopping(tmp_path)
     assert stopping is not None and not stopping.reached
     assert (stopping.limit, [look.years for look in stopping.looks]) == ("years", [100, 120])
     assert [one.metric for one in stopping.looks[0].reaches] == ["downtime", "split-brain"]
@@ -206,7 +206,7 @@ def test_a_look_sees_what_the_summary_prints(tmp_path: Path) -> None:
     assert result.stopping is not None
     [reach] = result.stopping.looks[-1].reaches
     interval = summary.numbers["unserved_minutes_per_year"]
-    assert (reach.share, reach.events) == (reach_share(interval), interval.events)
+    assert (reach.share, reach.events) == (relative_half_width(interval), interval.events)
     assert math.isfinite(reach.share)
     assert precision.STOPPABLE["downtime"] is unserved_minutes
 

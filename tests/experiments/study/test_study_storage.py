@@ -22,7 +22,7 @@ from sengu.experiments.spec.catalogue import load_design, load_profile
 from sengu.experiments.spec.profile import ProfileSpec
 from sengu.experiments.spec.shipped import shipped
 from sengu.experiments.study import execution
-from sengu.experiments.study.chunk_files import ChunkFiles, PackedChunk, runs_in
+from sengu.experiments.study.chunk_files import ChunkFiles, PackedChunk, count_saved_runs
 from sengu.experiments.study.claiming import claim_directory
 from sengu.experiments.study.errors import RunFailed, StudyError, StudyRefused
 from sengu.experiments.study.execution import Execution, resume_study, run_study
@@ -100,7 +100,7 @@ def test_ctrl_c_amid_the_writing_of_a_chunk_waits_for_it(
         run_study(study(), Execution(chunk_runs=1), directory=tmp_path)
     with locked(tmp_path):
         _, found = reopen(tmp_path)
-        assert [chunk.runs for chunk in found.kept()[0]] == [1]
+        assert [chunk.runs for chunk in found.scan()[0]] == [1]
 
 
 def cut(path: Path) -> None:
@@ -161,7 +161,7 @@ def test_a_full_disk_is_one_line_and_loses_nothing(
     with pytest.raises(StudyError, match="cannot be written: no space left on device"):
         run_study(study(), Execution(chunk_runs=1), directory=tmp_path)
     monkeypatch.setattr(ChunkFiles, "add", sound)
-    assert runs_in(tmp_path) == 3
+    assert count_saved_runs(tmp_path) == 3
     resume_study(tmp_path, Execution())
     assert tables_of(tmp_path) == tables_of(whole)
 
@@ -178,7 +178,7 @@ def test_a_disk_full_of_tables_keeps_the_chunks(
         patch.setattr(TableWriter, "add", refuses)
         with pytest.raises(StudyError, match="no space left on device"):
             run_study(study(), directory=tmp_path)
-    assert runs_in(tmp_path) == study().runs
+    assert count_saved_runs(tmp_path) == study().runs
     assert not list(tmp_path.glob("*.parquet")) and not list(tmp_path.glob(".*.tmp"))
     resume_study(tmp_path, Execution())
     assert tables_of(tmp_path) == tables_of(whole)
@@ -208,7 +208,7 @@ def test_the_first_failed_run_can_end_a_study(
 def test_two_processes_never_share_a_study(tmp_path: Path) -> None:
     """Two of them would overwrite each other's chunks and remove them under way."""
     interrupted(tmp_path, 2)
-    with locked(tmp_path), pytest.raises(StudyRefused, match="another sengu is at work there"):
+    with locked(tmp_path), pytest.raises(StudyRefused, match="is in use by another sengu process"):
         resume_study(tmp_path, Execution())
 
 
@@ -216,9 +216,7 @@ def test_an_unfinished_study_is_not_written_over(tmp_path: Path) -> None:
     """The same command, given again, would throw away what the first one had done."""
     interrupted(tmp_path, 3)
     claim_directory(tmp_path, study=study())
-    with pytest.raises(
-        StudyRefused, match=r"another unfinished.*: seed: 3 there, 9 here;.*--force"
-    ):
+    with pytest.raises(StudyRefused, match=r"another unfinished.*: seed: was 3, now 9;.*--force"):
         claim_directory(tmp_path, study=study(seed=9))
     claim_directory(tmp_path, force=True, study=study())
 
@@ -229,7 +227,7 @@ def test_an_unfinished_study_is_not_written_over(tmp_path: Path) -> None:
         ({"seed": "x", "points": 3}, "cannot be read back"),
         (
             {"horizon_s": 5.0},
-            "would not be run as it was begun: horizon_s: 5.0 there, 345600.0 here",
+            "cannot be run as it was stored: horizon_s: was 5.0, now 345600.0",
         ),
     ],
 )

@@ -21,15 +21,15 @@ from sengu.experiments.results.schema import TABLES, ResultsError
 from sengu.experiments.simulation.recording import simulation
 from sengu.experiments.spec.catalogue import load_design, load_profile
 from sengu.experiments.study import spec_json, version
-from sengu.experiments.study.chunk_files import runs_in
+from sengu.experiments.study.chunk_files import count_saved_runs
 from sengu.experiments.study.claiming import claim_directory
 from sengu.experiments.study.errors import StudyRefused
 from sengu.experiments.study.execution import Execution, end_study, resume_study, run_study
 from sengu.experiments.study.plan import Chunk, Study, StudyPoint
-from sengu.experiments.study.result import already_there
-from sengu.experiments.study.spec_json import as_bytes, document_of, migrated, study_from
+from sengu.experiments.study.result import load_if_complete
+from sengu.experiments.study.spec_json import as_bytes, document_of, migrate, study_from
 from sengu.experiments.study.storage import read_document, reopen
-from sengu.experiments.study.version_check import chosen_runs, first_difference
+from sengu.experiments.study.version_check import choose_runs, first_difference
 from sengu.sim.clock import NS_PER_S
 from tests.support.paths import RELEASES, ROOT
 
@@ -72,14 +72,14 @@ def test_an_unfinished_study_can_be_ended(
 ) -> None:
     """Who cannot go on with it would have simulated for nothing."""
     place = copied(INTERRUPTED, tmp_path)
-    (study, _), there = reopen(place), runs_in(place)
+    (study, _), there = reopen(place), count_saved_runs(place)
     assert 0 < there < study.runs
     assert main(["resume", str(place), "--as-is", "--json"]) == 0
     assert len(read_tables(place).runs) == there
     told = json.loads(capsys.readouterr().out)
     # It is a study of 0.1.0, which told the years that were asked for.
     assert told["years"] == study.replications > max(one["runs"] for one in told["summaries"])
-    assert already_there(place, study) is None
+    assert load_if_complete(place, study) is None
 
 
 def contents(place: Path) -> dict[Path, bytes]:
@@ -155,7 +155,7 @@ def test_years_are_not_added_to_those_of_another_version_with_other_results(
     """Half of the years of a study would come from another program."""
     begun_by_another(tmp_path, monkeypatch, 4, pages=1)
     told = (
-        r"4 of 12 runs are there, by sengu 0\.0\.9, and this sengu gives other results: pages of "
+        r"4 of 12 runs were saved by sengu 0\.0\.9, and this version gives different results: pages of "
         r"deck-redis/cloud-2015/0 is \d+ there and \d+ here; `sengu resume .* --as-is` ends"
     )
     with pytest.raises(StudyRefused, match=told):
@@ -171,10 +171,12 @@ def test_a_complete_study_of_another_version_is_there_if_its_results_are_the_sam
     begun_by_another(same, monkeypatch)
     begun_by_another(other, monkeypatch, pages=1)
     claim_directory(same, study=study())
-    assert already_there(same, study()) is not None
-    assert already_there(same, replace(study(), seed=4)) is None
-    with pytest.raises(StudyRefused, match=r"holds this very study, by sengu 0\.0\.9, and this"):
-        already_there(other, study())
+    assert load_if_complete(same, study()) is not None
+    assert load_if_complete(same, replace(study(), seed=4)) is None
+    with pytest.raises(
+        StudyRefused, match=r"already contains this study, saved by sengu 0\.0\.9, and this"
+    ):
+        load_if_complete(other, study())
 
 
 def test_a_new_column_makes_no_other_results(
@@ -195,7 +197,7 @@ def test_how_the_simulator_works_is_no_result(
 ) -> None:
     """A faster version would refuse years that come out the same."""
     begun_by_another(tmp_path, monkeypatch, kernel_events=8)
-    assert already_there(tmp_path, study()) is not None
+    assert load_if_complete(tmp_path, study()) is not None
     longer = finish_study(study(years=7), Execution(), tmp_path)
     assert len(longer.tables.runs) == 2 * 7
 
@@ -206,7 +208,7 @@ def test_refused_years_leave_a_study_as_it_was(
     """Who asks for too much would lose the study that opened a minute before."""
     begun_by_another(tmp_path, monkeypatch, pages=1)
     before = contents(tmp_path)
-    with pytest.raises(StudyRefused, match="this sengu gives other results: pages of"):
+    with pytest.raises(StudyRefused, match="this version gives different results: pages of"):
         finish_study(study(years=9), Execution(), tmp_path)
     assert contents(tmp_path) == before
 
@@ -223,8 +225,10 @@ def test_a_fault_that_strikes_nothing_makes_no_other_study(tmp_path: Path) -> No
         return replace(study(), points=tuple(under))
 
     before = document_of(study())
-    assert spec_json.changes(before, asked("vip-manager", "etcd"), tmp_path) == ""
-    assert "new-redis" in spec_json.changes(before, asked("vip-manager", "redis"), tmp_path)
+    assert spec_json.describe_changes(before, asked("vip-manager", "etcd"), tmp_path) == ""
+    assert "new-redis" in spec_json.describe_changes(
+        before, asked("vip-manager", "redis"), tmp_path
+    )
 
 
 def test_a_text_for_readers_makes_no_other_study(tmp_path: Path) -> None:
@@ -232,17 +236,17 @@ def test_a_text_for_readers_makes_no_other_study(tmp_path: Path) -> None:
     now = {"title": "Another title"}
     points = (replace(one, profile=one.profile.model_copy(update=now)) for one in study().points)
     asked = replace(study(), points=tuple(points))
-    assert spec_json.changes(document_of(study()), asked, tmp_path) == ""
+    assert spec_json.describe_changes(document_of(study()), asked, tmp_path) == ""
 
 
 def test_the_runs_that_are_compared_are_few_and_spread() -> None:
     """To go on would take as long as to begin anew, or a design would not be looked at."""
     there = [Chunk(0, 0, 99), Chunk(1, 0, 99)]
-    assert chosen_runs(there, 45) == [(0, 0), (0, 50), (1, 0), (1, 50)]
-    assert chosen_runs(there, 3) == [(0, 0), (1, 0)]
-    assert len(chosen_runs(there, 100_000)) == 20
-    assert len(chosen_runs(there[:1], 100_000)) == 20
-    assert chosen_runs([Chunk(1, 3, 4)], 100_000) == [(1, 3), (1, 4)]
+    assert choose_runs(there, 45) == [(0, 0), (0, 50), (1, 0), (1, 50)]
+    assert choose_runs(there, 3) == [(0, 0), (1, 0)]
+    assert len(choose_runs(there, 100_000)) == 20
+    assert len(choose_runs(there[:1], 100_000)) == 20
+    assert choose_runs([Chunk(1, 3, 4)], 100_000) == [(1, 3), (1, 4)]
 
 
 def stored(**changed: object) -> dict[str, Any]:
@@ -272,21 +276,21 @@ def test_a_file_of_an_earlier_format_is_migrated(
 
     monkeypatch.setattr(spec_json, "FORMAT", 2)
     monkeypatch.setattr(spec_json, "MIGRATIONS", {1: renamed})
-    assert study_from(migrated(document, tmp_path), tmp_path) == study()
+    assert study_from(migrate(document, tmp_path), tmp_path) == study()
 
 
 def test_format_3_has_no_provenance(tmp_path: Path) -> None:
     """Studies that were stored before designs had a provenance would not open."""
     document = stored(format=3)
     del document["designs"]["deck-redis"]["provenance"]
-    assert study_from(migrated(document, tmp_path), tmp_path) == study()
+    assert study_from(migrate(document, tmp_path), tmp_path) == study()
 
 
 def test_a_later_format_says_which_version_is_needed(tmp_path: Path) -> None:
     """The reader would be told that the study is damaged."""
     document = stored(format=spec_json.FORMAT + 1, version="9.1.0")
     (tmp_path / "spec.json").write_text(json.dumps(document))
-    with pytest.raises(StudyRefused, match=r"is of format 6.* sengu 9\.1\.0 or later reads it"):
+    with pytest.raises(StudyRefused, match=r"has format 6.* sengu 9\.1\.0 or later reads it"):
         read_document(tmp_path)
 
 

@@ -207,5 +207,5 @@ def test_stuck_clients_are_named_with_their_assumption(leaves: str) -> None:
     key = "applications.app.stores.foo.leaves-on-read-only"
     flaps = ["profile.faults.vpn-flap.mtbf=2d", f"{key}={leaves}"]
     printed = words(sengu.run("deck-redis", "cloud-2015", years=1, settings=flaps, **SHORT))
-    assert ("clients stuck on the old master. This rests on" in printed) == (leaves == "no")
+    assert ("clients stuck on the old master. Assumed" in printed) == (leaves == "no")
     assert (f"--set {key}=yes" in printed) == (leaves == "no")

@@ -20,7 +20,7 @@ from typing import Final, NamedTuple
 
 from sengu.experiments.results.checksums import COMPLETE
 from sengu.experiments.results.schema import TABLES
-from sengu.experiments.study.chunk_files import CHUNKS, runs_in
+from sengu.experiments.study.chunk_files import CHUNKS, count_saved_runs
 from sengu.experiments.study.storage import is_unfinished
 from sengu.sim.streams import Streams
 from tests.validation.report import Fact, Report

@@ -46,7 +46,7 @@ from sengu.experiments.study.estimators.importance_sampling.study import (
 from sengu.experiments.study.estimators.importance_sampling.yearly_mean import yearly_mean
 from sengu.experiments.study.incident_looks import IncidentLooks
 from sengu.experiments.study.plan import Study, StudyPoint
-from sengu.experiments.study.precision import Precision, Wanted
+from sengu.experiments.study.precision import PointMetric, Precision
 from sengu.experiments.study.stopping import Costs, Look
 from sengu.experiments.study.workers import map_in_order, process_pool, processors
 from sengu.sim.streams import Stream, Streams

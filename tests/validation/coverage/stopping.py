@@ -20,7 +20,7 @@ from scipy.stats import poisson
 from sengu.experiments.results.statistics.compound_poisson import compound_bounds, unseen_factor
 from sengu.experiments.results.statistics.stopping import (
     FIRST_LOOK,
-    LEAST_EVENTS,
+    MIN_EVENTS,
     bound_share,
     look_sizes,
 )
@@ -149,7 +149,7 @@ def measure(scenario: Scenario, studies: int = STUDIES) -> StoppingResult:
             )
             state.add(piece, scenario, years - before, (*name, str(number)))
         before = years
-        seen = active[state.count[active] >= LEAST_EVENTS]
+        seen = active[state.count[active] >= MIN_EVENTS]
         low, high = state.bounds(seen, years)
         centre = state.total[seen]
         half_width = np.maximum(high - centre, centre - low) / centre

@@ -21,7 +21,7 @@ from sengu.experiments.results.statistics.differences import difference_of_desig
 from sengu.experiments.results.statistics.interval import Interval
 from sengu.experiments.results.statistics.means import mean
 from sengu.experiments.results.statistics.unknown_rates import (
-    Unknown,
+    RateUncertainty,
     difference_with_unknown_rates,
     rate_bounds,
     with_unknown_rates,

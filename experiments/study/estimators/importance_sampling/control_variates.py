@@ -29,7 +29,7 @@ mean; a state may have been observed only once.
 """
 
 
-def less_expected(sample: WeightedSample) -> WeightedSample:
+def subtract_expected(sample: WeightedSample) -> WeightedSample:
     """Return the sample with the control variate subtracted."""
     expected = _expected(sample, sample.values)
     shift = expected.with_duration - sample.start_weights / sample.weights * expected.by_start

@@ -21,7 +21,9 @@ from sengu.experiments.simulation.recording.rest_state import read_rest_state
 from sengu.experiments.simulation.recording.rows import Point, run_row
 from sengu.experiments.simulation.world.world import World
 from sengu.experiments.spec.profile import ProfileSpec
-from sengu.experiments.study.estimators.importance_sampling.failure_biasing import fault_laws
+from sengu.experiments.study.estimators.importance_sampling.failure_biasing import (
+    fault_distributions,
+)
 from sengu.experiments.study.estimators.importance_sampling.martingale_control import (
     AwaitedDurations,
 )
@@ -136,7 +138,7 @@ def simulate_stream(order: StreamOrder) -> list[Cycle]:
     return incidents
 
 
-def even_points(seed: int, number: int) -> list[list[float]]:
+def stratified_points(seed: int, number: int) -> list[list[float]]:
     """Return the uniform numbers for the starts of a stream, one list per incident.
 
     Across 32 streams, the nth incidents get randomly shifted and permuted Sobol points (randomised
@@ -193,7 +195,7 @@ class _Stream:
         self.kernel = self.world.kernel
         self.awaited = AwaitedDurations(self.recorder)
         self.random = self.kernel.stream("incident-mode")
-        self.laws = fault_laws(self.world)
+        self.laws = fault_distributions(self.world)
         self.shares = self.laws.rates_per_s / self.laws.rate_per_s
 
     def incidents(self) -> Iterator[Cycle]:
@@ -201,7 +203,7 @@ class _Stream:
         self._run_to_rest(self._draw_gap_ns(), self._draw_source())
         state = repr(read_rest_state(self.world))
         total, awaited = self._totals()
-        for point in even_points(self.order.seed, self.order.number):
+        for point in stratified_points(self.order.seed, self.order.number):
             planned = self.order.proposal.in_state(state).sample(point)
             self.kernel.run_until(self.kernel.now + self._draw_gap_ns())
             start_ns, events = self.kernel.now, self.kernel.events

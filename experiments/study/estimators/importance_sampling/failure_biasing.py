@@ -16,7 +16,7 @@ import numpy as np
 from sengu.experiments.simulation.world.world import World
 from sengu.experiments.study.estimators.importance_sampling.proposal import (
     DURATION_STRATA,
-    FaultLaws,
+    FaultDistributions,
     Floats,
     Ints,
     Proposal,
@@ -42,7 +42,7 @@ class BaseProposals(NamedTuple):
     kinds: Ints
 
     @classmethod
-    def of(cls, laws: FaultLaws, kinds: Ints, partners: Floats) -> BaseProposals:
+    def of(cls, laws: FaultDistributions, kinds: Ints, partners: Floats) -> BaseProposals:
         """Build the proposals for fault sources with these distributions.
 
         ``partners`` has the probabilities of the second fault given the first, shape (n, n).
@@ -77,15 +77,15 @@ def base_proposals(world: World) -> BaseProposals:
     """Return the natural and the biased distribution of a world."""
     causes = [source.cause for source in world.sources]
     return BaseProposals.of(
-        fault_laws(world), np.unique(causes, return_inverse=True)[1], same_store(world)
+        fault_distributions(world), np.unique(causes, return_inverse=True)[1], same_store(world)
     )
 
 
-def fault_laws(world: World) -> FaultLaws:
+def fault_distributions(world: World) -> FaultDistributions:
     """Return the rates of a world's fault sources, and the distributions of their durations."""
     rates_per_s = np.array([1.0 / source.every.mean_s for source in world.sources])
     lengths = (source.drawn_length for source in world.sources)
-    return FaultLaws(rates_per_s, [length and length[0] for length in lengths])
+    return FaultDistributions(rates_per_s, [length and length[0] for length in lengths])
 
 
 def same_store(world: World) -> Floats:

@@ -77,7 +77,7 @@ class Starts(NamedTuple):
         return Starts._make(column[indices] for column in self)
 
 
-class FaultLaws(NamedTuple):
+class FaultDistributions(NamedTuple):
     """Each fault source's natural rate, shape (n,), and duration distribution, if any."""
 
     rates_per_s: Floats
@@ -108,7 +108,7 @@ class Proposal(NamedTuple):
     p_forced: Floats
     second_fault: Floats
     after_repair_s: Floats
-    laws: FaultLaws
+    laws: FaultDistributions
 
     def density(self, starts: Starts) -> Floats:
         """Return the density of each start, shape (starts,).

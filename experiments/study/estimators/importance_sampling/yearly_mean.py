@@ -19,7 +19,9 @@ import numpy as np
 
 from sengu.experiments.results.statistics.compound_poisson import compound_bounds, unseen_factor
 from sengu.experiments.results.statistics.interval import THIN_EVENTS, Interval
-from sengu.experiments.study.estimators.importance_sampling.control_variates import less_expected
+from sengu.experiments.study.estimators.importance_sampling.control_variates import (
+    subtract_expected,
+)
 from sengu.experiments.study.estimators.importance_sampling.proposal import NO_FAULT, Floats, Ints
 from sengu.experiments.study.estimators.importance_sampling.weighted_sample import (
     WeightedSample,
@@ -113,7 +115,7 @@ def least_varying(sample: WeightedSample) -> tuple[WeightedSample, float]:
     The adjusted sample subtracts both control variates. The choice depends on the data, as it does
     for whole years (``experiments/results/statistics/control_variates.py``).
     """
-    moves, adjusted = _jackknife(sample), less_expected(sample.less(sample.awaited))
+    moves, adjusted = _jackknife(sample), subtract_expected(sample.less(sample.awaited))
     error, other = (
         float(np.linalg.norm(moves @ candidate.values)) for candidate in (sample, adjusted)
     )

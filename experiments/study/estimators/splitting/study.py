@@ -38,7 +38,7 @@ HARMS: Final[dict[str, Harm]] = {"unserved_s": "down", "split_brain_s": "split-b
 SPLITS: Final = (1, 8, 8)
 """Chosen: single faults are frequent, so that only two and three at once are worth splitting."""
 
-MOST_BRANCHES: Final = 100_000
+MAX_BRANCHES: Final = 100_000
 """Chosen: the limit on the product of the splitting factors; more is probably a typo."""
 
 _ROUNDING_SHARE: Final = 1e-9
@@ -116,10 +116,10 @@ def run_splitting_study(
 
 def check_splits(splits: Sequence[int]) -> None:
     """Raise ValueError unless the factors are positive and their product is within the limit."""
-    if not splits or min(splits) < 1 or math.prod(splits) > MOST_BRANCHES:
+    if not splits or min(splits) < 1 or math.prod(splits) > MAX_BRANCHES:
         raise ValueError(
             "splits: expected whole numbers from 1 up, for example 1,8,8, with a product of at "
-            f"most {MOST_BRANCHES:,}"
+            f"most {MAX_BRANCHES:,}"
         )
 
 

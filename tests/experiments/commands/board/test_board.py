@@ -21,7 +21,7 @@ from sengu.experiments.commands.board.routes import ROUTES
 from sengu.experiments.commands.board.server import LOOPBACK, Server, open_board
 from sengu.experiments.commands.board.simulator import OutdatedError, Simulator
 from sengu.experiments.commands.board.state import BoardState
-from sengu.experiments.study.workers import InThisProcess
+from sengu.experiments.study.workers import InlineExecutor
 from sengu.sim.process_lock import PROCESS_LOCK
 from tests.support.chromium import CHROMIUM, Tab
 
@@ -52,7 +52,7 @@ applications: {web: {instances: [a, b], stores: [shop]}}
 
 def in_process() -> Simulator:
     """Return a simulator that runs one trial of each fault in this process, to start quickly."""
-    return Simulator(1, lambda *count, **options: InThisProcess())
+    return Simulator(1, lambda *count, **options: InlineExecutor())
 
 
 def board_of(text: str, file: Path = Path("unused.yaml"), **options: Any) -> BoardState:
@@ -180,7 +180,7 @@ def test_work_that_fails_because_it_was_stopped_is_no_error() -> None:
             stopped.close()
             raise RuntimeError("wraps WorkStopped")
 
-    pool = InThisProcess()
+    pool = InlineExecutor()
     pool.submit = lambda work: StoppedFuture()  # type: ignore[method-assign, assignment]
     stopped = Simulator(1, lambda *count, **options: pool)
     with PROCESS_LOCK, pytest.raises(OutdatedError):

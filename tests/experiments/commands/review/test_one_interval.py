@@ -13,7 +13,7 @@ import pytest
 import sengu
 from sengu.experiments.results.formatting import format_minutes
 from sengu.experiments.results.wording import formatter_of
-from sengu.experiments.study.analysis.one_at_a_time import AS_IT_IS, kept
+from sengu.experiments.study.analysis.one_at_a_time import BASELINE, load_effects
 from tests.support.paths import RELEASES
 
 DOWNTIME: Final = "unserved_minutes_per_year"
@@ -144,9 +144,9 @@ def test_a_sensitivity_has_the_intervals_of_a_comparison(tmp_path: Path) -> None
         for other in others
     }
     compared = 0
-    for effect in kept(place):
+    for effect in load_effects(place):
         for end in (effect.low, effect.high):
-            difference = differences.get(frozenset((AS_IT_IS, f"{effect.parameter}={end.value}")))
+            difference = differences.get(frozenset((BASELINE, f"{effect.parameter}={end.value}")))
             if difference is not None:
                 compared += 1
                 assert {abs(end.more.low or 0), abs(end.more.high or 0)} == {

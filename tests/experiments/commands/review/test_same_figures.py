@@ -16,7 +16,7 @@ from sengu.experiments.commands.review import appendix
 from sengu.experiments.fmea import remedies
 from sengu.experiments.fmea.annual.table import HEADLINE, format_estimate, recommend_by_year
 from sengu.experiments.results.formatting import format_seconds
-from sengu.experiments.study.workers import InThisProcess
+from sengu.experiments.study.workers import InlineExecutor
 from sengu.sim.process_lock import PROCESS_LOCK
 
 pytestmark = pytest.mark.usefixtures("few_trials")
@@ -60,7 +60,7 @@ def test_every_surface_prints_the_same_year(
     availability = re.findall(r"availability <b>([\d.]+) %", page)
     assert 1 - float(*availability) / 100 == pytest.approx(1 - year.availability, rel=0.06)
 
-    simulator = Simulator(1, lambda *count, **options: InThisProcess())
+    simulator = Simulator(1, lambda *count, **options: InlineExecutor())
     board = BoardState("shop", DESIGN, design, profile, simulator=simulator)
     messages: list[Any] = []
     with PROCESS_LOCK:
