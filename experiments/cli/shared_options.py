@@ -36,7 +36,11 @@ SHARED: Final = {
     "versions": Versions,
     "clients": Clients,
     "years": _build_option(
-        "--years N", int, "Years to simulate for each design.", min=1, max=_MAX_YEARS
+        "--years N",
+        int,
+        "Runs to simulate for each design; a run is one year unless --horizon is set.",
+        min=1,
+        max=_MAX_YEARS,
     ),
     "horizon": _build_option(
         "--horizon TIME",

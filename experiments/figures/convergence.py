@@ -188,7 +188,7 @@ def _draw_line(ax: Axes, name: str, rows: pd.DataFrame, number: int, *, band: bo
     bounds = (float(bound) if np.isfinite(bound) else None for bound in (low[-1], high[-1]))
     mean = Interval(float(estimate[-1]), next(bounds), next(bounds), "", int(years[-1]), None,
                     bool(last["thin"]), needed=int(last["needed"]) or None)  # fmt: skip
-    text = "\n".join(mean.text_parts(_formatter(last["metric"]), brief=True))
+    text = "\n".join(mean.text_parts(_formatter(last["metric"]), brief=True)).rstrip()
     return End(f"{wrap_name(name, ax, 24)}\n{text}", mean.estimate, colour)
 
 

@@ -51,6 +51,8 @@ def stacked_cell(
     if value is None:
         return "-"
     estimate, bounds = value.text_parts(number, mark, brief=True)
+    if not bounds:
+        return "\n".join(wrap(estimate, width))
     lines = [""]
     for part in re.split(r"(?<=rough,) | (?=to |needed|in \d)|(?<= to) |(?<=most) ", f"({bounds})"):
         if lines[-1] and len(f"{lines[-1]} {part}") > width:

@@ -41,7 +41,7 @@ class DesignSummary:
             brain. Also `p_long_split_brain`, `availability` (share of the requests), `nines`,
             `failovers_true_per_year` (`_false_`, `_missed_`, `_needless_`),
             `split_brain_s_per_year`, `p_split_brain` (of any in a period), `writes_lost_per_year`,
-            and `..._per_year` of every column of `COUNTS_OF_WORK` and `SECONDS_IN_A_STATE`. Empty
+            and `..._per_year` of every column of `WORK_COUNTS` and `STATE_DURATIONS`. Empty
             if no run finished.
         downtime_minutes_by_cause: mean minutes a year of class down by cause, the greatest first.
         seconds_by_class: mean seconds a year, by class, from good to split-brain.

@@ -137,7 +137,7 @@ def yearly_cost(year: YearlyTotal, hosts: int, prices: Prices) -> str:
     if prices.minute:
         cost = year.interval_of("down_s").scaled(prices.minute / 60)
         estimate, interval = cost.text_parts(prices.format_cell)
-        parts.insert(0, f"{estimate} for downtime ({interval})")
+        parts.insert(0, f"{estimate} for downtime" + f" ({interval})" * bool(interval))
     return f"Cost a year: {join_words(parts)}." if parts else ""
 
 

@@ -381,13 +381,11 @@ class Results(Answer):
         return f"<results of {names}: {runs} runs{failed}>"
 
     @property
-    def _stores(self) -> list[str]:
-        """The data stores of all designs."""
-        return [
-            *dict.fromkeys(
-                name for point in read_points(self._stored) for name in point.design.stores
-            )
-        ]
+    def _stores(self) -> list[str] | None:
+        """The data stores of all designs, or None if this version cannot read the designs."""
+        points = read_points(self._stored)
+        names = dict.fromkeys(name for point in points for name in point.design.stores)
+        return [*names] if points else None
 
     def parts(self) -> Iterable[Table | str]:
         """Return the main metrics; `summary` has the rest."""

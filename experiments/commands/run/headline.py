@@ -32,12 +32,15 @@ _RARE_FAULTS: Final = "`sengu faults --profile` estimates the mean without waiti
 
 
 def headline(
-    summaries: Sequence[DesignSummary], rates: Sequence[str] = (), stores: Sequence[str] = ()
+    summaries: Sequence[DesignSummary],
+    rates: Sequence[str] = (),
+    stores: Sequence[str] | None = None,
 ) -> Iterator[Table | str]:
     """Yield any warning about too few years, a table for each profile, and the legend.
 
     ``rates`` are sentences about the assumed failure rates. ``stores`` are the data stores of the
-    designs; their harm is reported separately, except in studies from earlier versions.
+    designs, or None if unknown. Their harm is reported separately, except in studies from earlier
+    versions. Designs without a data store get no rows for split brain or lost writes.
     """
     if warnings := dict.fromkeys(f"{summary.too_few}." for summary in summaries if summary.too_few):
         yield from format_paragraph([*warnings, _RARE_FAULTS])
@@ -57,7 +60,7 @@ def headline(
 
 
 def _profile_table(
-    profile: str, summaries: Sequence[DesignSummary], stores: Sequence[str]
+    profile: str, summaries: Sequence[DesignSummary], stores: Sequence[str] | None
 ) -> Table:
     from rich import box
     from rich.table import Table
@@ -80,20 +83,34 @@ def _profile_table(
     )
     if any(ranges := [_rate_range(summary) for summary in summaries]):
         table.add_row("  with uncertain rates", *(text or "-" for text in ranges))
-    table.add_row(
-        "  most of it from", *(_worst_cause(summary, format_cell) for summary in summaries)
-    )
+    if _has_several_causes(summaries):
+        causes = (_worst_cause(summary, format_cell) for summary in summaries)
+        table.add_row("  most of it from", *causes)
+    if stores is not None and not stores:
+        return table
+    together = f"\n  {join_words(stores)} together" if stores and len(stores) > 1 else ""
     for metric, label in ROWS.items():
         name, cell = metric.number, partial(format_cell, number=metric.format)
         # Name the stores, or readers will assume that the row is about the most important one.
         per_store = [*by_store(summaries, name)]
-        suffix = f"\n  {join_words(stores)} together" if len(stores) > 1 and not per_store else ""
+        suffix = "" if per_store else together
         table.add_row(label + suffix, *(cell(summary.estimate(name)) for summary in summaries))
         for store, values in per_store:
             table.add_row(f"  of {store}", *map(cell, values))
         if name == SPLIT_BRAIN.number:
             table.add_row(*risk_row(summaries))
     return table
+
+
+def _has_several_causes(summaries: Iterable[DesignSummary]) -> bool:
+    """Return whether more than one cause contributes to the downtime of these designs."""
+    causes = {
+        cause
+        for summary in summaries
+        for cause, mean in summary.unserved_minutes_by_cause.items()
+        if mean.estimate
+    }
+    return len(causes) > 1
 
 
 def _rate_range(summary: DesignSummary) -> str:

@@ -67,7 +67,7 @@ def format_estimate(year: YearlyTotal, harm: str, separator: str = " ") -> str:
     if not interval.estimate:
         return "none seen"
     mean, bounds = interval.text_parts(number, brief=True)
-    return mean if bounds == mean else f"{mean}{separator}({bounds})"
+    return f"{mean}{separator}({bounds})" if bounds else mean
 
 
 def format_rate_range(year: YearlyTotal, harm: str) -> str:

@@ -107,7 +107,7 @@ class Interval:
         """Format the estimate and its interval: ``0.2 s (95 % CI 0.2 to 0.4 s)``.
 
         A mean of few events reads ``7.5 min (rough, 95 % CI 20 s to 2 h)``, and a sample of zeros
-        ``none seen (at most 3 min)``.
+        ``none seen (at most 3 min)``. The interval is omitted if both bounds round to the estimate.
 
         Args:
             number: formats each number, such as `formatting.format_minutes`.
@@ -115,18 +115,20 @@ class Interval:
             brief: omit "95 % CI", for a table whose caption explains the intervals.
         """
         estimate, uncertainty = self.text_parts(number, unit, brief=brief)
-        return f"{estimate} ({uncertainty})"
+        return f"{estimate} ({uncertainty})" if uncertainty else estimate
 
     def text_parts(
         self, number: Formatter = short_number, unit: str = "", *, brief: bool = False
     ) -> tuple[str, str]:
-        """Return the estimate and the uncertainty of `text` as separate strings."""
+        """Return the estimate and the uncertainty of `text`; the latter may be empty."""
         if self.needed is not None:
             return f"too few {self.period}s", f"about {self.needed:,} needed"
         if self.p_any_high is not None:
             return "none seen", self.never_seen(lambda bound: number(bound) + unit)
         if self.thin and self.is_too_wide:
             return number(self.estimate) + unit, "rough"
+        if not self.thin and self.ci(number, brief=True) == number(self.estimate):
+            return number(self.estimate) + unit, ""
         return number(self.estimate) + unit, "rough, " * self.thin + self.ci(number, brief=brief)
 
     def ci(self, number: Formatter = short_number, *, brief: bool = False) -> str:

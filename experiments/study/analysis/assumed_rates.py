@@ -14,6 +14,8 @@ from typing import TYPE_CHECKING, Final, NamedTuple
 
 from sengu.experiments.results.formatting import format_seconds
 from sengu.experiments.simulation.world.faults import targets_of
+from sengu.experiments.spec.catalogue import load_profile
+from sengu.experiments.spec.shipped import shipped
 from sengu.experiments.study.errors import StudyRefused
 from sengu.experiments.study.spec_json import study_from
 from sengu.experiments.study.storage import read_document
@@ -140,7 +142,7 @@ def describe_rates(
     elif links:
         yield f"Under {name}: {links[0].lower()}{links[1:]}"
     if main_cause := next(
-        filter(None, (_describe_main_cause(cause, profile) for cause in causes)), ""
+        filter(None, (_describe_main_cause(cause, name, profile) for cause in causes)), ""
     ):
         yield main_cause
 
@@ -177,8 +179,8 @@ def describe_study_rates(stored: StudyResult) -> list[str]:
 
 def profile_site_kind(name: str, profile: ProfileSpec) -> Sites | None:
     """Return the kind of sites that a profile is for, by its name or that of its base."""
-    shipped = {sites.profile: sites for sites in KINDS.values()}
-    return shipped.get(name) or shipped.get(profile.extends or "")
+    by_profile = {sites.profile: sites for sites in KINDS.values()}
+    return by_profile.get(name) or by_profile.get(profile.extends or "")
 
 
 def describe_assumed_sites(design: DesignSpec, name: str, profile: ProfileSpec) -> str:
@@ -214,11 +216,12 @@ def _describe_sites(guess: SiteKindGuess, name: str, profile: ProfileSpec) -> st
 def _describe_links(design: DesignSpec, profile: ProfileSpec) -> str:
     """Describe how often a link between sites fails, or return "" if there is only one site."""
     pairs = [f"{first}-{second}" for first, second in combinations(design.sites, 2)]
-    rates_per_s = dict.fromkeys(pairs, 0.0)
+    rates_per_s, causes = dict.fromkeys(pairs, 0.0), Counter[str]()
     for fault in profile.faults.values():
         if fault.fault == "cut" and fault.every is not None:
             for pair in rates_per_s.keys() & {*targets_of(fault, design)}:
                 rates_per_s[pair] += 1 / fault.every.mean_s
+                causes[pair] += 1
     if not pairs:
         return ""
     worst = max(pairs, key=lambda pair: rates_per_s[pair])
@@ -227,21 +230,34 @@ def _describe_links(design: DesignSpec, profile: ProfileSpec) -> str:
     subject = (
         "The link between two sites" if len({*rates_per_s.values()}) == 1 else f"The link {worst}"
     )
-    return f"{subject} fails {format_frequency(1 / rates_per_s[worst])}."
+    # Without this, the total would seem to contradict the rate of the main cause.
+    together = f", from {causes[worst]} causes together" if causes[worst] > 1 else ""
+    return f"{subject} fails {format_frequency(1 / rates_per_s[worst])}{together}."
 
 
-def _describe_main_cause(cause: str, profile: ProfileSpec) -> str:
-    """Describe a cause's rate and how to override it; return "" if it has no rate of its own."""
+def _describe_main_cause(cause: str, name: str, profile: ProfileSpec) -> str:
+    """Describe a cause's rate, and how to replace it if it is assumed; "" if it has no rate."""
     fault = profile.faults.get(cause)
     if fault is None or fault.every is None:
         return ""
     mean_s = fault.every.mean_s
     other = next((text for text, least_s in _EXAMPLE_MTBFS.items() if mean_s > least_s), "1h")
     rate = f"MTBF {format_seconds(mean_s)} for {_describe_targets(fault)}"
+    if not _is_shipped_rate(cause, name, profile):
+        return f"Main cause: {cause} ({rate})."
     return (
         f"Main cause: {cause} (assumed {rate}).\n"
         f"To use your own rate: --set profile.{mtbf_path(cause, fault)}={other}"
     )
+
+
+def _is_shipped_rate(cause: str, name: str, profile: ProfileSpec) -> bool:
+    """Return whether a cause has the rate of a shipped profile, and not one that the user chose."""
+    base = name if name in shipped("profile") else profile.extends
+    if base is None or base not in shipped("profile"):
+        return False
+    faults = load_profile(base)[1].faults
+    return cause in faults and faults[cause].every == profile.faults[cause].every
 
 
 def mtbf_path(cause: str, fault: FaultSpec) -> str:

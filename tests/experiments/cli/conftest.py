@@ -58,7 +58,7 @@ def ctrl_c_after() -> Callable[[int], AbstractContextManager[None]]:
     @contextmanager
     def interrupt_after(chunks: int) -> Iterator[None]:
         remaining = [None] * chunks
-        original = execution.packed_chunk
+        original = execution.run_and_pack
 
         def pack_or_interrupt(orders: tuple[RunOrder, ...]) -> PackedChunk:
             if not remaining:
@@ -67,7 +67,7 @@ def ctrl_c_after() -> Callable[[int], AbstractContextManager[None]]:
             return original(orders)
 
         with pytest.MonkeyPatch.context() as patch:
-            patch.setattr(execution, "packed_chunk", pack_or_interrupt)
+            patch.setattr(execution, "run_and_pack", pack_or_interrupt)
             yield
 
     return interrupt_after

@@ -61,5 +61,5 @@ def test_what_has_no_difference_or_no_mean() -> None:
     assert difference([0.0] * 20).p_any_high is not None
     assert difference([3.0]).low is None
     for wrong in ([], [math.nan, 1.0], [math.inf, 1.0]):
-        with pytest.raises(ValueError, match=r"need at least one value|says nothing"):
+        with pytest.raises(ValueError, match=r"need at least one value|must not be NaN"):
             difference(wrong)

@@ -36,5 +36,6 @@ def test_an_interval_is_written_in_one_way() -> None:
     )
     assert formatting.format_range(95, 155, format_minutes) == "1 h 35 min to 2 h 35 min"
     assert replace(mean, high=None).text(format_minutes, brief=True) == "0.2 s (at least 0.2 s)"
+    assert Interval(24.2, 24.1, 24.3, "", 100, 50).text(format_seconds) == "24 s"
     assert replace(mean, needed=80).text() == "too few years (about 80 needed)"
     assert replace(mean, p_any_high=0.03).text() == "none seen (at most 1 year in 33)"

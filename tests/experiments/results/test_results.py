@@ -15,6 +15,7 @@ import pytest
 from pyarrow import compute as pc
 from rich.console import Console
 
+from sengu.experiments.api.display import render_text
 from sengu.experiments.commands.run.headline import headline
 from sengu.experiments.results.estimates import unserved_minutes
 from sengu.experiments.results.outages import Outages
@@ -377,7 +378,19 @@ def test_a_cause_is_not_certain_where_its_minutes_are_unknown(thin: bool) -> Non
     """'Most of it from power' would stand above 'too few years'."""
     weak = summarise(study())[0]
     power = replace(weak.unserved_minutes_by_cause["power"], needed=155 if thin else None)
+    causes = weak.unserved_minutes_by_cause | {"power": power}
     out = io.StringIO()
-    for part in headline([replace(weak, unserved_minutes_by_cause={"power": power})]):
+    for part in headline([replace(weak, unserved_minutes_by_cause=causes)]):
         Console(file=out, width=100).print(part)
     assert ("perhaps" in out.getvalue()) == ("too few years" in out.getvalue()) == thin
+
+
+def test_the_headline_omits_rows_that_cannot_inform() -> None:
+    """The only cause would repeat the downtime, and a stateless design would list split brain."""
+    weak = summarise(study())[0]
+    full = render_text([*headline([weak], stores=["db"])])
+    assert "most of it from" in full and "split brain" in full and "writes lost" in full
+    only_power = {"power": weak.unserved_minutes_by_cause["power"]}
+    short = render_text([*headline([replace(weak, unserved_minutes_by_cause=only_power)], (), [])])
+    assert "downtime" in short
+    assert not any(row in short for row in ("most of it from", "split brain", "writes lost"))

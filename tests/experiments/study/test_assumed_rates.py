@@ -74,3 +74,22 @@ def test_the_rate_that_decides_comes_with_the_command_that_changes_it(name: str)
         assert changed.every is not None
         assert fault.every is not None
         assert changed.every.mean_s <= YEAR_S != fault.every.mean_s
+
+
+def test_a_rate_that_the_user_chose_is_not_called_assumed() -> None:
+    """Users would be advised to replace their own rate with their own rate."""
+    design, (name, shipped) = between("fra ber"), load_profile("two-regions")
+    overridden = load_profile(name, ["faults.path-outage.every.mean=1d"])[1]
+    for profile_name, spec in ((name, overridden), ("mine", shipped)):
+        profile = spec.model_copy(update={"extends": None})
+        *_, sentence = describe_rates(design, profile_name, profile, ["path-outage"])
+        assert sentence.startswith("Main cause: path-outage (MTBF ") and "--set" not in sentence
+    derived = shipped.model_copy(update={"extends": name})
+    *_, sentence = describe_rates(design, "mine", derived, ["path-outage"])
+    assert "To use your own rate" in sentence
+
+
+def test_the_rate_of_a_link_is_marked_as_a_sum_of_causes() -> None:
+    """The total would seem to contradict the MTBF of the main cause in the next line."""
+    (sentence,) = describe_rates(between("fra ber"), *load_profile("two-regions"), [])
+    assert sentence.endswith(" causes together.")

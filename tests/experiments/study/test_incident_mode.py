@@ -292,7 +292,7 @@ def test_where_it_is_not_exact_it_says_why() -> None:
     clean = profile_of("clean-lab")
     crash = clean.faults["host-crash"].model_copy(update={"every": Weibull(0.7, 1e7)})
     worn = clean.model_copy(update={"faults": {**clean.faults, "host-crash": crash}})
-    assert "its distribution (weibull) remembers" in refused("deck-redis", worn)
+    assert "its distribution (weibull) is not memoryless" in refused("deck-redis", worn)
     assert "no fault of the profile" in refused("deck-redis", profile_of("no-faults"))
 
 

@@ -61,13 +61,13 @@ def test_months_years_and_causes_are_those_of_the_incidents() -> None:
 @pytest.mark.parametrize(
     ("often", "years", "at_most", "answer", "said"),
     [
-        (0.02, 1000, 0.01, "yes", "a credit once in 59 years (95 % CI 37 to 100 years)"),
+        (0.02, 1000, 0.01, "yes", "a missed month once in 59 years (95 % CI 37 to 100 years)"),
         (0.06, 400, 0.001, "no", " has more than 21 min 55 s of downtime, "),
         (0.12, 50, 0.01, "not sure yet", "years would settle it. About 1 month in"),
         (3.0, 100, 0.01, "no", "times a year (95 % CI"),
         (0.0, 100, 0.01, "yes", "None of 1,200 months has more than 21 min 55 s of downtime: "
-         "expect "
-         "a month with a credit at most once in 27 years. Over a whole year the SLO is met in all"),
+         "expect a missed month at most once in 27 years. "
+         "As an annual SLO, it is met in all 100 years."),
     ],
 )  # fmt: skip
 def test_the_answer_is_a_rate_and_a_risk(

@@ -14,7 +14,7 @@ from sengu.experiments.simulation.recording.simulation import simulate
 from sengu.experiments.study.estimators.splitting.restart import Splits, Tree, WorldTrajectory, grow
 from sengu.experiments.study.estimators.splitting.study import (
     SplittingOrder,
-    _z,
+    _z_score,
     run_splitting_study,
 )
 from sengu.experiments.study.worker_map import worker_map
@@ -186,6 +186,6 @@ def test_a_mean_of_few_trees_is_not_told() -> None:
 
 def test_a_difference_of_rounding_is_none() -> None:
     """Thirds that do not add up would be a difference of many errors, or a division by 0."""
-    assert _z(np.array([1e-16, 1e-16]), 1e-9) == 0
-    assert _z(np.array([3.0, 3.0]), 1e-9) == np.inf
-    assert _z(np.array([1.0, 3.0]), 1e-9) == pytest.approx(2.0)
+    assert _z_score(np.array([1e-16, 1e-16]), 1e-9) == 0
+    assert _z_score(np.array([3.0, 3.0]), 1e-9) == np.inf
+    assert _z_score(np.array([1.0, 3.0]), 1e-9) == pytest.approx(2.0)

@@ -40,7 +40,7 @@ def stored(tmp_path: Path) -> Path:
 
 def test_the_same_command_continues_with_the_stored_profile(stored: Path) -> None:
     """After an upgrade, the only advice would be to delete the stored years."""
-    with pytest.warns(UserWarning, match="continues with .* it stores.*felt-from"):
+    with pytest.warns(UserWarning, match="continuing with the stored design .*felt-from"):
         continued = _run(2, stored).tables.runs
     assert continued.equals(_run(2, None, f"{FELT_FROM}=null").tables.runs)
 

@@ -50,7 +50,10 @@ def test_a_question_that_was_left_open_goes_on(tmp_path: Path) -> None:
 def test_other_years_or_fewer_are_refused(tmp_path: Path) -> None:
     """Years of two studies would be mixed, or some of them lost."""
     run_study(study(years=4), directory=tmp_path)
-    for other, reason in ((study(years=9, seed=4), "seed: 3 there"), (study(years=2), "years: 4")):
+    for other, reason in (
+        (study(years=9, seed=4), "seed: was 3"),
+        (study(years=2), "years: was 4"),
+    ):
         with pytest.raises(StudyRefused, match=reason):
             grown(other, tmp_path)
 
@@ -67,7 +70,7 @@ def test_a_cluster_that_refuses_leaves_a_study_as_it_was(
         raise StudyRefused("--dask: a worker has a different sengu")
 
     if late:
-        monkeypatch.setattr(execution, "packed_chunk", refused)
+        monkeypatch.setattr(execution, "run_and_pack", refused)
     with pytest.raises(StudyRefused, match="--dask"):
         finish_study(study(years=9), Execution(dask=None if late else "nobody"), tmp_path)
     assert {path.name: path.read_bytes() for path in tmp_path.iterdir()} == before

@@ -73,13 +73,13 @@ def test_finished_runs_are_not_run_again(tmp_path: Path, monkeypatch: pytest.Mon
     """A week of computing would be done a second time."""
     interrupted(tmp_path, 5)
     ordered: list[int] = []
-    sound = execution.packed_chunk
+    sound = execution.run_and_pack
 
     def counted(orders: tuple[simulation.RunOrder, ...]) -> PackedChunk:
         ordered.extend(order.replication for order in orders)
         return sound(orders)
 
-    monkeypatch.setattr(execution, "packed_chunk", counted)
+    monkeypatch.setattr(execution, "run_and_pack", counted)
     told: list[tuple[int, int]] = []
     resume_study(tmp_path, Execution(), begun=lambda kept, damaged: told.append((kept, damaged)))
     assert (told, len(ordered)) == ([(5, 0)], 3)
@@ -137,7 +137,7 @@ def test_chunks_of_another_study_do_not_count(whole: Path, tmp_path: Path) -> No
     begin(other, study(seed=4))
     interrupted(tmp_path / "this", 2)
     name = sorted((tmp_path / "this" / "chunks").iterdir())[0].name
-    foreign = execution.packed_chunk((study(seed=4).order(0, 0),))
+    foreign = execution.run_and_pack((study(seed=4).order(0, 0),))
     ChunkFiles(other, "another").add(Chunk(0, 0, 0), foreign)
     (tmp_path / "this" / "chunks" / name).write_bytes((other / "chunks" / "0-0-0.zip").read_bytes())
     resume_study(tmp_path / "this", Execution())
@@ -249,9 +249,7 @@ def test_a_changed_timer_is_named(tmp_path: Path) -> None:
     document = json.loads(path.read_text())
     del document["designs"]["deck-redis"]["sentinel"]["foo"]["failover-timeout"]
     path.write_text(json.dumps(document))
-    with pytest.raises(
-        StudyRefused, match=r"deck-redis.sentinel.foo.failover-timeout: nothing there"
-    ):
+    with pytest.raises(StudyRefused, match=r"deck-redis.sentinel.foo.failover-timeout: was unset"):
         reopen(tmp_path)
 
 
@@ -290,7 +288,7 @@ def test_every_law_reads_back_exactly(law: Distribution) -> None:
 
 def test_a_law_that_cannot_be_read_back_is_refused() -> None:
     """A law that only one program knows would become another one, or code that is executed."""
-    with pytest.raises(ValueError, match="the law Hastened cannot be read back"):
+    with pytest.raises(ValueError, match="the distribution Hastened cannot be read back"):
         from_json({"people": {"=law": "Hastened", "text": "x"}}, ProfileSpec)
 
 

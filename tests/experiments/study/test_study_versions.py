@@ -155,8 +155,8 @@ def test_years_are_not_added_to_those_of_another_version_with_other_results(
     """Half of the years of a study would come from another program."""
     begun_by_another(tmp_path, monkeypatch, 4, pages=1)
     told = (
-        r"4 of 12 runs were saved by sengu 0\.0\.9, and this version gives different results: pages of "
-        r"deck-redis/cloud-2015/0 is \d+ there and \d+ here; `sengu resume .* --as-is` ends"
+        r"4 of 12 runs were saved by sengu 0\.0\.9, and this version gives different results: "
+        r"pages of deck-redis/cloud-2015/0 was \d+, now \d+; `sengu resume .* --as-is` finishes"
     )
     with pytest.raises(StudyRefused, match=told):
         resume_study(tmp_path, Execution())

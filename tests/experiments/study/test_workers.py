@@ -138,7 +138,7 @@ def test_many_short_works_are_shared_with_a_new_process(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     """This process waits for the new one instead of working, or one of them does a work again."""
-    monkeypatch.setattr(worker_map, "_worth_help", lambda spent_s, done, left: done == 0)
+    monkeypatch.setattr(worker_map, "_should_use_pool", lambda spent_s, done, left: done == 0)
     with worker_map.worker_map(2, short=True) as map_over:
         done = list(map_over(partial(in_company, tmp_path), range(20)))
     assert sorted(done) == list(range(20))
