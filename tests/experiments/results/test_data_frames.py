@@ -1,4 +1,4 @@
-"""The tables as an analyst has them: plain numbers, varied values, months, chances."""
+"""The tables as data frames: plain types, swept parameters, months and probabilities."""
 
 from __future__ import annotations
 
@@ -22,19 +22,19 @@ from tests.support.paths import RELEASES
 STUDIES: Final = RELEASES / "0.1.0-1/studies"
 
 
-def opened(name: str, place: Path) -> sengu.Results:
-    shutil.copytree(STUDIES / name / "results", place / name)
-    return sengu.open_study(place / name)
+def open_copy(name: str, directory: Path) -> sengu.Results:
+    shutil.copytree(STUDIES / name / "results", directory / name)
+    return sengu.open_study(directory / name)
 
 
 @pytest.fixture(scope="module")
 def results(tmp_path_factory: pytest.TempPathFactory) -> sengu.Results:
     """Six years of two designs."""
-    return opened("run-two-designs", tmp_path_factory.mktemp("frames"))
+    return open_copy("run-two-designs", tmp_path_factory.mktemp("frames"))
 
 
-def test_numpy_and_scipy_take_the_tables_as_they_are(results: sengu.Results) -> None:
-    """An analysis would begin with a TypeError of numpy: its columns were objects."""
+def test_numpy_and_scipy_accept_the_tables(results: sengu.Results) -> None:
+    """NumPy would raise TypeError on columns of nullable types."""
     for table in results.tables:
         kinds = {str(kind) for kind in table.dtypes}
         assert kinds <= {"int64", "float64", "str"}
@@ -46,18 +46,23 @@ def test_numpy_and_scipy_take_the_tables_as_they_are(results: sengu.Results) -> 
     assert stats.linregress(values["split_brain_s"], values["downtime_s"]).rvalue <= 1
 
 
-def test_a_failed_run_is_no_zero() -> None:
-    """Means would count a run that ended in a traceback as one without downtime."""
+def test_a_failed_run_is_nan_not_zero() -> None:
+    """Means would count a failed run as one without downtime."""
     table = pd.DataFrame({"pages": pd.array([1, None], dtype="Int64"), "n": [1, 2]})
-    found = with_numpy_types(table)
-    assert found["pages"].dtype == "float64" and found["pages"].isna().tolist() == [False, True]
+    converted = with_numpy_types(table)
+    assert converted["pages"].dtype == "float64" and converted["pages"].isna().tolist() == [
+        False,
+        True,
+    ]
 
 
-def test_the_values_of_a_sweep_have_columns(tmp_path: Path) -> None:
-    """A heat map or a regression of one's own would begin with a regular expression."""
-    swept = opened("sweep-two-values", tmp_path)
+def test_swept_parameters_have_columns(tmp_path: Path) -> None:
+    """Users would have to parse the parameters out of the design names."""
+    swept = open_copy("sweep-two-values", tmp_path)
     runs = swept.tables.runs
-    names = [name for name in runs.columns if name not in {one.name for one in TABLES["runs"]}]
+    names = [
+        name for name in runs.columns if name not in {column.name for column in TABLES["runs"]}
+    ]
     assert len(names) == 2
     assert all(runs[name].dtype in ("int64", "float64") for name in names)
     pivoted = runs.pivot_table(index=names[0], columns=names[1], values="downtime_s")
@@ -65,11 +70,11 @@ def test_the_values_of_a_sweep_have_columns(tmp_path: Path) -> None:
     assert set(names) <= set(swept.summary().frame.columns)
 
 
-def test_what_is_no_number_stays_text() -> None:
-    """Yes and no, or names of hosts, would end in an error; a time would be 5000000000."""
+def test_non_numeric_parameters_stay_text() -> None:
+    """Booleans and host names would raise an error, or durations would be in nanoseconds."""
     designs = ["wait=5s, reset=yes", "wait=1min, reset=no"]
-    found = with_varied(pd.DataFrame({"design": designs}), designs)
-    assert found["wait"].tolist() == [5.0, 60.0] and found["reset"].tolist() == ["yes", "no"]
+    table = with_varied(pd.DataFrame({"design": designs}), designs)
+    assert table["wait"].tolist() == [5.0, 60.0] and table["reset"].tolist() == ["yes", "no"]
     own = pd.DataFrame({"design": ["deck-redis", "wait=5s"]})
     assert with_varied(own, list(own["design"])).columns.tolist() == ["design"]
 
@@ -82,7 +87,7 @@ def test_months_add_up_to_the_year(results: sengu.Results) -> None:
     assert set(results.tables.incidents["month"]) <= set(range(1, 13))
 
 
-def test_an_outage_over_a_month_counts_in_each() -> None:
+def test_an_outage_is_divided_among_its_months() -> None:
     """One outage from spring to autumn would be a single bad month."""
     runs = pd.DataFrame({"design": ["d"], "profile": ["p"], "replication": [4], "status": ["ok"]})
     month_s = YEAR_S / 12
@@ -90,9 +95,9 @@ def test_an_outage_over_a_month_counts_in_each() -> None:
     row |= {"start_s": 0.5 * month_s, "end_s": 3.0 * month_s, "writes_lost": 5.0}
     incidents = pd.DataFrame([{**row, "downtime_s": 2.5 * month_s, "split_brain_s": 0.0}])
     incidents["unserved_s"] = 3.0 * month_s
-    found = by_period(runs.assign(horizon_s=YEAR_S), incidents, "month")
-    assert found["downtime_s"][:4].tolist() == pytest.approx([month_s / 2, month_s, month_s, 0.0])
-    assert found[list(HARMS)].sum().tolist() == pytest.approx([2.5 * month_s, 0, 5, 3 * month_s])
+    months = by_period(runs.assign(horizon_s=YEAR_S), incidents, "month")
+    assert months["downtime_s"][:4].tolist() == pytest.approx([month_s / 2, month_s, month_s, 0.0])
+    assert months[list(HARMS)].sum().tolist() == pytest.approx([2.5 * month_s, 0, 5, 3 * month_s])
 
 
 @pytest.mark.parametrize(
@@ -105,11 +110,11 @@ def test_a_run_has_whole_periods(days: float, period: str, number: int) -> None:
 
 
 @pytest.mark.filterwarnings("ignore:The study was stored by an earlier version")
-def test_the_chance_of_a_bad_month_has_an_interval(results: sengu.Results) -> None:
-    """A service level would be promised from a bare share of six years."""
-    found = results.exceeds("30min", per="month")
+def test_the_probability_of_a_bad_month_has_an_interval(results: sengu.Results) -> None:
+    """An SLO would be based on a bare share from six years."""
+    probabilities = results.exceeds("30min", per="month")
     months = results.by("month")
-    for row in found.to_dict("records"):
+    for row in probabilities.to_dict("records"):
         own = months[months["design"] == row["design"]]
         assert row["seen"] == (own["downtime_s"] > 1800).sum()
         assert row["periods"] == len(own) == 72
@@ -122,13 +127,13 @@ def test_the_chance_of_a_bad_month_has_an_interval(results: sengu.Results) -> No
 
 
 @pytest.mark.parametrize("alike", [0.0, 0.15])
-def test_the_interval_holds_the_chance(alike: float) -> None:
-    """Months that one long outage spoils together would make a rare month look well known."""
-    random, truth, held, samples = np.random.default_rng(20261222), 0.1, 0, 600
+def test_the_interval_covers_the_probability(alike: float) -> None:
+    """Correlated months would give too narrow an interval."""
+    random, truth, covered, samples = np.random.default_rng(20261222), 0.1, 0, 600
     for _ in range(samples):
         # A share of the years has a chance of its own, the same on average.
         chance = np.where(random.random(60) < alike, random.choice([0.0, 0.2], 60), truth)
-        found = share_of_periods(random.binomial(12, chance), 12)
-        assert found.low is not None and found.high is not None
-        held += found.low <= truth <= found.high
-    assert held / samples > 0.93
+        interval = share_of_periods(random.binomial(12, chance), 12)
+        assert interval.low is not None and interval.high is not None
+        covered += interval.low <= truth <= interval.high
+    assert covered / samples > 0.93

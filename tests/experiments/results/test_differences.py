@@ -1,4 +1,4 @@
-"""The interval of a paired difference: what it promises, also where one design was lucky."""
+"""Coverage and invariances of the interval of a paired difference."""
 
 from __future__ import annotations
 
@@ -23,7 +23,7 @@ YEARS = st.lists(DIFFERENCES, min_size=2, max_size=60).filter(any)
 @pytest.mark.parametrize("years", [10, pytest.param(100, marks=pytest.mark.slow)])
 @pytest.mark.parametrize("law", one_in(2, ["exponential", "s = 1.94"]))
 @pytest.mark.parametrize(("first", "second"), [(1.0, 1.0), (1.0, 0.05), (5.0, 0.02)])
-def test_the_interval_holds_the_difference(
+def test_the_interval_covers_the_difference(
     first: float, second: float, law: str, years: int
 ) -> None:
     """A comparison would call the wrong design better more often than it says."""
@@ -34,8 +34,8 @@ def test_the_interval_holds_the_difference(
         assert found.hall < MIN_COVERAGE - 2 * error
 
 
-def test_a_design_that_has_not_met_its_rare_outage_is_not_surely_better() -> None:
-    """The one that stays down for hours once in twenty years would win each short study."""
+def test_a_design_without_its_rare_outage_is_not_significantly_better() -> None:
+    """A design with one long outage in twenty years would win every short study."""
     failovers = np.array([2.0, 1.0, 4.0, 2.5, 3.0, 1.5, 2.0, 3.5, 2.0, 1.0])
     low = difference(failovers).low
     assert low is not None and low < 0
@@ -46,20 +46,20 @@ def test_a_design_that_has_not_met_its_rare_outage_is_not_surely_better() -> Non
 
 @given(YEARS, st.floats(1e-3, 1e3))
 def test_neither_sign_nor_unit_matters(years: list[float], scale: float) -> None:
-    """Who is named first would decide, or minutes would say what seconds do not."""
-    found, turned = difference(years), difference([-scale * value for value in years])
-    assert found.low is not None and found.high is not None
-    assert found.low <= found.estimate <= found.high
+    """The result would depend on the order of the designs, or on the unit."""
+    interval, negated = difference(years), difference([-scale * value for value in years])
+    assert interval.low is not None and interval.high is not None
+    assert interval.low <= interval.estimate <= interval.high
     largest = max(map(abs, years))
-    near = {"rel": 1e-6, "abs": 1e-6 * scale * largest}
-    assert turned.low == pytest.approx(-scale * found.high, **near)
-    assert turned.high == pytest.approx(-scale * found.low, **near)
+    tolerance = {"rel": 1e-6, "abs": 1e-6 * scale * largest}
+    assert negated.low == pytest.approx(-scale * interval.high, **tolerance)
+    assert negated.high == pytest.approx(-scale * interval.low, **tolerance)
 
 
-def test_what_has_no_difference_or_no_mean() -> None:
-    """An interval around nothing, or of a single year."""
+def test_degenerate_samples() -> None:
+    """Zeros or a single year would get an ordinary interval, or NaN would be accepted."""
     assert difference([0.0] * 20).p_any_high is not None
     assert difference([3.0]).low is None
-    for wrong in ([], [math.nan, 1.0], [math.inf, 1.0]):
+    for invalid in ([], [math.nan, 1.0], [math.inf, 1.0]):
         with pytest.raises(ValueError, match=r"need at least one value|must not be NaN"):
-            difference(wrong)
+            difference(invalid)

@@ -1,4 +1,4 @@
-"""Split brain and lost writes of a year are told for each data store."""
+"""Split brain and lost writes are reported for each data store."""
 
 from __future__ import annotations
 
@@ -33,8 +33,8 @@ def _kept(tmp_path_factory: pytest.TempPathFactory) -> Path:
     return kept
 
 
-def test_what_the_stores_suffer_adds_up(kept: Path) -> None:
-    """Lost sessions would be taken for lost orders, or some writes for nobody's."""
+def test_the_harm_of_the_stores_adds_up(kept: Path) -> None:
+    """Lost writes would be attributed to the wrong store, or to none."""
     results = sengu.open_study(kept)
     runs, stores = results.tables.runs, results.tables.stores
     by_store = stores.groupby("store")[["split_brain_s", "writes_lost"]].sum()
@@ -44,8 +44,8 @@ def test_what_the_stores_suffer_adds_up(kept: Path) -> None:
     assert "of sessions" in str(results)
 
 
-def test_years_from_before_there_was_the_table_are_no_years_without_harm(kept: Path) -> None:
-    """Half of the years would count as if no store had lost a write."""
+def test_years_without_the_stores_table_do_not_count_as_harmless(kept: Path) -> None:
+    """Years from an earlier version would count as if no store had lost a write."""
     complete = kept / COMPLETE
     document = json.loads(complete.read_text())
     del document["tables"], document["checksum"]

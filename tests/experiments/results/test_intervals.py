@@ -1,4 +1,4 @@
-"""The intervals against published values, and against the truth they claim to hold."""
+"""Confidence intervals, checked against published values and for coverage."""
 
 from __future__ import annotations
 
@@ -27,8 +27,8 @@ def test_poisson_bounds_are_the_published_ones(count: int, low: float, high: flo
     assert tenth.high == pytest.approx((interval.high or 0) / 10)
 
 
-def test_an_interval_knows_how_sure_it_is() -> None:
-    """One of 99 % would be called one of 95 %."""
+def test_an_interval_records_its_confidence_level() -> None:
+    """A 99 % interval would be labelled 95 %."""
     for counts in ([0, 0], [1, 2, 0], [9, 0, 0, 0]):
         assert count_rate(counts, [1.0] * len(counts), 0.99).confidence == 0.99
 
@@ -52,7 +52,7 @@ def test_quantile_ranks_are_the_published_ones(n: int, p: float, ranks: tuple[in
     assert (interval.estimate, interval.low, interval.high) == (n * p, *ranks)
 
 
-def test_quantile_of_a_small_sample_admits_that_it_has_no_bound() -> None:
+def test_quantile_of_a_small_sample_has_no_upper_bound() -> None:
     """A p99 from 50 years would be quoted as if it were known."""
     interval = quantile(np.arange(50.0), 0.99)
     assert interval.high is None
@@ -60,7 +60,7 @@ def test_quantile_of_a_small_sample_admits_that_it_has_no_bound() -> None:
     assert "50 years are too few for an upper bound" in interval.method
 
 
-def test_mean_of_nothing_seen_has_an_upper_bound() -> None:
+def test_mean_of_zeros_has_an_upper_bound() -> None:
     """A design that lost nothing in 1000 years would be reported as `0 +- 0`."""
     interval = mean(np.zeros(1000), largest=525_960.0)
     assert interval.p_any_high == pytest.approx(0.002991, abs=1e-6)
@@ -90,12 +90,12 @@ def test_mean_from_few_outages_is_marked_rough() -> None:
 def test_mean_of_symmetric_values_is_the_plain_t_interval() -> None:
     """The correction would shift results that have no skewness to correct."""
     interval = mean([1.0, 2.0, 3.0, 4.0, 5.0])
-    reach = 2.7764451 * np.sqrt(2.5 / 5)
-    assert interval.low == pytest.approx(3 - reach)
-    assert interval.high == pytest.approx(3 + reach)
+    half_width = 2.7764451 * np.sqrt(2.5 / 5)
+    assert interval.low == pytest.approx(3 - half_width)
+    assert interval.high == pytest.approx(3 + half_width)
 
 
-def test_mean_refuses_what_has_no_mean() -> None:
+def test_mean_rejects_empty_and_nan_samples() -> None:
     """A failed run would poison the headline as a NaN."""
     with pytest.raises(ValueError, match="failed runs"):
         mean([1.0, float("nan")])
@@ -106,14 +106,16 @@ def test_mean_refuses_what_has_no_mean() -> None:
 @pytest.mark.parametrize(
     ("per_year", "shape", "n", "least"), [(6.0, 0.9, 100, 0.92), (0.2, 1.4, 100, 0.89)]
 )
-def test_mean_interval_holds_the_truth(per_year: float, shape: float, n: int, least: float) -> None:
-    """Skewed downtime would be covered as badly as by a plain t (0.79 in the second case)."""
+def test_mean_interval_covers_the_true_value(
+    per_year: float, shape: float, n: int, least: float
+) -> None:
+    """Coverage on skewed data would be as poor as with a plain t (0.79 in the second case)."""
     samples = downtime_samples("coverage", 600, n, per_year, shape)
     share = np.mean([holds(mean(sample), per_year) for sample in samples])
     assert least <= share <= 0.985
 
 
-def test_quantile_interval_holds_the_truth() -> None:
+def test_quantile_interval_covers_the_true_value() -> None:
     """The percentile bounds would miss more often than they claim."""
     samples = uniforms("quantile", 600 * 200).reshape(600, 200)
     share = np.mean([holds(quantile(sample, 0.9), 0.9) for sample in samples])

@@ -1,4 +1,4 @@
-"""Minutes a year by cause and by stage, read from the tables of a study on disk."""
+"""Annual downtime by cause and by stage, read from stored tables."""
 
 from __future__ import annotations
 
@@ -54,30 +54,30 @@ def study(tmp_path: Path) -> Path:
     return tmp_path
 
 
-def listed(table: pd.DataFrame) -> list[tuple[object, ...]]:
+def as_tuples(table: pd.DataFrame) -> list[tuple[object, ...]]:
     columns = ["design", "profile", table.columns[2], "downtime_min_per_year", "leads"]
     return list(table[columns].itertuples(index=False, name=None))
 
 
-def test_causes_are_charged_by_the_years_of_their_design(study: Path) -> None:
+def test_causes_are_scaled_by_the_years_of_their_design(study: Path) -> None:
     """A design with more runs would look worse for it."""
-    assert listed(downtime_by_cause(study)) == [
+    assert as_tuples(downtime_by_cause(study)) == [
         ("a", "cloud", "crash", pytest.approx(1.0), True),
         ("b", "cloud", "cut", pytest.approx(0.5), False),
         ("b", "cloud", "crash", pytest.approx(0.25), False),
     ]
 
 
-def test_stages_stand_in_the_order_of_an_outage(study: Path) -> None:
-    """Repair would stand before detection because its row came first."""
-    assert listed(downtime_by_stage(study)) == [
+def test_stages_are_in_outage_order(study: Path) -> None:
+    """Stages would be listed in the order of their rows, such as repair before detection."""
+    assert as_tuples(downtime_by_stage(study)) == [
         ("b", "cloud", "detect", pytest.approx(0.5), False),
         ("b", "cloud", "repair", pytest.approx(0.25), False),
     ]
 
 
-def test_a_study_without_stages_is_told(study: Path) -> None:
-    """A study of an older program would end in a traceback."""
+def test_a_study_without_stages_is_reported(study: Path) -> None:
+    """A study from an older version would end in a traceback."""
     (study / "stages.parquet").unlink()
     with pytest.raises(ResultsError, match=r"stages\.parquet: table not found"):
         downtime_by_stage(study)

@@ -1,4 +1,4 @@
-"""The interval of yearly downtime: what it promises, and that `make validate` measures the same."""
+"""The interval of annual downtime: its coverage, and that `make validate` measures the same."""
 
 from __future__ import annotations
 
@@ -32,7 +32,7 @@ LENGTHS = st.lists(st.floats(1e-6, 1e5), min_size=1, max_size=60)
 
 
 def in_years(parts: list[float], n: int) -> np.ndarray[tuple[int], np.dtype[np.float64]]:
-    """The parts dealt out to n years, one after the other."""
+    """Distribute the parts over n years, round-robin."""
     year = np.arange(len(parts)) % n
     return np.bincount(year, weights=parts, minlength=n)[:n].astype(np.float64)
 
@@ -51,14 +51,14 @@ def in_years(parts: list[float], n: int) -> np.ndarray[tuple[int], np.dtype[np.f
         (1e-8, "4 h", 30),
     ],
 )
-def test_downtime_interval_holds_the_truth(
+def test_downtime_interval_covers_the_true_value(
     unavailability: float, outage: str, years: int, law: str
 ) -> None:
     """Reviews would rest on intervals that miss more often than they say, on the bad side."""
     found = measure(Cell(unavailability, outage, years, law), samples=1000)
     assert found.coverage >= MIN_COVERAGE - 2 * found.error
     # Whatever is too short lies below the truth: the lower bound alone keeps half the promise.
-    assert found.above <= (1 - CONFIDENCE) / 2 + 2 * found.error
+    assert coverage.above <= (1 - CONFIDENCE) / 2 + 2 * coverage.error
 
 
 @pytest.mark.parametrize("log_sd", ["s = 1.4", "s = 1.94"])
@@ -68,8 +68,8 @@ def test_hall_is_not_enough_for_rare_outages(log_sd: str) -> None:
     assert found.hall < 0.9 < MIN_COVERAGE <= found.coverage
 
 
-def test_the_grid_reaches_from_many_outages_to_none() -> None:
-    """The committed table would not show what it is meant to show."""
+def test_the_grid_spans_many_outages_to_none() -> None:
+    """The published coverage table would omit the hard cases."""
     cells = list(grid())
     assert {cell.unavailability for cell in cells} == {10.0**-k for k in range(2, 9)}
     assert {cell.years for cell in cells} == {30, 100, 1000, 10_000}
@@ -79,8 +79,8 @@ def test_the_grid_reaches_from_many_outages_to_none() -> None:
 
 
 @pytest.mark.parametrize("outage", ["10 min", "4 h"])
-def test_coverage_is_of_the_intervals_that_are_printed(outage: str) -> None:
-    """The committed coverage would be of another program than the one that makes the reports."""
+def test_coverage_is_measured_on_the_printed_intervals(outage: str) -> None:
+    """The published coverage would describe different code from that of the reports."""
     cell = Cell(1e-6, outage, 100, "s = 1.4")
     drawn = draw(cell, 200)
     low, high = bounds(drawn, cell.years)
@@ -89,30 +89,30 @@ def test_coverage_is_of_the_intervals_that_are_printed(outage: str) -> None:
     last = np.cumsum(drawn.counts)
     for k, count in enumerate(drawn.counts):
         parts = drawn.parts[last[k] - count : last[k]]
-        found = rare_mean(drawn.totals[k], parts, largest=MINUTES_PER_YEAR)
-        assert (found.low, found.high) == (pytest.approx(low[k]), pytest.approx(high[k]))
+        interval = rare_mean(drawn.totals[k], parts, largest=MINUTES_PER_YEAR)
+        assert (interval.low, interval.high) == (pytest.approx(low[k]), pytest.approx(high[k]))
         hall = mean(drawn.totals[k], largest=MINUTES_PER_YEAR)
         assert (hall.low or 0) == pytest.approx(max(hall_low[k], 0))
         assert hall.high == pytest.approx(hall_high[k])
 
 
 @given(parts=LENGTHS, n=st.integers(2, 50), confidence=st.floats(0.01, 0.999))
-def test_interval_holds_its_estimate_and_is_made_of_numbers(
+def test_interval_is_finite_and_contains_its_estimate(
     parts: list[float], n: int, confidence: float
 ) -> None:
     """A report would show a mean outside its own bounds, or a NaN."""
-    found = rare_mean(in_years(parts, n), parts, confidence)
-    assert found.low is not None and found.high is not None
-    assert 0 <= found.low <= found.estimate <= found.high < math.inf
-    assert found.estimate == pytest.approx(sum(parts) / n)
-    assert (found.events, found.thin) == (len(parts), len(parts) < 30)
+    interval = rare_mean(in_years(parts, n), parts, confidence)
+    assert interval.low is not None and interval.high is not None
+    assert 0 <= interval.low <= interval.estimate <= interval.high < math.inf
+    assert interval.estimate == pytest.approx(sum(parts) / n)
+    assert (interval.events, interval.thin) == (len(parts), len(parts) < 30)
 
 
 @given(parts=LENGTHS, n=st.integers(2, 50), less=st.floats(0.01, 0.99), more=st.floats(0.01, 0.99))
 def test_more_confidence_never_shortens_the_interval(
     parts: list[float], n: int, less: float, more: float
 ) -> None:
-    """A reader who asks to be surer would be told a shorter interval."""
+    """A higher confidence level would give a narrower interval."""
     less, more = min(less, more), max(less, more)
     years = in_years(parts, n)
     inner, outer = rare_mean(years, parts, less), rare_mean(years, parts, more)
@@ -122,33 +122,33 @@ def test_more_confidence_never_shortens_the_interval(
 
 
 @given(parts=LENGTHS, n=st.integers(2, 50), scale=st.floats(1e-9, 1e9))
-def test_seconds_and_minutes_tell_the_same(parts: list[float], n: int, scale: float) -> None:
+def test_the_interval_is_scale_invariant(parts: list[float], n: int, scale: float) -> None:
     """The interval would depend on the unit that a metric happens to be in."""
-    one = rare_mean(in_years(parts, n), parts)
-    other = rare_mean(in_years(parts, n) * scale, np.array(parts) * scale)
-    assert other.low == pytest.approx((one.low or 0) * scale, rel=1e-6)
-    assert other.high == pytest.approx((one.high or 0) * scale, rel=1e-6)
+    plain = rare_mean(in_years(parts, n), parts)
+    scaled = rare_mean(in_years(parts, n) * scale, np.array(parts) * scale)
+    assert scaled.low == pytest.approx((plain.low or 0) * scale, rel=1e-6)
+    assert scaled.high == pytest.approx((plain.high or 0) * scale, rel=1e-6)
 
 
 def test_equal_outages_have_the_exact_poisson_interval() -> None:
-    """Rate and duration would not fit together where only the rate is uncertain."""
+    """With equal outages, the interval would differ from the exact one for the rate."""
     years = np.tile([0.0, 3.0, 0.0, 3.0, 6.0], 100)
-    found = rare_mean(years, np.full(400, 3.0))
+    interval = rare_mean(years, np.full(400, 3.0))
     exact = poisson_rate(400, 500.0)
-    assert found.low == pytest.approx(3 * (exact.low or 0))
+    assert interval.low == pytest.approx(3 * (exact.low or 0))
     # Above it only by the room for an unseen outage, longer than those seen.
-    assert 3 * (exact.high or 0) < (found.high or 0) < 3 * (exact.high or 0) * 1.02
+    assert 3 * (exact.high or 0) < (interval.high or 0) < 3 * (exact.high or 0) * 1.02
 
 
 def test_bursts_are_wider_than_independent_outages() -> None:
-    """Outages that come twenty in a year would be taken for twenty independent ones."""
+    """Twenty outages in one year would count as twenty independent ones."""
     parts = np.ones(200)
     burst, calm = np.repeat([0.0, 20.0], [90, 10]), np.full(100, 2.0)
     assert (rare_mean(burst, parts).high or 0) > 1.3 * (rare_mean(calm, parts).high or 0)
     assert (rare_mean(burst, parts).low or 0) < 0.7 * (rare_mean(calm, parts).low or 0)
 
 
-def test_nothing_seen_is_bounded_by_what_an_outage_could_last() -> None:
+def test_a_sample_of_zeros_is_bounded_by_the_longest_possible_outage() -> None:
     """A design that never failed would be bounded by a year of downtime, or not at all."""
     years = np.zeros(1000)
     unknown = rare_mean(years)
@@ -165,8 +165,8 @@ def test_nothing_seen_is_bounded_by_what_an_outage_could_last() -> None:
     assert KNOWN_LONGEST not in year.method
 
 
-def test_few_outages_have_bounds_and_say_on_what_they_rest() -> None:
-    """A handful of short outages would be taken for all that can happen."""
+def test_few_outages_have_bounds_and_state_their_assumption() -> None:
+    """A few short outages would be treated as the worst case."""
     years = np.zeros(1000)
     years[:3] = (SECOND_MIN, 2 * SECOND_MIN, SECOND_MIN)
     short = rare_mean(years)
@@ -187,9 +187,9 @@ def test_few_outages_have_bounds_and_say_on_what_they_rest() -> None:
         ([1.0, 0.0], [1.0, 0.0], "parts must be above 0"),
     ],
 )
-def test_samples_that_cannot_be_are_refused(
+def test_invalid_samples_are_rejected(
     values: list[float], parts: list[float] | None, message: str
 ) -> None:
-    """Outages of another study would give a number its interval."""
+    """A mean would get its interval from the outages of a different sample."""
     with pytest.raises(ValueError, match=message):
         rare_mean(values, parts)

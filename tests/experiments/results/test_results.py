@@ -1,4 +1,4 @@
-"""The tables of a study and the headline numbers made from them."""
+"""The tables of a study and the summaries computed from them."""
 
 from __future__ import annotations
 
@@ -84,7 +84,7 @@ def study() -> Tables:
 
 
 def printed(width: int, *designs: str) -> str:
-    """The headline table as a terminal of that width shows it."""
+    """Return the summary table as printed at this terminal width."""
     tables = study()
     if designs:
         weak = tables.runs[tables.runs["design"] == "weak"]
@@ -104,7 +104,7 @@ def test_every_column_is_described() -> None:
             assert not column.name.endswith("_s") or column.unit.rpartition("/")[2] == "s"
 
 
-def test_tables_come_back_as_they_were_written(tmp_path: Path) -> None:
+def test_tables_round_trip(tmp_path: Path) -> None:
     """Analysis of a stored study would differ from that of the study itself."""
     written = study()
     write_tables(tmp_path / "new", written)
@@ -114,8 +114,8 @@ def test_tables_come_back_as_they_were_written(tmp_path: Path) -> None:
     assert names == sorted(f"{name}.parquet" for name in TABLES)
 
 
-def test_nanoseconds_are_stored_to_the_last_one(tmp_path: Path) -> None:
-    """Stages of a long outage would no longer add up to its time down."""
+def test_nanoseconds_are_stored_exactly(tmp_path: Path) -> None:
+    """The stages of a long outage would not add up to its downtime."""
     ns = 2**54 + 1
     place = {"design": "weak", "profile": "cloud", "replication": 0, "incident": 0}
     rows = [{**place, "stage": "repair", "downtime_ns": ns, "downtime_s": ns / 1e9}]
@@ -125,7 +125,7 @@ def test_nanoseconds_are_stored_to_the_last_one(tmp_path: Path) -> None:
 
 
 def test_a_study_without_incidents_can_be_written(tmp_path: Path) -> None:
-    """A design that never failed would crash the study that shows it."""
+    """Writing the study of a design that never failed would crash."""
     runs = table_from_rows("runs", [run_row("calm", 0)])
     nothing = (table_from_rows(name, []) for name in list(TABLES)[1:])
     write_tables(tmp_path, Tables(runs, *nothing))
@@ -159,19 +159,19 @@ def test_a_failed_run_is_a_row_without_measurements(tmp_path: Path) -> None:
         ({"nonsense": 1}, "unknown columns nonsense"),
     ],
 )
-def test_a_run_that_cannot_be_is_refused(change: dict[str, object], message: str) -> None:
-    """A defect of the metering would reach the report as a number."""
+def test_an_invalid_run_is_rejected(change: dict[str, object], message: str) -> None:
+    """A bug in the meters would reach the report as a number."""
     with pytest.raises(ResultsError, match=message):
         table_from_rows("runs", [run_row("weak", 0) | change])
 
 
-def test_a_directory_without_a_study_is_named(tmp_path: Path) -> None:
+def test_a_directory_without_a_study_is_reported(tmp_path: Path) -> None:
     """A mistyped path would end in a traceback of the Parquet library."""
     with pytest.raises(ResultsError, match=r"no runs\.parquet, .*directory of a study"):
         read_tables(tmp_path)
 
 
-def test_the_headline_numbers_are_those_of_the_tables() -> None:
+def test_the_summary_matches_the_tables() -> None:
     """The report would not say what was simulated."""
     weak, calm = summarise(study())
     assert (weak.design, weak.runs, weak.outages, weak.period) == ("weak", 40, 40, "year")
@@ -202,8 +202,8 @@ def test_half_a_year_is_scaled_and_called_a_run() -> None:
     assert summary.numbers["pages_per_year"].estimate == pytest.approx(1.0)
 
 
-def test_a_design_that_never_failed_has_bounds_and_not_certainty() -> None:
-    """Forty calm years would be sold as an availability of 1.0 to 1.0."""
+def test_a_design_that_never_failed_has_an_interval() -> None:
+    """Forty uneventful years would give an availability of 1.0 to 1.0."""
     calm = summarise(study())[1]
     assert calm.numbers["availability"].estimate == 1.0
     assert calm.numbers["availability"].low == pytest.approx(0.05 ** (1 / 40))
@@ -212,8 +212,8 @@ def test_a_design_that_never_failed_has_bounds_and_not_certainty() -> None:
     assert 0 < (calm.numbers["failovers_false_per_year"].high or 0) < 0.1
 
 
-def test_the_page_on_reading_results_quotes_what_is_printed() -> None:
-    """A newcomer would look up what the table says, and not find it."""
+def test_the_manual_quotes_the_printed_forms() -> None:
+    """Users could not look up the table's wording in the manual."""
     page = (ROOT / "docs" / "concepts.md").read_text()
     quoted = {_without_numbers(words) for words in re.findall(r"`([^`]+)`", page)}
     printed = [
@@ -228,7 +228,7 @@ def _without_numbers(cell: str) -> str:
 
 
 def few_outages(spare_s: float) -> Tables:
-    """Fifty years: three outages in two of them; in all, `spare_s` without a stand-by."""
+    """Return fifty years with three outages in two of them, each with `spare_s` unprotected."""
     runs = []
     for replication in range(50):
         down_s = {3: 90.0, 7: 30.0}.get(replication, 0.0)
@@ -261,24 +261,24 @@ def test_a_small_sample_allows_for_a_failover_that_fails() -> None:
             for (year, _), outage_s in np.ndenumerate(down_s)
         ]
         sample = read_sample([pa.Table.from_pylist(runs)], [pa.Table.from_pylist(incidents)])
-        found = unserved_minutes(sample)
-        covered += (found.low or 0.0) <= true_min <= (found.high or 0.0)
+        interval = unserved_minutes(sample)
+        covered += (interval.low or 0.0) <= true_min <= (interval.high or 0.0)
     # Without the allowance, the 30 % of the samples that have no long outage all miss.
     assert covered >= 38
 
 
 def outages_of(runs: pd.DataFrame, incidents: pd.DataFrame) -> Outages:
-    """The incidents of the runs, by run."""
-    found = Outages(runs["replication"].to_numpy(dtype=np.int64))
+    """Accumulate the incidents of the runs."""
+    outages = Outages(runs["replication"].to_numpy(dtype=np.int64))
     columns = {
         c: incidents[c].to_numpy(dtype=float) for c in ("downtime_s", "split_brain_s", "unserved_s")
     }
-    found.add(incidents["replication"].to_numpy(dtype=np.int64), columns)
-    return found
+    outages.add(incidents["replication"].to_numpy(dtype=np.int64), columns)
+    return outages
 
 
 def test_the_parts_of_a_mean_are_the_outages_of_the_runs() -> None:
-    """Two outages in one year would count as one of their common length."""
+    """Two outages in one year would count as one of their combined length."""
     tables = few_outages(0.0)
     outages = outages_of(tables.runs, tables.incidents)
     seconds = tables.runs["downtime_s"].to_numpy(dtype=float)
@@ -293,8 +293,8 @@ def test_the_parts_of_a_mean_are_the_outages_of_the_runs() -> None:
 
 
 @pytest.mark.parametrize("size", [1, 3, 7])
-def test_how_rows_are_cut_changes_no_bit_of_a_summary(size: int) -> None:
-    """A study would be summed up otherwise from its files than from its tables."""
+def test_a_summary_does_not_depend_on_the_batch_size(size: int) -> None:
+    """A summary from files would differ from one from tables in memory."""
     lengths = [0.1 * k**3 + 1e-7 for k in range(9)]
     incidents = [incident_row("d", k // 3, down_s) for k, down_s in enumerate(lengths)]
     runs = [run_row("d", k, sum(lengths[3 * k : 3 * k + 3])) for k in range(3)]
@@ -319,18 +319,20 @@ def test_how_rows_are_cut_changes_no_bit_of_a_summary(size: int) -> None:
 def test_a_mean_of_few_outages_is_marked_rough() -> None:
     """Three outages in fifty years would be quoted as a certain `2.4 s a year`."""
     [rare] = summarise(few_outages(0.0))
-    found = rare.numbers["downtime_minutes_per_year"]
-    assert (found.events, found.thin, found.estimate) == (3, True, pytest.approx(0.04))
-    assert "Fay-Feuer" in found.method
+    interval = rare.numbers["downtime_minutes_per_year"]
+    assert (interval.events, interval.thin, interval.estimate) == (3, True, pytest.approx(0.04))
+    assert "Fay-Feuer" in interval.method
     out = io.StringIO()
     Console(file=out, width=100).print(render_summary([rare]))
     [line] = [line for line in out.getvalue().splitlines() if "downtime a year  " in line]
     assert "2.4 s (rough, " in line
     assert "fewer than 30 events" in out.getvalue()
-    assert json.loads(json.dumps(to_json([rare])))[0]["numbers"]["nines"]["method"] == found.method
+    assert (
+        json.loads(json.dumps(to_json([rare])))[0]["numbers"]["nines"]["method"] == interval.method
+    )
 
 
-def test_rare_outages_are_bounded_by_what_repairs_last() -> None:
+def test_rare_outages_are_bounded_by_the_repair_time() -> None:
     """A design that hardly failed would be bounded by seconds, though its repairs take hours."""
     [short], [long] = summarise(few_outages(0.0)), summarise(few_outages(36_000.0))
     bounds = [s.numbers["downtime_minutes_per_year"].high or 0.0 for s in (short, long)]
@@ -374,8 +376,8 @@ def test_json_has_no_infinity_and_no_nan() -> None:
 
 
 @pytest.mark.parametrize("thin", [False, True])
-def test_a_cause_is_not_certain_where_its_minutes_are_unknown(thin: bool) -> None:
-    """'Most of it from power' would stand above 'too few years'."""
+def test_an_uncertain_main_cause_is_qualified(thin: bool) -> None:
+    """The main cause would be stated as a fact next to 'too few years'."""
     weak = summarise(study())[0]
     power = replace(weak.unserved_minutes_by_cause["power"], needed=155 if thin else None)
     causes = weak.unserved_minutes_by_cause | {"power": power}

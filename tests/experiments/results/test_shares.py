@@ -1,4 +1,4 @@
-"""How likely a month is a bad one: the interval holds it, and answers do not turn round."""
+"""The share of bad months: verdicts do not reverse, and the required years are estimated."""
 
 from __future__ import annotations
 
@@ -8,28 +8,28 @@ import pytest
 from sengu.experiments.results.statistics.shares import runs_to_decide, share_of_periods
 
 
-def bad_months(random: np.random.Generator, often: float, years: int, alike: int) -> np.ndarray:
-    """How many months of each year are bad; each cause spoils ``alike`` of them."""
-    return np.minimum(12, alike * random.poisson(12 * often / alike, years))
+def bad_months(random: np.random.Generator, share: float, years: int, span: int) -> np.ndarray:
+    """Return the bad months of each year; each outage affects ``span`` months."""
+    return np.minimum(12, span * random.poisson(12 * share / span, years))
 
 
 @pytest.mark.parametrize("alike", [1, 3])
-def test_no_study_says_yes_and_later_no(alike: int, studies: int = 60) -> None:
-    """A promise would be signed after 100 years and broken after 800, whatever the truth."""
-    random, turned, told = np.random.default_rng(20261222), 0, 0
-    for often in (0.005, 0.008, 0.01, 0.012, 0.02):
+def test_no_study_gives_both_yes_and_no(alike: int, studies: int = 60) -> None:
+    """An SLO would be met after 100 years and missed after 800."""
+    random, reversed_count, decided = np.random.default_rng(20261222), 0, 0
+    for share in (0.005, 0.008, 0.01, 0.012, 0.02):
         for _ in range(studies):
-            months = bad_months(random, often, 12_800, alike)
-            found = [share_of_periods(months[: 100 * 2**look], 12, 0.99) for look in range(8)]
-            no = any((one.low or 0) > 0.01 for one in found)
-            yes = any((one.high or 0) <= 0.01 for one in found)
-            turned, told = turned + (no and yes), told + (no or yes)
-    assert told > 3 * studies
-    assert turned <= told / 100
+            months = bad_months(random, share, 12_800, alike)
+            intervals = [share_of_periods(months[: 100 * 2**look], 12, 0.99) for look in range(8)]
+            no = any((interval.low or 0) > 0.01 for interval in intervals)
+            yes = any((interval.high or 0) <= 0.01 for interval in intervals)
+            reversed_count, decided = reversed_count + (no and yes), decided + (no or yes)
+    assert decided > 3 * studies
+    assert reversed_count <= decided / 100
 
 
-def test_the_runs_that_would_tell_grow_as_the_share_comes_near() -> None:
-    """Somebody would be sent to simulate for hours what no study can tell."""
+def test_the_required_runs_grow_near_the_limit() -> None:
+    """Users would be advised to simulate for hours without any prospect of a verdict."""
     few, more, none = (
         runs_to_decide([1] * bad + [0] * (500 - bad), 12, 0.01, 0.99) for bad in (45, 55, 60)
     )

@@ -1,4 +1,4 @@
-"""A table of a sweep says what its intervals say."""
+"""Table cells show the qualifications of their intervals."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""The range of the downtime: it holds the truth although nobody knows how often things fail."""
+"""Coverage of the downtime interval when the failure rates are uncertain."""
 
 from __future__ import annotations
 
@@ -9,8 +9,8 @@ from tests.validation.coverage.unknown_rates import RECORDS, measure
 
 @pytest.mark.slow
 @pytest.mark.parametrize("record", RECORDS)
-def test_the_range_holds_the_truth_after_short_records(record: int) -> None:
-    """If this fails, a team is promised less downtime than its own records allow."""
-    held = measure(record, 100)
-    assert min(held.rate, held.downtime, held.difference) >= 0.9
-    assert held.years_alone < 0.8
+def test_the_interval_covers_after_short_records(record: int) -> None:
+    """The upper bound would be lower than a team's own failure records justify."""
+    coverage = measure(record, 100)
+    assert min(coverage.rate, coverage.downtime, coverage.difference) >= 0.9
+    assert coverage.years_alone < 0.8

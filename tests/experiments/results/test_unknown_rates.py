@@ -1,4 +1,4 @@
-"""The range of the downtime: what people read, with how often things may fail."""
+"""Downtime intervals that include the uncertainty of the failure rates."""
 
 from __future__ import annotations
 
@@ -30,26 +30,26 @@ MANY = Counted.in_years(20_000, 80_000)
 
 
 def minutes(estimate: float, apart: float = 0.05) -> Interval:
-    """A mean that the years know well."""
+    """Return a precise mean."""
     return Interval(estimate, estimate * (1 - apart), estimate * (1 + apart), "toy", 100, 400)
 
 
-def test_rates_have_the_bounds_that_their_counts_allow() -> None:
-    """A count would be taken for surer, or less sure, than it is."""
+def test_rate_bounds_follow_from_their_counts() -> None:
+    """A counted rate would get too narrow or too wide an interval."""
     # Jeffreys' interval of 2 events: half the chi-squared quantiles with 5 degrees of freedom.
     assert rate_bounds(FEW) == pytest.approx((0.8312 / 2 / 8, 12.8325 / 2 / 8), rel=1e-3)
     guess = Ranged(2 * YEAR_S, YEAR_S, 9 * YEAR_S)
     assert rate_bounds(guess) == pytest.approx((1 / 9, 1.0), rel=1e-3)
 
 
-def test_with_sure_rates_the_range_is_that_of_the_years() -> None:
-    """Whoever has counted well would be told of doubts that nobody has."""
+def test_with_exact_rates_only_the_sampling_error_remains() -> None:
+    """Well-measured rates would still widen the interval."""
     mean = minutes(4)
-    found = with_unknown_rates(mean, {"cut": mean}, RateUncertainty({"cut": MANY}))
-    assert (found.low, found.high) == pytest.approx((mean.low, mean.high), rel=0.02)
+    interval = with_unknown_rates(mean, {"cut": mean}, RateUncertainty({"cut": MANY}))
+    assert (interval.low, interval.high) == pytest.approx((mean.low, mean.high), rel=0.02)
 
 
-def test_what_the_years_have_hardly_met_is_in_the_range() -> None:
+def test_the_interval_allows_for_undersampled_causes() -> None:
     """A zone that fails once in forty years would cost nothing after ten good ones."""
     mean = minutes(4)
     unmet = UndersampledCause("zone", 20.0, 1)
@@ -58,7 +58,7 @@ def test_what_the_years_have_hardly_met_is_in_the_range() -> None:
 
 
 def test_designs_are_compared_under_the_same_rates() -> None:
-    """Each could be down eight times as long, and still one is always the better."""
+    """Shared rate uncertainty would hide that one design is always better."""
     worse, better = minutes(8), minutes(4)
     unknown = RateUncertainty({"cut": FEW})
     apart = difference_with_unknown_rates(
@@ -83,54 +83,56 @@ def summary_of(numbers: dict[str, Interval], parts: dict[str, Interval]) -> Desi
         (0.95, "is sampling error."),
     ],
 )
-def test_readers_are_told_what_would_narrow_it(apart: float, narrowed: str) -> None:
-    """They would simulate for hours to know what only a count can tell."""
+def test_the_text_names_the_main_uncertainty(apart: float, narrowed: str) -> None:
+    """Users would simulate for hours when only measuring a rate would help."""
     parts = {"cut": minutes(4, apart), "crash": minutes(0.1)}
     numbers = {"unserved_minutes_per_year": minutes(4.1, apart)}
     summary = summary_of(numbers, parts)
     known = Counted.in_years(8, 8) if apart > 0.5 else FEW
-    told = with_ranges(summary, RateUncertainty({"cut": known, "crash": FEW})).range_told
-    assert told.startswith("With uncertain rates, the downtime of a is 4.1 min a year (")
-    assert told.endswith(narrowed)
+    text = with_ranges(summary, RateUncertainty({"cut": known, "crash": FEW})).range_told
+    assert text.startswith("With uncertain rates, the downtime of a is 4.1 min a year (")
+    assert text.endswith(narrowed)
 
 
 @pytest.mark.parametrize("harm", ["split_brain_s_per_year", "writes_lost_per_year"])
-def test_what_is_lost_is_as_unsure_as_the_downtime(harm: str) -> None:
-    """A design would seem to lose at most 21 writes a year, where nobody knows how often."""
+def test_other_harms_include_rate_uncertainty(harm: str) -> None:
+    """Lost writes and split brain would look precise although their rate is unknown."""
     split = minutes(20)
     numbers = {"unserved_minutes_per_year": minutes(4), harm: split}
     summary = replace(
         summary_of(numbers, {"cut": minutes(4)}), harm_by_cause={harm: {"cut": split}}
     )
     # What the years have hardly met costs downtime: nobody knows that it loses writes.
-    told = with_ranges(
+    ranged = with_ranges(
         summary, RateUncertainty({"cut": FEW}, (UndersampledCause("zone", 500.0, 1),))
     )
-    downtime, found = (told.rate_range(name) for name in numbers)
-    assert found is not None and found.low is not None and found.high is not None
-    assert found.low < 10 and 40 < found.high < 80
+    downtime, interval = (ranged.rate_range(name) for name in numbers)
+    assert interval is not None and interval.low is not None and interval.high is not None
+    assert interval.low < 10 and 40 < interval.high < 80
     assert downtime is not None and downtime.high is not None and downtime.high > 100
 
 
-def test_a_table_says_one_thing_of_the_downtime() -> None:
-    """ "Too few years to say" would stand above a mean of the same minutes."""
+def test_the_table_is_consistent_about_the_downtime() -> None:
+    """The table would say "too few years" next to a mean of the same downtime."""
     few = replace(minutes(4), needed=300)
     numbers = {"nines": few, "unserved_minutes_per_year": few, "pages_per_year": minutes(2)}
     plain = summary_of(numbers, {"cut": minutes(4)})
     assert [plain.in_table(name) for name in numbers] == [*numbers.values()]
-    told = with_ranges(plain, RateUncertainty({"cut": FEW}, (UndersampledCause("zone", 500.0, 1),)))
-    for one, unsure in ((plain, False), (told, True)):
+    ranged = with_ranges(
+        plain, RateUncertainty({"cut": FEW}, (UndersampledCause("zone", 500.0, 1),))
+    )
+    for summary, has_range in ((plain, False), (ranged, True)):
         out = io.StringIO()
-        Console(file=out, width=100).print(render_summary([one]))
-        assert ("too few years (" in out.getvalue()) != unsure
-        assert ("downtime, uncertain rates" in out.getvalue()) == unsure
+        Console(file=out, width=100).print(render_summary([summary]))
+        assert ("too few years (" in out.getvalue()) != has_range
+        assert ("downtime, uncertain rates" in out.getvalue()) == has_range
         assert "pages/year" in out.getvalue()
 
 
-def test_only_a_profile_with_counts_changes_what_is_printed(
+def test_only_a_profile_with_counts_adds_json_keys(
     capsys: pytest.CaptureFixture[str],
 ) -> None:
-    """Readers of JSON would find other keys for the profiles that they have always had."""
+    """The JSON of existing profiles would gain new keys."""
     few = ["run", "sentinel-2-hosts", "--years", "2", "--workers", "1", "--json", "--profile"]
     assert main([*few, "evidence-2026"]) == 0
     (ranged,) = json.loads(capsys.readouterr().out)["summaries"]
@@ -148,7 +150,7 @@ def test_the_same_range_is_in_python() -> None:
     results = sengu.run(["sentinel-2-hosts", "sentinel-3-hosts"], "evidence-2026", years=3)
     summary = results.summary().of("sentinel-2-hosts")
     assert summary.range_told in " ".join(str(results).split())
-    found = summary.estimate("downtime_minutes_per_year")
-    assert found is not None and found.needed is None
+    interval = summary.estimate("downtime_minutes_per_year")
+    assert interval is not None and interval.needed is None
     (ranking, *_) = results.compare().rankings
     assert ranking.standings[0].value.needed is None

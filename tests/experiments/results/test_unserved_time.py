@@ -40,7 +40,7 @@ def study(tmp_path_factory: pytest.TempPathFactory) -> Path:
 
 
 def without_the_column(study: Path, copy: Path) -> Path:
-    """The study as a version without ``unserved_s`` stored it."""
+    """Copy the study as a version without ``unserved_s`` would have stored it."""
     shutil.copytree(study, copy)
     complete = json.loads((copy / "complete.json").read_text())
     # The first release wrote no checksums.
@@ -70,9 +70,9 @@ def test_the_headline_counts_unserved_time_of_a_split_brain(study: Path) -> None
 
 
 def test_an_old_study_has_the_headline_and_says_what_it_lacks(study: Path, tmp_path: Path) -> None:
-    """Studies of earlier versions would not open, or pass class down off as the headline."""
-    place = without_the_column(study, tmp_path / "old")
-    old, new = sengu.open_study(place), sengu.open_study(study)
+    """Older studies would not open, or would report class down as the headline downtime."""
+    directory = without_the_column(study, tmp_path / "old")
+    old, new = sengu.open_study(directory), sengu.open_study(study)
     assert old.tables.runs["unserved_s"].equals(new.tables.runs["unserved_s"])
     incidents = old.tables.incidents
     assert incidents["unserved_s"].isna().equals(incidents["split_brain_s"] > 0)
@@ -85,7 +85,7 @@ def test_an_old_study_has_the_headline_and_says_what_it_lacks(study: Path, tmp_p
     assert "earlier version" not in new.promise(0.999)[0].text
     with pytest.warns(UserWarning, match="earlier version"):
         old.exceeds("1min")
-    listed = sengu.incidents(place, sort="split-brain", limit=1)
+    listed = sengu.incidents(directory, sort="split-brain", limit=1)
     assert "at least" in render_text(listed.parts())
     assert json.dumps(listed.rows, allow_nan=False)
     assert not old.replay(listed.frame).difference

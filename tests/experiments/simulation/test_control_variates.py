@@ -1,4 +1,4 @@
-"""Control variates: what a run drew less what it had to expect."""
+"""Control variates: each is a run's random draws minus their expected value."""
 
 from __future__ import annotations
 
@@ -17,25 +17,25 @@ from sengu.sim.distributions import Exponential, Fixed, Lognormal, Replay, Weibu
 HOUR_NS = 3600 * NS_PER_S
 
 
-def test_a_duration_counts_less_its_mean() -> None:
-    """The mean of a study would be moved by what is known to be 0 on average."""
+def test_a_duration_is_centred_on_its_mean() -> None:
+    """A variate whose mean is not 0 would bias the adjusted means."""
     controls = Controls()
-    law = Lognormal(60.0, 1.0)
-    controls.add_duration("lasts/cut", law, 100 * NS_PER_S)
-    controls.add_duration("lasts/cut", law, 20 * NS_PER_S)
-    assert controls.values(0) == {"lasts/cut": pytest.approx(120.0 - 2 * law.mean_s)}
+    distribution = Lognormal(60.0, 1.0)
+    controls.add_duration("lasts/cut", distribution, 100 * NS_PER_S)
+    controls.add_duration("lasts/cut", distribution, 20 * NS_PER_S)
+    assert controls.values(0) == {"lasts/cut": pytest.approx(120.0 - 2 * distribution.mean_s)}
 
 
 @pytest.mark.parametrize("law", [Fixed(60.0), Replay((10.0, 90.0))])
-def test_what_is_not_random_counts_nowhere(law: Fixed | Replay) -> None:
-    """A replayed trace is no draw around a mean: its sum is what the trace says."""
+def test_deterministic_durations_are_ignored(distribution: Fixed | Replay) -> None:
+    """A fixed or replayed duration would be treated as a random draw."""
     controls = Controls()
-    controls.add_duration("lasts/cut", law, 10 * NS_PER_S)
+    controls.add_duration("lasts/cut", distribution, 10 * NS_PER_S)
     assert controls.values(0) == {}
 
 
-def test_arrivals_count_less_the_time_waited_for_them() -> None:
-    """Time in which a source cannot strike, as its fault stands, would count as waiting."""
+def test_arrivals_are_centred_on_the_waiting_time() -> None:
+    """Time in which a source's fault is already active would count as waiting."""
     controls = Controls()
     counted = controls.arrivals("every/cut", Exponential(3600.0))
     assert counted is not None
@@ -47,13 +47,13 @@ def test_arrivals_count_less_the_time_waited_for_them() -> None:
     assert controls.values(7 * HOUR_NS) == {"every/cut": -2.0}
 
 
-def test_arrivals_with_a_memory_are_not_counted() -> None:
-    """Only where arrivals have no memory does waiting so long promise so many of them."""
+def test_non_exponential_arrivals_are_ignored() -> None:
+    """The expected count is proportional to the waiting time only for memoryless arrivals."""
     assert Controls().arrivals("every/cut", Weibull(0.7, 3600.0)) is None
 
 
 def test_sources_of_one_name_are_added_up() -> None:
-    """A cause that strikes ten hosts would show one of them."""
+    """A cause that affects ten hosts would record only one of them."""
     controls = Controls()
     for _ in range(2):
         counted = controls.arrivals("every/cut", Exponential(3600.0))
@@ -63,9 +63,11 @@ def test_sources_of_one_name_are_added_up() -> None:
 
 
 @pytest.mark.slow
-def test_all_are_0_on_average_in_a_whole_system() -> None:
-    """Adjusted means would be biased: of 80 fortnights with thirty times the faults, none is off
-    by more than 4 standard errors (by chance one in 700 suites).
+def test_all_variates_have_mean_zero_in_a_full_design() -> None:
+    """A variate with a non-zero mean would bias the adjusted means.
+
+    Over 80 fortnights with thirty times the faults, each must be within 4 standard errors of 0;
+    this fails by chance in one of 700 suites.
     """
     _, design = load_design("deck-redis")
     _, profile = load_profile("cloud-2015")

@@ -1,4 +1,4 @@
-"""Adjusted means of stored tables: which years are corrected with which draws."""
+"""Adjusted means of stored tables: each year is matched with its own control variates."""
 
 from __future__ import annotations
 
@@ -21,12 +21,12 @@ YEARS = 60
 
 
 def surprise(year: int) -> float:
-    """What a year drew too much of; 0 on average."""
+    """Return a year's control variate, which has mean 0."""
     return (year * 7) % YEARS - (YEARS - 1) / 2
 
 
 def run_row(design: str, year: int, minutes: float, **more: object) -> dict[str, object]:
-    """A year that is down for so long."""
+    """Return a run with this much downtime."""
     row: dict[str, object] = {c.name: 0 for c in TABLES["runs"] if c.kind != "text"}
     row |= {"design": design, "profile": "cloud", "replication": year, "status": "ok"}
     row |= {"horizon_s": YEAR_S, "availability": 1.0, "writes_acked": 1.0}
@@ -35,20 +35,20 @@ def run_row(design: str, year: int, minutes: float, **more: object) -> dict[str,
 
 
 def control_row(design: str, year: int, value: float) -> dict[str, object]:
-    """What a year of a design drew."""
+    """Return the control variate of one run."""
     where = {"design": design, "profile": "cloud", "replication": year}
     return where | {"control": "every/cut", "value": value}
 
 
 def failed(design: str, year: int) -> dict[str, object]:
-    """A run that ended in a traceback: no measurements, and no draws."""
+    """Return a failed run, which has no measurements or variates."""
     where = {"design": design, "profile": "cloud", "replication": year}
     return where | {"status": "failed", "error": "run: ..."}
 
 
 @pytest.fixture(scope="module")
-def found(tmp_path_factory: pytest.TempPathFactory) -> list[AdjustedMean]:
-    """Downtime of two designs: 100 + 2 for each surprise, and 130 + 2; one run each has failed."""
+def estimates(tmp_path_factory: pytest.TempPathFactory) -> list[AdjustedMean]:
+    """The means of two designs with downtime 100 + 2 x and 130 + 2 x, and one failed run each."""
     runs, controls = [], []
     for year in range(YEARS):
         for design, level in (("a", 100.0), ("b", 130.0)):
@@ -61,61 +61,65 @@ def found(tmp_path_factory: pytest.TempPathFactory) -> list[AdjustedMean]:
     runs.sort(key=lambda row: (str(row["design"]), int(str(row["replication"]))))
     controls.sort(key=lambda row: (str(row["design"]), int(str(row["replication"]))))
     rows = {name: [] for name in TABLES} | {"runs": runs, "controls": controls}
-    place: Path = tmp_path_factory.mktemp("adjustment")
-    write_tables(place, Tables(**{name: table_from_rows(name, rows[name]) for name in TABLES}))
-    return adjusted_means(place)
+    directory: Path = tmp_path_factory.mktemp("adjustment")
+    write_tables(directory, Tables(**{name: table_from_rows(name, rows[name]) for name in TABLES}))
+    return adjusted_means(directory)
 
 
-def downtime(found: list[AdjustedMean]) -> dict[tuple[str, str], AdjustedMean]:
-    return {(one.design, one.against): one for one in found if one.metric.column == "unserved_s"}
+def downtime(estimates: list[AdjustedMean]) -> dict[tuple[str, str], AdjustedMean]:
+    return {
+        (mean.design, mean.against): mean
+        for mean in estimates
+        if mean.metric.column == "unserved_s"
+    }
 
 
 @pytest.mark.parametrize(("design", "level"), [("a", 100.0), ("b", 130.0)])
-def test_each_year_is_corrected_with_its_own_draws(
-    found: list[AdjustedMean], design: str, level: float
+def test_each_year_is_corrected_with_its_own_variates(
+    estimates: list[AdjustedMean], design: str, level: float
 ) -> None:
-    """After a failed run all later years would be corrected with those of their neighbours."""
-    one = downtime(found)[design, ""]
-    assert one.plain.n == YEARS - 1
-    assert one.adjusted.estimate == pytest.approx(level)
-    assert one.plain.estimate != pytest.approx(level, abs=0.1)
+    """After a failed run, later years would be corrected with their neighbours' variates."""
+    mean = downtime(estimates)[design, ""]
+    assert mean.plain.n == YEARS - 1
+    assert mean.adjusted.estimate == pytest.approx(level)
+    assert mean.plain.estimate != pytest.approx(level, abs=0.1)
 
 
-def test_a_difference_is_of_the_years_that_both_finished(
-    found: list[AdjustedMean],
+def test_a_difference_uses_the_years_that_both_finished(
+    estimates: list[AdjustedMean],
 ) -> None:
     """Years of one design would be compared with other years of the other."""
-    of = downtime(found)
-    one = of["b", "a"]
-    assert one.plain.n == YEARS - 2
-    assert one.plain.estimate == pytest.approx(30.0)
-    assert set(of) == {("a", ""), ("b", ""), ("b", "a")}
+    by_pair = downtime(estimates)
+    mean = by_pair["b", "a"]
+    assert mean.plain.n == YEARS - 2
+    assert mean.plain.estimate == pytest.approx(30.0)
+    assert set(by_pair) == {("a", ""), ("b", ""), ("b", "a")}
 
 
-def test_a_mean_that_the_draws_explain_is_exact(found: list[AdjustedMean]) -> None:
-    """The table would say that it is worth 3.4e+30 times the years: a ratio of rounding errors."""
-    assert {one.factor for one in downtime(found).values()} == {math.inf, None}
-    assert [adjusted_row(one)["variance_factor"] for one in found] == [None] * 3
+def test_a_fully_explained_mean_is_exact(estimates: list[AdjustedMean]) -> None:
+    """The table would show a gain of 3.4e+30, which is a ratio of rounding errors."""
+    assert {mean.factor for mean in downtime(estimates).values()} == {math.inf, None}
+    assert [adjusted_row(mean)["variance_factor"] for mean in estimates] == [None] * 3
     console = Console(width=100, file=StringIO())
-    console.print(adjusted_table(found[:1]))
+    console.print(adjusted_table(estimates[:1]))
     assert "exact" in console.file.getvalue()  # type: ignore[attr-defined]
 
 
-def test_what_nobody_saw_has_no_mean(found: list[AdjustedMean]) -> None:
+def test_metrics_that_are_always_zero_are_omitted(estimates: list[AdjustedMean]) -> None:
     """A table full of zeros would hide the numbers."""
-    assert all(one.metric.column == "unserved_s" for one in found)
+    assert all(mean.metric.column == "unserved_s" for mean in estimates)
 
 
-def test_years_that_would_vary_more_are_left_alone(
+def test_an_adjustment_that_adds_variance_is_dropped(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    """One extreme year would teach a weight that makes the mean of a study worse."""
+    """A weight fitted to one extreme year would make the mean worse."""
     from sengu.experiments.study.analysis import adjusted_means as means
 
     runs = [run_row("a", year, 1.0 + year % 3) for year in range(YEARS)]
     rows = {name: [] for name in TABLES} | {"runs": runs}
     write_tables(tmp_path, Tables(**{name: table_from_rows(name, rows[name]) for name in TABLES}))
     monkeypatch.setattr(means, "adjusted", lambda values, _: values * np.linspace(-9, 9, YEARS))
-    one = downtime(adjusted_means(tmp_path))["a", ""]
-    assert one.factor == 1.0
-    assert one.adjusted.estimate == one.plain.estimate == pytest.approx(2.0)
+    mean = downtime(adjusted_means(tmp_path))["a", ""]
+    assert mean.factor == 1.0
+    assert mean.adjusted.estimate == mean.plain.estimate == pytest.approx(2.0)

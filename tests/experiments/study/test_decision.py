@@ -1,4 +1,4 @@
-"""A comparison that goes on until it is decided: what decides, when it ends, and what it says."""
+"""The sequential comparison: its stopping rule, its outcome and its output."""
 
 from __future__ import annotations
 
@@ -27,31 +27,33 @@ pytestmark = pytest.mark.usefixtures("few_trials")
 YEARS = np.tile([0.0, 2.0, 4.0, 1.0, 0.0, 3.0], 20)
 
 
-def test_a_clear_difference_decides_and_a_thin_one_does_not() -> None:
-    """A comparison would go on for ever, or end at the first hint."""
+def test_a_clear_difference_decides_and_a_noisy_one_does_not() -> None:
+    """A comparison would never stop, or would stop on noise."""
     assert distance(YEARS + 2, YEARS, 0.05) <= 1
     noise = np.tile([1.0, -1.0, 0.5, -0.4], 30)
     assert distance(YEARS + noise + 1, YEARS + 1, 0.05) > 1
 
 
-def test_equal_designs_are_told_once_there_are_enough_years() -> None:
+def test_equal_designs_are_decided_with_enough_years() -> None:
     """Two designs that never differ would be simulated up to the limit."""
     assert distance(YEARS, YEARS, 0.05) > 1
     assert distance(np.tile(YEARS, 20), np.tile(YEARS, 20), 0.05) <= 1
     assert distance(np.zeros(100), np.zeros(100), 0.05) == math.inf
 
 
-def test_a_surer_decision_takes_more_years() -> None:
-    """With the 95 % of a single look, looking ten times at nothing would find something."""
-    usual, surer = (distance(1.3 * YEARS, YEARS, 0.05, confidence=share) for share in (0.95, 0.999))
-    assert surer > usual
+def test_a_higher_confidence_needs_more_years() -> None:
+    """Ten checks at 95 % each would find differences that do not exist."""
+    nominal, strict = (
+        distance(1.3 * YEARS, YEARS, 0.05, confidence=share) for share in (0.95, 0.999)
+    )
+    assert strict > nominal
 
 
-def test_what_is_decided_is_right() -> None:
-    """The promise is 95 of 100: here for pairs that are hard, one in five more and none."""
+def test_the_error_rate_is_within_the_risk() -> None:
+    """The error rate would exceed 5 % on hard pairs: a difference of a fifth, and none."""
     for pair in ((5.0, 4.0, 0.0), (5.0, 5.0, 0.0)):
-        found = measure((pair, "exponential"), studies=10)
-        assert found.wrong <= RISK and found.right >= 0.9
+        rates = measure((pair, "exponential"), studies=10)
+        assert rates.wrong <= RISK and rates.right >= 0.9
 
 
 def test_the_answer_is_a_sentence() -> None:
@@ -67,48 +69,48 @@ def test_the_answer_is_a_sentence() -> None:
     ]
 
 
-def test_an_open_question_has_limits() -> None:
-    """After an hour, a reader would not know whether it can matter at all."""
+def test_an_undecided_comparison_reports_its_bounds() -> None:
+    """After an hour, users would not know how large the difference could be."""
     down = [(name, k, 60.0 * ((3 * k + 2 * (name == "b")) % 5)) for k in range(40) for name in "ab"]
     reach = Reach("b", "lab", "downtime", 3.0, 40)
     open_ = Stopping(Decision("downtime"), (Look(40, (reach,)),), "years")
-    found = rankings(tables(*(run_row(name, "lab", k, s) for name, k, s in down)))
-    (sentence,) = describe_decisions(found, open_)
-    known = found[0].standings[1].difference
-    assert known is not None and known.low is not None and -5 < known.low < 0
+    ranked = rankings(tables(*(run_row(name, "lab", k, s) for name, k, s in down)))
+    (sentence,) = describe_decisions(ranked, open_)
+    difference = ranked[0].standings[1].difference
+    assert difference is not None and difference.low is not None and -5 < difference.low < 0
     assert sentence == (
         "Not decided after 40 years: which of a and b has less downtime under lab. b may have up "
-        f"to {format_minutes(-known.low)} a year less, or up to {format_minutes(known.high)} "
-        "more."
+        f"to {format_minutes(-difference.low)} a year less, or up to "
+        f"{format_minutes(difference.high)} more."
     )
 
 
 def test_the_command_ends_when_it_is_decided(
     tmp_path: Path, capsys: pytest.CaptureFixture[str]
 ) -> None:
-    """`sengu compare --decide` from the designs to the answer, and from the stored study again."""
+    """`sengu compare --decide` would not reach a verdict, or its study would not reopen."""
     alone, often, out = (tmp_path / name for name in ("alone.yaml", "often.yaml", "study"))
     alone.write_text("{hosts: [a, b, c], redis: {foo: [a]}, applications: {web: c}}", "utf-8")
     death = "{fault: down, on: [a], every: 2d, lasts: 1h, source: a toy}"
     often.write_text(f"title: A host dies\nfaults: {{death: {death}}}", "utf-8")
     words = ["compare", "sentinel-3-hosts", str(alone), "--profile", str(often), "--workers", "1"]
-    asked = ["--horizon", "5d", "--years", "30", "--decide", "downtime"]
-    main([*words, *asked, "--out", str(out), "--json"])
-    told = json.loads(capsys.readouterr().out)
-    assert told["stopping"]["reached"] and told["years"] < 10_000
-    assert " has less downtime than " in told["decisions"][0]
+    options = ["--horizon", "5d", "--years", "30", "--decide", "downtime"]
+    main([*words, *options, "--out", str(out), "--json"])
+    document = json.loads(capsys.readouterr().out)
+    assert document["stopping"]["reached"] and document["years"] < 10_000
+    assert " has less downtime than " in document["decisions"][0]
     main(["resume", str(out)])
 
 
 @pytest.mark.slow
 def test_what_never_happens_is_not_decided(capsys: pytest.CaptureFixture[str]) -> None:
-    """A script would take designs for equal that had no chance to fail."""
+    """A script would treat designs as equal although neither had a chance to fail."""
     words = ["compare", "sentinel-2-hosts", "sentinel-3-hosts", "--profile", "no-faults"]
     limits = ["--horizon", "1d", "--years", "30", "--max-years", "30", "--workers", "1"]
     assert main([*words, *limits, "--decide", "downtime"]) == 1
-    told = capsys.readouterr()
-    assert "Not decided after 30 runs" in told.out
-    assert "not decided within --max-years" in told.err
+    output = capsys.readouterr()
+    assert "Not decided after 30 runs" in output.out
+    assert "not decided within --max-years" in output.err
 
 
 @pytest.mark.parametrize(
@@ -119,31 +121,29 @@ def test_what_never_happens_is_not_decided(capsys: pytest.CaptureFixture[str]) -
         (["--decide", "downtime", "--worth", "0"], "between 0 % and 100 %"),
     ],
 )
-def test_what_cannot_be_decided_is_refused(
+def test_invalid_decision_options_are_rejected(
     words: list[str], message: str, capsys: pytest.CaptureFixture[str]
 ) -> None:
-    """A typing error would run for ten thousand years."""
+    """A typo would start a study of ten thousand years."""
     designs = ("sentinel-2-hosts", "sentinel-3-hosts")
     assert main(["compare", *designs, "--profile", "no-faults", *words]) == 2
     assert message in capsys.readouterr().err
 
 
 @pytest.mark.slow
-def test_a_run_of_several_designs_says_first_what_is_decided(
-    tmp_path: Path, capsys: pytest.CaptureFixture[str]
-) -> None:
+def test_run_prints_the_decision_first(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
     """`sengu run --decide` would leave it to the reader to compare two columns."""
     words = ["sentinel-2-hosts", "sentinel-3-hosts", "--profile", "no-faults", "--workers", "1"]
-    asked = ["--horizon", "1d", "--years", "30", "--max-years", "30", "--decide", "downtime"]
+    options = ["--horizon", "1d", "--years", "30", "--max-years", "30", "--decide", "downtime"]
     out = tmp_path / "study"
-    assert main(["run", *words, *asked, "--out", str(out)]) == 1
+    assert main(["run", *words, *options, "--out", str(out)]) == 1
     first = capsys.readouterr().out
     assert first.startswith("Not decided after 30 runs: which of sentinel-2-hosts and sentinel-3-")
     assert main(["resume", str(out)]) == 0
     assert capsys.readouterr().out == first
-    assert main(["compare", *words, *asked, "--out", str(out)]) == 1
-    told = capsys.readouterr()
-    assert "already contains this study" in told.err and "least downtime" not in told.out
+    assert main(["compare", *words, *options, "--out", str(out)]) == 1
+    output = capsys.readouterr()
+    assert "already contains this study" in output.err and "least downtime" not in output.out
     assert sengu.open_study(out).decisions[0] in " ".join(first.split())
 
 
@@ -156,16 +156,16 @@ def test_a_run_of_several_designs_says_first_what_is_decided(
         (["a", "b", "--decide", "downtime", "--metric", "pages"], "--metric: requires --precision"),
     ],
 )
-def test_a_run_refuses_what_does_not_go_together(
+def test_run_rejects_conflicting_options(
     words: list[str], message: str, capsys: pytest.CaptureFixture[str]
 ) -> None:
-    """One of two goals would be followed, and nobody could say which."""
+    """One of two goals would silently be ignored."""
     assert main(["run", *words, "--profile", "no-faults"]) == 2
     assert message in capsys.readouterr().err
 
 
-def test_a_page_names_the_command_that_decides_the_same() -> None:
-    """A reader would copy a line that writes another page."""
+def test_a_review_page_quotes_an_equivalent_command() -> None:
+    """The command on the page would produce a different page."""
     designs = [sengu.design("sentinel-2-hosts"), "sentinel-3-hosts"]
     plan = page_plan(designs, "no-faults", years=40, decide="writes-lost", worth=0.2, max_years=500)
     assert plan.study.precision == Decision("writes-lost", 0.2, 40, incidents=True)

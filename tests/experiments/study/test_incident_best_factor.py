@@ -1,4 +1,4 @@
-"""What the best choice of faults could gain, where it is known."""
+"""The best possible variance reduction, in cases with a known answer."""
 
 from __future__ import annotations
 
@@ -32,10 +32,10 @@ HIT = 4
 """So many of five incidents bring anything."""
 
 
-def table_of(brings: dict[int, float], hit: int = HIT) -> WeightedSample:
-    """A hundred streams with each fault; after an incident all is as before.
+def make_sample(brings: dict[int, float], hit: int = HIT) -> WeightedSample:
+    """Return a hundred streams with both faults, in a single state.
 
-    ``brings``: the value of a fault, ``hit`` times out of five.
+    ``brings`` maps a fault to its value, which it has ``hit`` times out of five.
     """
     streams = []
     for number in range(100):
@@ -55,13 +55,13 @@ def table_of(brings: dict[int, float], hit: int = HIT) -> WeightedSample:
         pytest.param({1: 10.0}, 10, id="one fault in ten"),
     ],
 )
-def test_what_is_rare_can_be_had_often_and_a_coin_cannot(
+def test_biasing_helps_with_rare_faults_but_not_with_random_outcomes(
     brings: dict[int, float], times: float
 ) -> None:
-    """Years vary by the squares of incidents, a mean that is known by what the coin adds."""
-    assert best_factor(table_of(brings)) == pytest.approx(times / (1 - HIT / 5), rel=0.01)
+    """The factor would not match the ratio of the total variance to that given the start."""
+    assert best_factor(make_sample(brings)) == pytest.approx(times / (1 - HIT / 5), rel=0.01)
 
 
-def test_nothing_limits_what_is_always_the_same() -> None:
-    """Rounding, taken for a coin."""
-    assert best_factor(table_of({0: 0.1, 1: 0.3}, hit=5)) == math.inf
+def test_deterministic_outcomes_have_an_infinite_factor() -> None:
+    """Rounding errors would count as variance."""
+    assert best_factor(make_sample({0: 0.1, 1: 0.3}, hit=5)) == math.inf

@@ -1,4 +1,4 @@
-"""Single incidents that settle what years leave open: when they are taken, and what is kept."""
+"""Interim checks in incident mode: when they replace years, and what is stored."""
 
 from __future__ import annotations
 
@@ -37,14 +37,14 @@ def mean(estimate: float, low: float, high: float | None) -> Interval:
 
 
 def estimate(value: float, error: float, gathered: float = 0.0) -> Estimate:
-    found = mean(value, value - 2 * error, value + 2 * error)
-    return Estimate(found, error, 100.0, gathered, 1.0, 1.0)
+    interval = mean(value, value - 2 * error, value + 2 * error)
+    return Estimate(interval, error, 100.0, gathered, 1.0, 1.0)
 
 
-def test_the_difference_of_two_means_is_as_lopsided_as_they_are() -> None:
-    """Symmetric bounds would call a design better whose rare outage was not seen yet."""
-    found = difference_of_means(mean(10, 7, 18), mean(4, 1, 8))
-    assert (found.estimate, found.low, found.high) == (
+def test_the_difference_of_two_means_keeps_their_asymmetry() -> None:
+    """Symmetric bounds would favour a design whose rare outage has not occurred yet."""
+    interval = difference_of_means(mean(10, 7, 18), mean(4, 1, 8))
+    assert (interval.estimate, interval.low, interval.high) == (
         6,
         6 - math.hypot(3, 4),
         6 + math.hypot(8, 3),
@@ -52,72 +52,73 @@ def test_the_difference_of_two_means_is_as_lopsided_as_they_are() -> None:
     assert difference_of_means(mean(10, 7, 18), mean(0, 0, None)).low is None
 
 
-def test_two_means_are_told_apart_or_known_to_be_equal() -> None:
-    """As for years: one has less, or it does not matter."""
+def test_two_means_are_decided_as_different_or_equivalent() -> None:
+    """Means from incidents would not be decided by the same rule as those from years."""
     assert distance_of_means(mean(10, 9, 11), mean(4, 3, 5), 0.05) <= 1
     assert distance_of_means(mean(10.0, 9.9, 10.1), mean(10.0, 9.9, 10.1), 0.05) <= 1
     assert distance_of_means(mean(10, 5, 15), mean(9, 5, 15), 0.05) > 1
 
 
 def test_incidents_decide_between_the_designs_of_an_undecided_profile() -> None:
-    """The best by incidents may be another one than the years had let expect."""
+    """The ranking would ignore incidents that contradict the years."""
     goal = Decision("downtime", incidents=True)
     open_, closed = Reach("b", LAB, "downtime", 7.0, 3), Reach("b", "cloud", "downtime", 0.5, 90)
     names = [("a", LAB), ("b", LAB), ("a", "cloud"), ("b", "cloud")]
     assert goal.wanted([open_, closed], names) == [A, B]
-    found = list(goal.reaches_by([open_, closed], {A: estimate(9, 0.1), B: estimate(3, 0.1)}))
-    assert [one.design for one in found] == ["a", "b"] and found[0].share < 1
-    assert found[1] == closed
+    reaches = list(goal.reaches_by([open_, closed], {A: estimate(9, 0.1), B: estimate(3, 0.1)}))
+    assert [reach.design for reach in reaches] == ["a", "b"] and reaches[0].share < 1
+    assert reaches[1] == closed
     vague = {A: estimate(9, 0.1, gathered=0.7), B: estimate(3, 0.1)}
     assert next(goal.reaches_by([open_], vague)).share == math.inf
 
 
-def test_a_surer_interval_is_wider() -> None:
-    """Each look of many must be surer; with the 95 % of one, a study would end by chance."""
-    usual, surer = (
+def test_a_higher_confidence_widens_the_interval() -> None:
+    """Repeated checks at 95 % would stop a study by chance."""
+    nominal, strict = (
         difference_of_means(mean(10, 7, 18), mean(4, 1, 8), confidence=share)
         for share in (0.95, 0.999)
     )
-    assert surer.low is not None and usual.low is not None and surer.low < usual.low
+    assert strict.low is not None and nominal.low is not None and strict.low < nominal.low
 
 
-def test_years_go_on_where_they_cost_less() -> None:
-    """A thousand incidents would be a detour for ten more years."""
+def test_years_continue_if_they_are_cheaper() -> None:
+    """A thousand incidents would be simulated where ten more years suffice."""
     point = StudyPoint("a", design_of("deck-redis"), LAB, profile_of(LAB))
     goal = Precision(0.05, incidents=True)
     looks = IncidentLooks(Study((point,), 1000, precision=goal), map, lambda incidents: None)
     near = Look(100, (Reach("a", LAB, "downtime", 1.05 * goal.bound, 50),))
     assert looks.take(near, Costs(1000.0, 100.0), lambda times: True) is None and not looks.studies
-    unheard = Look(100, (Reach("a", LAB, "recovery-debt", 9.0, 50),))
+    unsupported = Look(100, (Reach("a", LAB, "recovery-debt", 9.0, 50),))
     assert (
-        looks.take(unheard, Costs(1000.0, 100.0), lambda times: True) is None and not looks.studies
+        looks.take(unsupported, Costs(1000.0, 100.0), lambda times: True) is None
+        and not looks.studies
     )
 
 
-def test_incidents_that_take_more_than_expected_wait_for_the_years() -> None:
-    """Where double faults last for days, they would take minutes where the years take seconds."""
+def test_incidents_over_budget_wait_for_the_years() -> None:
+    """With long double faults, incidents would take minutes where years take seconds."""
     goal = Precision(0.3, incidents=True)
     study = Study((POINT,), 10_000, precision=goal)
     open_ = (Reach("toy", "toy", "downtime", math.inf, 0),)
     at_once, halted = (ToyIncidents(study, 0, {"toy": 1.0}) for _ in range(2))
-    told = at_once.take(Look(100, open_), Costs(1e6, 1.0), lambda times: True)
+    direct = at_once.take(Look(100, open_), Costs(1e6, 1.0), lambda times: True)
     assert halted.take(Look(100, open_), Costs(100.0, 1.0), lambda times: True) is None
     (work,) = halted.works.values()
     assert 10_000 < work.events < 12_000 and 0 < work.incidents < 1024
     later = halted.take(Look(1000, open_), Costs(100.0, 1.0), lambda times: True)
-    assert told is not None and later is not None and later.reaches == told.reaches
+    assert direct is not None and later is not None and later.reaches == direct.reaches
 
 
-def test_a_study_ends_by_incidents_and_keeps_what_they_told(tmp_path: Path) -> None:
-    """Whole years would take hundreds, and a mean that is only printed is lost."""
+def test_a_study_can_end_in_incident_mode_and_stores_its_means(tmp_path: Path) -> None:
+    """The study would need hundreds of years, or its means would be lost on reopening."""
     point = StudyPoint("lone", parse_spec(LONE, "lone", DesignSpec), LAB, profile_of(LAB))
-    asked = Study((point,), 20_000, 1, precision=Precision(0.2, incidents=True))
-    found = run_study(asked, directory=tmp_path)
-    told = json.loads((tmp_path / "complete.json").read_text("utf-8"))["stopping"]
-    stopping = Stopping.from_json(told)
-    assert stopping.to_json() == told and stopping.reached
+    study = Study((point,), 20_000, 1, precision=Precision(0.2, incidents=True))
+    result = run_study(study, directory=tmp_path)
+    document = json.loads((tmp_path / "complete.json").read_text("utf-8"))["stopping"]
+    stopping = Stopping.from_json(document)
+    assert stopping.to_json() == document and stopping.reached
     assert [(look.years, look.incidents) for look in stopping.looks] == [(100, 0), (100, 1024)]
-    [summary] = found.summaries()
+    [summary] = result.summaries()
     number = summary.numbers["unserved_minutes_per_year"]
     by_years = summarise_stored(tmp_path)[0].numbers["unserved_minutes_per_year"]
     assert number.period == INCIDENT and by_years.low < number.estimate < by_years.high
@@ -125,11 +126,13 @@ def test_a_study_ends_by_incidents_and_keeps_what_they_told(tmp_path: Path) -> N
 
 
 @pytest.mark.slow
-def test_designs_are_told_apart_by_incidents() -> None:
-    """Rare long repairs decide the downtime here: years would take more than a thousand."""
+def test_incidents_can_rank_designs() -> None:
+    """Rare long repairs dominate this downtime, which would take over a thousand years."""
     designs = ["deck-redis", "deck-redis-never-moved"]
-    found = sengu.run(designs, "cloud-2015", years=20, decide="downtime").compare()
-    assert found.decisions[0].startswith("deck-redis has less downtime")
+    comparison = sengu.run(designs, "cloud-2015", years=20, decide="downtime").compare()
+    assert comparison.decisions[0].startswith("deck-redis has less downtime")
     # How many incidents that takes is chance: 1,024 to 4,096.
-    told = re.match(r"Decided after (\d+) years and [\d,]+ single incidents", found.decisions[-1])
-    assert told is not None and int(told[1]) <= 100
+    match = re.match(
+        r"Decided after (\d+) years and [\d,]+ single incidents", comparison.decisions[-1]
+    )
+    assert match is not None and int(match[1]) <= 100

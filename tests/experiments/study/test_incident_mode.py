@@ -1,4 +1,4 @@
-"""Incident mode against a toy whose truth is known, against whole years, and its refusals."""
+"""Incident mode, validated against a toy with a known mean and against whole years."""
 
 from __future__ import annotations
 
@@ -62,64 +62,71 @@ from tests.support.shipped_specs import AS_MEASURED, design_of, profile_of
 
 
 @pytest.mark.slow
-def test_the_mean_of_a_toy_is_not_biased_and_its_interval_holds() -> None:
-    """A weight that is forgotten, a state that is left out, an error that is too small.
+def test_the_toy_mean_is_unbiased_and_its_interval_covers() -> None:
+    """A missing weight or state would bias the mean, or the error would be too small.
 
-    Measured on 600 studies, the mean is off by 0.03 +- 0.17 %.
+    Measured over 600 studies, the bias is 0.03 +- 0.17 %.
     """
     truth, trials = toy_truth(), 150
-    found = [toy_study(number) for number in range(trials)]
-    means = np.array([one.interval.estimate for one in found])
+    estimates = [toy_study(number) for number in range(trials)]
+    means = np.array([estimate.interval.estimate for estimate in estimates])
     error = float(means.std(ddof=1))
     assert abs(float(means.mean()) - truth) < 3.5 * error / math.sqrt(trials)
-    assert 0.85 < float(np.mean([one.standard_error for one in found])) / error < 1.3
-    held = [(one.interval.low or 0.0) <= truth <= (one.interval.high or 0.0) for one in found]
-    assert np.mean(held) > 0.92
-    assert not any(one.interval.thin for one in found)
+    assert 0.85 < float(np.mean([estimate.standard_error for estimate in estimates])) / error < 1.3
+    covered = [
+        (estimate.interval.low or 0.0) <= truth <= (estimate.interval.high or 0.0)
+        for estimate in estimates
+    ]
+    assert np.mean(covered) > 0.92
+    assert not any(estimate.interval.thin for estimate in estimates)
 
 
 @pytest.mark.slow
-def test_a_wait_counts_with_its_mean_and_the_mean_stays() -> None:
-    """One long repair would decide a study."""
+def test_the_repair_control_reduces_variance_without_bias() -> None:
+    """One long repair would dominate a study."""
     per_s, trials = 2.0, 100
     truth = toy_truth() + per_s * FIX_S * incidents_a_year()
-    found = [toy_study(number, per_s) for number in range(trials)]
-    assert all(one.interval.method.endswith("control variates") for one in found)
-    means = np.array([one.interval.estimate for one in found])
+    estimates = [toy_study(number, per_s) for number in range(trials)]
+    assert all(estimate.interval.method.endswith("control variates") for estimate in estimates)
+    means = np.array([estimate.interval.estimate for estimate in estimates])
     error = float(means.std(ddof=1))
     # The scatter of 1,024 repairs alone, all of which matter alike.
     repairs_error = incidents_a_year() * per_s * FIX_S / math.sqrt(32 * STREAM_SIZE)
     assert error < repairs_error / 2
     assert abs(float(means.mean()) - truth) < 3.5 * error / math.sqrt(trials)
-    assert 0.75 < float(np.mean([one.standard_error for one in found])) / error < 1.3
-    held = [(one.interval.low or 0.0) <= truth <= (one.interval.high or 0.0) for one in found]
-    assert np.mean(held) > 0.9
+    assert 0.75 < float(np.mean([estimate.standard_error for estimate in estimates])) / error < 1.3
+    covered = [
+        (estimate.interval.low or 0.0) <= truth <= (estimate.interval.high or 0.0)
+        for estimate in estimates
+    ]
+    assert np.mean(covered) > 0.9
 
 
-def test_what_a_fault_usually_brings_is_not_left_to_weights() -> None:
-    """Incidents that are all alike would scatter, as some of them weigh more."""
-    mixture, brings = first_mixture(TOY), np.array([3.0, 5.0, 400.0])
-    truth = incidents_a_year() * float(RATES_PER_S / RATE_PER_S @ brings)
-    off = []
+def test_the_start_control_removes_the_variance_of_weights() -> None:
+    """Identical incidents would add variance because their weights differ."""
+    mixture, values = first_mixture(TOY), np.array([3.0, 5.0, 400.0])
+    truth = incidents_a_year() * float(RATES_PER_S / RATE_PER_S @ values)
+    errors = []
     for trial in range(10):
         streams = [toy_stream(32 * trial + number, mixture) for number in range(32)]
         alike = [
-            [one._replace(value=brings[one.start.first_fault]) for one in each] for each in streams
+            [cycle._replace(value=values[cycle.start.first_fault]) for cycle in stream]
+            for stream in streams
         ]
         sample = WeightedSample(
             [IncidentStream(incidents, 0) for incidents in alike], TOY, [mixture]
         )
-        off.append([sample.mean - truth, subtract_expected(sample).mean - truth])
-    as_weighted, less = np.sqrt(np.square(off).mean(axis=0))
-    assert less < as_weighted / 10 and less < 2e-3 * truth
+        errors.append([sample.mean - truth, subtract_expected(sample).mean - truth])
+    as_weighted, controlled = np.sqrt(np.square(errors).mean(axis=0))
+    assert controlled < as_weighted / 10 and controlled < 2e-3 * truth
 
 
-def test_too_few_incidents_for_their_states_give_no_mean() -> None:
-    """A state met twice, and a bound that knows nothing of what may happen there."""
+def test_too_few_incidents_per_state_give_a_rough_mean() -> None:
+    """A state that was sampled twice would get a mean that looks reliable."""
     mixture = first_mixture(TOY)
     streams = [IncidentStream(toy_stream(number, mixture, 2), 0) for number in range(3)]
-    found = yearly_mean(WeightedSample(streams, TOY, [mixture]))
-    assert found.gathered_share > 0.5 and found.interval.thin
+    estimate = yearly_mean(WeightedSample(streams, TOY, [mixture]))
+    assert estimate.gathered_share > 0.5 and estimate.interval.thin
 
 
 SEEN = Observations(
@@ -131,8 +138,8 @@ SEEN = Observations(
 )
 
 
-def test_chances_add_up_and_weights_average_to_one() -> None:
-    """A choice that nature makes and we never do, or one that is counted twice."""
+def test_proposals_are_normalised_and_adapt_to_observations() -> None:
+    """A possible start would never be sampled, or would be counted twice."""
     seen = Starts.of([Start(2, 1.0, 0.0, 1, 60.0)])
     observations = Observations(["whole"], seen, np.array([0.1]), np.array([5.0]), np.ones(1))
     learned = adapted_proposal(TOY, observations)
@@ -141,14 +148,14 @@ def test_chances_add_up_and_weights_average_to_one() -> None:
         assert np.allclose(proposal.second_fault.sum(axis=1), 1)
     assert learned.density(seen) > 3 * TOY.biased.density(seen)
     alone = Starts.of([Start(0, 0.5, 60.0, NO_FAULT, 60.0)])
-    nothing = adapted_proposal(
+    harmless = adapted_proposal(
         TOY, Observations(["whole"], alone, np.ones(1), np.zeros(1), np.ones(1))
     )
-    assert np.array_equal(nothing.second_fault, TOY.biased.second_fault)
+    assert np.array_equal(harmless.second_fault, TOY.biased.second_fault)
 
 
-def test_a_fault_that_was_hardly_met_is_taken_to_do_what_its_kind_does() -> None:
-    """The crash of the other host would be sought when the master has long moved there."""
+def test_a_rarely_sampled_fault_is_pooled_with_its_kind() -> None:
+    """The other host's crash would be undersampled after the master has moved there."""
     alone = Starts.of([Start(0, 0.5, 60.0, NO_FAULT, 60.0)])
     learned = adapted_proposal(
         TOY, Observations(["whole"], alone, np.ones(1), np.ones(1), np.ones(1))
@@ -157,8 +164,8 @@ def test_a_fault_that_was_hardly_met_is_taken_to_do_what_its_kind_does() -> None
     assert likely[1] == pytest.approx(likely[0], rel=0.1) and likely[1] > 5 * likely[2]
 
 
-def test_lengths_that_do_harm_are_sought() -> None:
-    """Of the cuts that bring a split brain few would be met, as most are too short."""
+def test_harmful_durations_are_favoured() -> None:
+    """Few partitions would be long enough to cause a split brain."""
     alone = Starts.of([Start(0, longer, 60.0, NO_FAULT, 60.0) for longer in (0.9, 0.1) * 50])
     harm = np.where(alone.p_longer < 0.5, 1.0, 0.0)
     learned = adapted_proposal(
@@ -170,56 +177,62 @@ def test_lengths_that_do_harm_are_sought() -> None:
     assert learned.duration[2, 0] == pytest.approx(1)
 
 
-def test_a_state_that_was_hardly_seen_is_left_again() -> None:
-    """Two incidents that changed nothing there, and all years end there."""
+def test_a_rarely_seen_state_is_not_absorbing() -> None:
+    """After two incidents without a transition, all years would end in that state."""
     mixture = first_mixture(TOY)
     streams = [toy_stream(number, mixture) for number in range(32)]
-    told = WeightedSample([IncidentStream(stream, 0) for stream in streams], TOY, [mixture]).mean
-    lost = [one._replace(state_before="lost", state_after="lost") for one in streams[0][:2]]
+    baseline = WeightedSample(
+        [IncidentStream(stream, 0) for stream in streams], TOY, [mixture]
+    ).mean
+    lost = [cycle._replace(state_before="lost", state_after="lost") for cycle in streams[0][:2]]
     led = [[*stream[:-1], stream[-1]._replace(state_after="lost")] for stream in streams]
     led[0] += lost
-    found = WeightedSample([IncidentStream(stream, 0) for stream in led], TOY, [mixture])
-    assert found.mean == pytest.approx(told, rel=0.1)
+    sample = WeightedSample([IncidentStream(stream, 0) for stream in led], TOY, [mixture])
+    assert sample.mean == pytest.approx(baseline, rel=0.1)
 
 
-def test_what_is_made_to_come_often_counts_as_often_as_it_comes_by_nature() -> None:
-    """Second faults and long repairs that are told to be as common as they were made."""
+def test_weights_restore_the_natural_frequencies() -> None:
+    """Forced second faults and long repairs would count as often as they were sampled."""
     mixture, size = adapted_mixture(TOY, SEEN), 50_000
     random = np.random.default_rng(4)
     chosen = Starts.of([mixture.sample(random.random(DIMENSIONS).tolist()) for _ in range(size)])
     in_time = chosen.second_after_s < chosen.duration_s
-    met = chosen._replace(
+    actual = chosen._replace(
         second_fault=np.where(in_time, chosen.second_fault, NO_FAULT),
         second_after_s=np.minimum(chosen.second_after_s, chosen.duration_s),
     )
-    weights = TOY.natural.density(met) / mixture.density(met)
+    weights = TOY.natural.density(actual) / mixture.density(actual)
     assert weights.max() < 1 / 0.15 + 1e-9
     repaired = RATES_PER_S[:2].sum() / RATE_PER_S
     long = chosen.duration_s > 5 * REPAIR_S
-    for which, truth in (
+    for indicator, truth in (
         (np.ones(size), 1.0),
         (long, repaired * math.exp(-5)),
         (in_time, repaired * RATE_PER_S / (RATE_PER_S + 1 / REPAIR_S)),
     ):
-        counted = weights * which
+        counted = weights * indicator
         assert counted.mean() == pytest.approx(truth, abs=4 * counted.std() / math.sqrt(size))
     assert long.mean() > 5 * repaired * math.exp(-5) and in_time.mean() > 0.1
 
 
-def test_what_was_never_seen_has_no_upper_bound() -> None:
-    """An interval of 0 to 0."""
+def test_a_sample_of_zeros_has_no_upper_bound() -> None:
+    """The interval would be 0 to 0."""
     mixture = Mixture((TOY.natural,), (1.0,))
     streams = [
-        IncidentStream([one._replace(value=0.0) for one in toy_stream(number, mixture)], 0)
+        IncidentStream([cycle._replace(value=0.0) for cycle in toy_stream(number, mixture)], 0)
         for number in range(3)
     ]
-    found = yearly_mean(WeightedSample(streams, TOY, [mixture]))
-    assert (found.interval.estimate, found.interval.high, found.effective) == (0.0, None, 0.0)
-    assert found.interval.text() == "0 (95 % CI at least 0)"
+    estimate = yearly_mean(WeightedSample(streams, TOY, [mixture]))
+    assert (estimate.interval.estimate, estimate.interval.high, estimate.effective) == (
+        0.0,
+        None,
+        0.0,
+    )
+    assert estimate.interval.text() == "0 (95 % CI at least 0)"
 
 
-def study_of(word: str, incidents: int, workers: int = 1) -> IncidentStudy:
-    """Of deck-redis under clean-lab."""
+def run_deck_redis(word: str, incidents: int, workers: int = 1) -> IncidentStudy:
+    """Run an incident study of deck-redis under clean-lab."""
     metric = next(metric for metric in ESTIMATED if metric.word == word)
     design, profile = design_of("deck-redis"), profile_of("clean-lab")
     order = IncidentOrder("deck-redis", design, "clean-lab", profile, incidents, metric)
@@ -229,13 +242,13 @@ def study_of(word: str, incidents: int, workers: int = 1) -> IncidentStudy:
 
 @pytest.fixture(scope="module")
 def split_brain() -> IncidentStudy:
-    """A study by this process alone."""
-    return study_of("split-brain", 1000)
+    """A study that ran in this process."""
+    return run_deck_redis("split-brain", 1000)
 
 
 @pytest.mark.slow
 def test_it_agrees_with_whole_years_and_needs_far_fewer_of_them(split_brain: IncidentStudy) -> None:
-    """Faults that strike while one stands, states that wear out, a gap that is drawn wrongly."""
+    """Overlapping faults, state changes or the gaps between faults would be simulated wrongly."""
     design, profile = design_of("deck-redis"), profile_of("clean-lab")
     years = np.array(
         [
@@ -247,21 +260,21 @@ def test_it_agrees_with_whole_years_and_needs_far_fewer_of_them(split_brain: Inc
     )
     estimate = split_brain.estimate
     error = years.std(ddof=1) / math.sqrt(years.size)
-    off = estimate.interval.estimate - years.mean()
-    assert abs(off) < 4 * math.hypot(error, estimate.standard_error)
+    bias = estimate.interval.estimate - years.mean()
+    assert abs(bias) < 4 * math.hypot(error, estimate.standard_error)
     assert estimate.standard_error < error / 3
     assert not estimate.interval.thin
 
 
 @pytest.mark.slow
-def test_the_number_of_processes_changes_no_bit(split_brain: IncidentStudy) -> None:
-    """Streams that share a state, or come back in another order."""
+def test_the_number_of_processes_does_not_change_the_result(split_brain: IncidentStudy) -> None:
+    """Streams would share state, or their order would depend on the workers."""
     assert split_brain.incidents == 1024
-    assert study_of("split-brain", 1024, workers=2).estimate == split_brain.estimate
+    assert run_deck_redis("split-brain", 1024, workers=2).estimate == split_brain.estimate
 
 
 def test_a_study_uses_its_seed(monkeypatch: pytest.MonkeyPatch) -> None:
-    """A second opinion that is the first one again."""
+    """A second seed would repeat the first result."""
     design, profile = design_of("deck-redis"), profile_of("clean-lab")
     orders = [
         StreamOrder(design, profile, seed, 0, "split_brain_s", first_mixture(TOY))
@@ -280,24 +293,24 @@ def test_a_study_uses_its_seed(monkeypatch: pytest.MonkeyPatch) -> None:
         run_incident_study(IncidentOrder("deck-redis", design, "clean-lab", profile, 1, seed=9))
 
 
-def refused(design: str, profile: ProfileSpec, sets: tuple[str, ...] = ()) -> str:
+def refusal_message(design: str, profile: ProfileSpec, sets: tuple[str, ...] = ()) -> str:
     order = IncidentOrder(design, design_of(design, sets), "profile", profile, 1)
     with pytest.raises(NotExact) as caught:
         run_incident_study(order)
     return str(caught.value)
 
 
-def test_where_it_is_not_exact_it_says_why() -> None:
-    """A number that is wrong without anybody knowing."""
+def test_unsupported_profiles_are_refused_with_a_reason() -> None:
+    """The result would be silently wrong."""
     clean = profile_of("clean-lab")
     crash = clean.faults["host-crash"].model_copy(update={"every": Weibull(0.7, 1e7)})
     worn = clean.model_copy(update={"faults": {**clean.faults, "host-crash": crash}})
-    assert "its distribution (weibull) is not memoryless" in refused("deck-redis", worn)
-    assert "no fault of the profile" in refused("deck-redis", profile_of("no-faults"))
+    assert "its distribution (weibull) is not memoryless" in refusal_message("deck-redis", worn)
+    assert "no fault of the profile" in refusal_message("deck-redis", profile_of("no-faults"))
 
 
 @pytest.mark.slow
 def test_a_design_that_does_not_come_to_rest_is_refused() -> None:
-    """A study that never ends."""
+    """The study would never end."""
     alone = profile_of("cloud-2015").model_copy(update={"people": None})
-    assert "does not come to rest" in refused("sentinel-2-hosts", alone, AS_MEASURED)
+    assert "does not come to rest" in refusal_message("sentinel-2-hosts", alone, AS_MEASURED)

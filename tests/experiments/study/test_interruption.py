@@ -1,4 +1,4 @@
-"""Ctrl-C and SIGTERM at any moment end a study, and leave no worker waiting for ever."""
+"""Ctrl-C and SIGTERM end a study at any moment, and leave no worker waiting forever."""
 
 from __future__ import annotations
 
@@ -33,17 +33,17 @@ WITH_LOCKS = {
 
 
 @pytest.fixture(autouse=True)
-def handlers_of_a_terminal() -> Iterator[None]:
-    """What a command in the foreground has, whatever the suite was started by."""
-    usual = {signal.SIGINT: signal.default_int_handler, signal.SIGTERM: signal.SIG_DFL}
-    before = {number: signal.signal(number, handler) for number, handler in usual.items()}
+def default_handlers() -> Iterator[None]:
+    """Install the handlers of a foreground command, however the suite was started."""
+    defaults = {signal.SIGINT: signal.default_int_handler, signal.SIGTERM: signal.SIG_DFL}
+    before = {number: signal.signal(number, handler) for number, handler in defaults.items()}
     yield
     for number, handler in before.items():
         signal.signal(number, handler)
 
 
-def test_a_request_waits_until_it_may_be_heard() -> None:
-    """A pool's lock would stay taken."""
+def test_a_signal_is_deferred_to_a_safe_point() -> None:
+    """A pool's lock would stay acquired."""
     passed = []
     with terminations_raised(), pytest.raises(Terminated), interruptions_deferred():
         signal.raise_signal(signal.SIGTERM)
@@ -55,10 +55,10 @@ def test_a_request_waits_until_it_may_be_heard() -> None:
 @pytest.mark.parametrize(
     ("number", "raised"), [(signal.SIGTERM, Terminated), (signal.SIGINT, KeyboardInterrupt)]
 )
-def test_a_request_amid_what_may_be_cut_off_is_heard_at_once(
+def test_a_signal_in_an_interruptible_call_is_raised_at_once(
     number: signal.Signals, raised: type[BaseException]
 ) -> None:
-    """One would wait for a chunk of an hour."""
+    """Users would have to wait for an hour-long chunk."""
     passed = []
 
     def long_work() -> None:
@@ -70,8 +70,8 @@ def test_a_request_amid_what_may_be_cut_off_is_heard_at_once(
     assert passed == []
 
 
-def test_a_request_that_nobody_hears_comes_with_the_end_of_the_block() -> None:
-    """It would be lost, and the study go on."""
+def test_a_deferred_signal_is_raised_at_the_end_of_the_block() -> None:
+    """The signal would be lost, and the study would continue."""
     passed = []
     with terminations_raised(), pytest.raises(Terminated):
         with interruptions_deferred():
@@ -82,8 +82,8 @@ def test_a_request_that_nobody_hears_comes_with_the_end_of_the_block() -> None:
     assert passed == ["the outer block"]
 
 
-def test_the_handlers_are_put_back() -> None:
-    """Whoever works with sengu in a program of their own would lose their handlers."""
+def test_the_handlers_are_restored() -> None:
+    """Programs that call sengu would lose their own handlers."""
     before = [signal.getsignal(number) for number in (signal.SIGINT, signal.SIGTERM)]
     with interruptions_deferred():
         assert signal.getsignal(signal.SIGINT) != before[0]
@@ -92,8 +92,8 @@ def test_the_handlers_are_put_back() -> None:
     assert [signal.getsignal(number) for number in (signal.SIGINT, signal.SIGTERM)] == before
 
 
-def test_many_requests_at_once_are_one() -> None:
-    """The second one would say that somebody is too impatient to wait."""
+def test_several_deferred_signals_count_as_one() -> None:
+    """The second signal would be treated as a request to stop without saving."""
     with terminations_raised(), interruptions_deferred():
         for number in (signal.SIGINT, signal.SIGTERM, signal.SIGINT):
             signal.raise_signal(number)
@@ -102,8 +102,8 @@ def test_many_requests_at_once_are_one() -> None:
         assert interruptible(list) == []
 
 
-def test_a_request_while_handlers_are_put_back_does_not_make_deaf() -> None:
-    """In a notebook Ctrl-C would do nothing from then on."""
+def test_a_signal_during_restoration_still_restores_the_handlers() -> None:
+    """In a notebook, Ctrl-C would stop working."""
 
     class PressedAtFirst(dict[int, Any]):
         """Ctrl-C comes when they are gone through for the first time."""
@@ -117,18 +117,18 @@ def test_a_request_while_handlers_are_put_back_does_not_make_deaf() -> None:
             return super().items()
 
     with pytest.raises(KeyboardInterrupt), terminations_raised(), interruptions_deferred():
-        hold: Any = signal.getsignal(signal.SIGINT)
-        hold._handlers = PressedAtFirst(hold._handlers)
+        deferral: Any = signal.getsignal(signal.SIGINT)
+        deferral._handlers = PressedAtFirst(deferral._handlers)
     assert signal.getsignal(signal.SIGINT) is signal.default_int_handler
     assert signal.getsignal(signal.SIGTERM) is signal.SIG_DFL
 
 
-def is_cut_off_cleanly(
+def survives_termination(
     results: Callable[[Executor, Callable[[int], int], Iterable[int]], Iterable[int]], line: int
 ) -> bool | None:
-    """Terminate the work of a pool at the ``line``-th line, in this thread, of code with locks.
+    """Send SIGTERM at the ``line``-th line of locking code that this thread executes.
 
-    Returns whether the pool can then end; None if there are not that many lines.
+    Returns whether the pool still works, or None if there are fewer lines.
     """
     lines = itertools.count()
 
@@ -156,18 +156,18 @@ def is_cut_off_cleanly(
 
 
 def slow_square(number: int) -> int:
-    """Return it a moment later, so that it must be waited for."""
+    """Square a number after a short delay, so that the caller must wait."""
     time.sleep(0.0005)
     return number**2
 
 
-def test_a_pool_can_be_cut_off_at_every_line() -> None:
-    """A lock stayed taken, and the study waited for its workers for ever."""
+def test_a_pool_can_be_interrupted_at_every_line() -> None:
+    """A lock would stay acquired, and the study would wait for its workers forever."""
     # Nothing else ends a process one thread of which waits for a lock that nobody will give back.
     faulthandler.dump_traceback_later(100.0, exit=True)
     try:
         for line in itertools.count():
-            clean = is_cut_off_cleanly(map_in_order, line)
+            clean = survives_termination(map_in_order, line)
             if clean is None:
                 break
             assert clean, line
@@ -176,8 +176,8 @@ def test_a_pool_can_be_cut_off_at_every_line() -> None:
     assert line > 100
 
 
-def test_a_termination_that_becomes_another_error_is_still_one() -> None:
-    """A command that is ended while it imports would be told as a defect of sengu."""
+def test_a_termination_is_recognised_behind_another_error() -> None:
+    """A termination during an import would be reported as a bug in sengu."""
     with pytest.raises(Terminated), terminations_raised():
         try:
             signal.raise_signal(signal.SIGTERM)

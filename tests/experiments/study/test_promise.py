@@ -1,4 +1,4 @@
-"""What becomes of a promise: a rate and a risk, as the months of the tables have them."""
+"""SLO verdicts, computed from the months of the tables."""
 
 from __future__ import annotations
 
@@ -17,12 +17,12 @@ MINUTE_S = 60.0
 
 
 def study(
-    draw: np.random.Generator, years: int, often: float, down_s: tuple[float, ...]
+    draw: np.random.Generator, years: int, per_year: float, down_s: tuple[float, ...]
 ) -> tuple[pd.DataFrame, pd.DataFrame]:
-    """Runs and incidents of a design that is down so often a year, for one of these times."""
+    """Return runs and incidents with this annual outage rate and these possible durations."""
     runs = pd.DataFrame({"design": "d", "profile": "p", "replication": range(years),
                          "status": "ok", "horizon_s": YEAR_S})  # fmt: skip
-    number = int(draw.poisson(often * years))
+    number = int(draw.poisson(per_year * years))
     starts, downtime = draw.uniform(0, YEAR_S - 90_000, number), draw.choice(down_s, number)
     incidents = pd.DataFrame(
         {"design": "d", "profile": "p", "replication": draw.integers(0, years, number),
@@ -32,30 +32,30 @@ def study(
     return runs, incidents
 
 
-def promise(often: float, years: int, at_most: float = 0.01, seed: int = 1) -> Promise:
-    """What becomes of 99.95 % if an outage of an hour comes so often a year."""
-    (found,) = promises(
-        *study(np.random.default_rng(seed), years, often, (3600.0,)), [], 0.9995, at_most
+def promise(per_year: float, years: int, at_most: float = 0.01, seed: int = 1) -> Promise:
+    """Check 99.95 % against one-hour outages at this annual rate."""
+    (verdict,) = promises(
+        *study(np.random.default_rng(seed), years, per_year, (3600.0,)), [], 0.9995, at_most
     )
-    return found
+    return verdict
 
 
-def test_months_years_and_causes_are_those_of_the_incidents() -> None:
-    """An architect would sign a service level that one month in 240 breaks."""
+def test_months_years_and_causes_match_the_incidents() -> None:
+    """The missed months would be miscounted."""
     draw, years = np.random.default_rng(3), 20
     for _ in range(6):
         runs, incidents = study(draw, years, 0.5, (5.0, 60.0, 1_500.0, 9_000.0, 20_000.0))
-        (found,) = promises(runs, incidents, [], share := float(draw.choice([0.999, 0.9995])))
+        (verdict,) = promises(runs, incidents, [], share := float(draw.choice([0.999, 0.9995])))
         month_s = YEAR_S / 12
         lost = np.zeros((years, 12))
-        for one in incidents.itertuples():
-            for second in np.linspace(one.start_s, one.end_s, 500, endpoint=False):
-                lost[one.replication, int(second // month_s)] += one.downtime_s / 500
+        for incident in incidents.itertuples():
+            for second in np.linspace(incident.start_s, incident.end_s, 500, endpoint=False):
+                lost[incident.replication, int(second // month_s)] += incident.downtime_s / 500
         bad = int((lost > (1 - share) * month_s + 20).sum())
-        assert (found.months.seen, found.months.periods) == (bad, 240)
-        assert found.years is not None
-        assert found.years.seen == (lost.sum(axis=1) > (1 - share) * YEAR_S).sum()
-        assert sum(found.causes.values()) == bad
+        assert (verdict.months.seen, verdict.months.periods) == (bad, 240)
+        assert verdict.years is not None
+        assert verdict.years.seen == (lost.sum(axis=1) > (1 - share) * YEAR_S).sum()
+        assert sum(verdict.causes.values()) == bad
 
 
 @pytest.mark.parametrize(
@@ -70,62 +70,62 @@ def test_months_years_and_causes_are_those_of_the_incidents() -> None:
          "As an annual SLO, it is met in all 100 years."),
     ],
 )  # fmt: skip
-def test_the_answer_is_a_rate_and_a_risk(
+def test_the_verdict_states_the_frequency_of_misses(
     often: float, years: int, at_most: float, answer: str, said: str
 ) -> None:
-    """One bad month in centuries would be a no, or a no would not say how often."""
-    found = promise(often, years, at_most)
-    assert found.answer == answer
-    assert said in found.text
-    assert found.text.startswith(f"99.95 % with d under p: {answer}")
+    """One bad month in centuries would be a no, or a no would not give the frequency."""
+    verdict = promise(often, years, at_most)
+    assert verdict.answer == answer
+    assert said in verdict.text
+    assert verdict.text.startswith(f"99.95 % with d under p: {answer}")
 
 
 @pytest.mark.slow
-def test_more_years_never_turn_an_answer_round() -> None:
-    """A yes after 100 years would be a no after 800: any design breaks any promise one day."""
-    for often in (0.01, 0.06, 0.12, 0.2, 0.6):
+def test_more_years_never_reverse_a_verdict() -> None:
+    """A yes after 100 years would become a no after 800."""
+    for per_year in (0.01, 0.06, 0.12, 0.2, 0.6):
         for seed in range(2):
-            runs, incidents = study(np.random.default_rng(seed), 1600, often, (3600.0,))
+            runs, incidents = study(np.random.default_rng(seed), 1600, per_year, (3600.0,))
             answers = []
             for years in (100, 400, 1600):
                 first = incidents[incidents["replication"] < years]
-                (found,) = promises(runs[:years], first, [], 0.9995)
-                answers.append(found.answer)
-            told = [one for one in answers if one != "not sure yet"]
-            assert len(set(told)) < 2, (often, answers)
-            assert answers[-len(told) :] == told or not told, (often, answers)
+                (verdict,) = promises(runs[:years], first, [], 0.9995)
+                answers.append(verdict.answer)
+            decided = [answer for answer in answers if answer != "not sure yet"]
+            assert len(set(decided)) < 2, (per_year, answers)
+            assert answers[-len(decided) :] == decided or not decided, (per_year, answers)
 
 
-def test_the_years_that_would_tell_do() -> None:
-    """Somebody would simulate as many as advised, and be told the same again."""
-    found = promise(0.05, 30)
-    assert found.answer == "not sure yet"
-    assert found.years_needed is not None
-    told = [promise(0.05, found.years_needed, seed=seed).answer for seed in range(9)]
-    assert told.count("yes") >= 4
+def test_the_estimated_years_suffice() -> None:
+    """Simulating the advised number of years would still give no verdict."""
+    verdict = promise(0.05, 30)
+    assert verdict.answer == "not sure yet"
+    assert verdict.years_needed is not None
+    answers = [promise(0.05, verdict.years_needed, seed=seed).answer for seed in range(9)]
+    assert answers.count("yes") >= 4
 
 
 @pytest.mark.slow
-def test_who_has_not_met_a_rare_cause_promises_nothing() -> None:
-    """Two years without a lost zone would be a yes to 99.9 %."""
+def test_no_yes_without_the_rare_causes() -> None:
+    """Two years without a zone outage would confirm 99.9 %."""
     results = sengu.run("patroni-2-sites", "cloud-2026", years=2)
-    (found,) = results.promise(0.999)
-    assert not found.kept
-    assert found.answer == "not sure yet"
-    assert "; 2 years are too few" in found.text
+    (verdict,) = results.promise(0.999)
+    assert not verdict.kept
+    assert verdict.answer == "not sure yet"
+    assert "; 2 years are too few" in verdict.text
     assert "not sure yet" in str(results.promise(0.999))
 
 
-def test_where_nothing_fails_any_promise_is_kept() -> None:
-    """A year without faults is like any other: more of them would tell nothing."""
-    (found,) = sengu.run("sentinel-2-hosts", "no-faults", years=1).promise(0.9999)
-    assert (found.answer, found.credit) == ("yes", "never")
-    assert "as nothing fails under no-faults" in found.text
+def test_without_faults_any_slo_is_met() -> None:
+    """A profile without faults would ask for more years."""
+    (verdict,) = sengu.run("sentinel-2-hosts", "no-faults", years=1).promise(0.9999)
+    assert (verdict.answer, verdict.credit) == ("yes", "never")
+    assert "as nothing fails under no-faults" in verdict.text
 
 
 @pytest.mark.parametrize("share", [0.0, 1.0, 99.95])
 def test_a_share_lies_between_0_and_1(share: float) -> None:
-    """99.95 would be a promise that nobody can break."""
+    """99.95 without a percent sign would be accepted as a share."""
     results = sengu.run("sentinel-2-hosts", "no-faults", years=1)
     with pytest.raises(ValueError, match="promise: expected a percentage between"):
         results.promise(share)
@@ -133,10 +133,10 @@ def test_a_share_lies_between_0_and_1(share: float) -> None:
         results.promise(0.999, at_most=share)
 
 
-def test_the_exit_code_tells_yes_no_and_not_yet_apart(
+def test_the_exit_code_distinguishes_yes_no_and_undecided(
     capsys: pytest.CaptureFixture[str],
 ) -> None:
-    """A pipeline would sign what nobody knows, or stop for a study that is too short."""
+    """A pipeline could not distinguish an undecided SLO from a met or missed one."""
     few = ["run", "sentinel-2-hosts", "--profile", "cloud-2026", "--years", "1"]
     assert main([*few, "--promise", "99.9%"]) == 3
     assert "under cloud-2026: not sure yet whether" in capsys.readouterr().out
@@ -144,6 +144,6 @@ def test_the_exit_code_tells_yes_no_and_not_yet_apart(
     assert (open_answer.answer, worse.answer) == ("not sure yet", "no")
     assert slo_exit_code([open_answer]) == 3
     assert slo_exit_code([open_answer, worse]) == 1
-    for wrong in ("150%", "0", "100%", "lots"):
-        assert main([*few, "--promise", wrong]) == 2
+    for invalid in ("150%", "0", "100%", "lots"):
+        assert main([*few, "--promise", invalid]) == 2
         assert "--promise: expected a share" in capsys.readouterr().err

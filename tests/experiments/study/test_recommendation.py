@@ -21,7 +21,7 @@ MARGIN = 5.0
 """Half the width of each interval: a greater difference is significant."""
 
 
-def judged(
+def apply_rule(
     means: Mapping[str, tuple[float, ...]], decided: Metric | None = None, needed: int | None = None
 ) -> Recommendation:
     """Apply the rule to designs with these means of `METRICS`."""
@@ -63,7 +63,7 @@ def test_the_text_says_no_more_than_is_significant(
     means: Mapping[str, tuple[float, ...]], text: str
 ) -> None:
     """If this fails, readers choose a design because of noise."""
-    assert judged(means).text == text
+    assert apply_rule(means).text == text
 
 
 def test_a_recommended_design_is_never_significantly_worse() -> None:
@@ -71,7 +71,7 @@ def test_a_recommended_design_is_never_significantly_worse() -> None:
     taken = 0
     for means in product(product((0.0, 4.0, 8.0), (0.0, 800.0), (0.0,)), repeat=3):
         designs = dict(zip("abc", means, strict=True))
-        answers = {judged(dict(order)).design for order in permutations(designs.items())}
+        answers = {apply_rule(dict(order)).design for order in permutations(designs.items())}
         (best,) = answers
         if best:
             taken += 1
@@ -86,7 +86,7 @@ def test_a_recommended_design_is_never_significantly_worse() -> None:
 
 def test_an_idle_second_master_is_no_trade_off() -> None:
     """If this fails, seconds of an old master without clients veto hours of saved downtime."""
-    advice = judged({"stuck": (145, 0, 5300), "third-site": (0.15, 132, 0.3)})
+    advice = apply_rule({"stuck": (145, 0, 5300), "third-site": (0.15, 132, 0.3)})
     assert advice.text == (
         "Take third-site: it has significantly less downtime and fewer writes lost than stuck. "
         "Too small to matter: third-site has 2.2 min more split brain a year than stuck."
@@ -97,14 +97,14 @@ def test_an_idle_second_master_is_no_trade_off() -> None:
 
 def test_a_short_split_brain_that_loses_writes_is_a_trade_off() -> None:
     """If this fails, diverging data is dismissed because it takes only seconds."""
-    advice = judged({"safe": (145, 0, 0), "fast": (0.15, 12, 900)})
+    advice = apply_rule({"safe": (145, 0, 0), "fast": (0.15, 12, 900)})
     assert advice.outcome == "trade-off"
     assert advice.decisive["safe", "fast"] == (SPLIT_BRAIN, WRITES_LOST)
 
 
 def test_a_tiny_relative_difference_decides_nothing() -> None:
     """If this fails, pairing makes 1 % significant, and a design is recommended for it."""
-    advice = judged({"a": (1000, 0, 0), "b": (1010, 0, 0)})
+    advice = apply_rule({"a": (1000, 0, 0), "b": (1010, 0, 0)})
     assert not advice.design
     assert "b has 10 min more downtime a year than a" in advice.text
 
@@ -119,23 +119,23 @@ def test_a_title_names_the_largest_decisive_lead() -> None:
         })
         for design, values in means.items()
     ]  # fmt: skip
-    title = describe_leaders(judged(means), summaries, METRICS)
+    title = describe_leaders(apply_rule(means), summaries, METRICS)
     assert title == "b has 12 times less split brain than a"
-    assert not describe_leaders(judged(means), summaries, [DOWNTIME])
+    assert not describe_leaders(apply_rule(means), summaries, [DOWNTIME])
 
 
 def test_decide_follows_its_metric_and_names_the_cost() -> None:
     """With --decide split-brain the page would recommend the design with less downtime."""
     means = {"a": (10, 90, 0), "b": (50, 9, 0)}
-    assert judged(means, DOWNTIME).design == "a"
-    advice = judged(means, SPLIT_BRAIN)
+    assert apply_rule(means, DOWNTIME).design == "a"
+    advice = apply_rule(means, SPLIT_BRAIN)
     assert advice.design == "b"
     assert advice.text.endswith("But a has significantly less downtime than b.")
-    assert not judged(means, WRITES_LOST).design
+    assert not apply_rule(means, WRITES_LOST).design
 
 
 def test_too_few_years_recommend_nothing() -> None:
     """If this fails, a design is recommended although its downtime is unknown."""
-    advice = judged({"a": (10, 90, 0), "b": (11, 9, 0)}, needed=80)
+    advice = apply_rule({"a": (10, 90, 0), "b": (11, 9, 0)}, needed=80)
     assert (advice.design, advice.outcome) == ("", "too few years")
     assert "about 80 needed" in advice.text

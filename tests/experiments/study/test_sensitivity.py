@@ -1,4 +1,4 @@
-"""Which values matter: ranges, the tornado's table, indices against those of a known function."""
+"""Sensitivity analysis: ranges, the tornado table, and indices of a known function."""
 
 from __future__ import annotations
 
@@ -36,30 +36,30 @@ FLAPS = "profile.faults.vpn-flap.every.mean"
         ("a.b=yes,no", "", False, ""),
     ],
 )
-def test_a_range_knows_what_lies_between(
+def test_a_range_interpolates_its_values(
     text: str, kind: str, logarithmic: bool, middle: str
 ) -> None:
-    """Times would be varied as if they were text, or rates by steps that leave a decade out."""
-    found = range_of(read_variation(text))
-    assert found.kind == kind
+    """Durations would be treated as text, or wide ranges would be stepped linearly."""
+    span = range_of(read_variation(text))
+    assert span.kind == kind
     if kind:
-        assert found.is_logarithmic == logarithmic
-        assert found.at(0.5) == middle
-        assert found.at(0.0) != found.at(1.0)
+        assert span.is_logarithmic == logarithmic
+        assert span.at(0.5) == middle
+        assert span.at(0.0) != span.at(1.0)
 
 
 @pytest.mark.parametrize(
     ("text", "told"),
     [("a.b=1", "at least two"), ("a.b=1,2,3", "two values"), ("a.b=5,1", "not below"), ("a", "=")],
 )
-def test_a_range_that_is_none_is_told(text: str, told: str) -> None:
+def test_an_invalid_range_is_rejected(text: str, told: str) -> None:
     """A tornado would have a bar without ends."""
     with pytest.raises(ValueError, match=told):
         range_of(read_variation(text))
 
 
 def ishigami(points: np.ndarray) -> np.ndarray:
-    """Sobol indices are known: Ishigami and Homma 1990, a = 7, b = 0.1, on [-pi, pi]^3."""
+    """Evaluate the function of Ishigami and Homma (1990) with a = 7, b = 0.1, on [-pi, pi]^3."""
     x = np.pi * (2.0 * points - 1.0)
     result: np.ndarray = (
         np.sin(x[:, 0]) + 7.0 * np.sin(x[:, 1]) ** 2 + 0.1 * x[:, 2] ** 4 * np.sin(x[:, 0])
@@ -72,41 +72,41 @@ RANGES = [Range(name, "0.0", "1.0", "number") for name in ("x1", "x2", "x3")]
 
 @pytest.mark.filterwarnings("ignore::FutureWarning")
 @pytest.mark.filterwarnings("ignore::DeprecationWarning")
-def test_sobol_finds_the_known_shares() -> None:
-    """Points and results would be put together in another order than they were drawn in."""
+def test_sobol_finds_the_known_indices() -> None:
+    """Results would be matched with the wrong points."""
     points = sample("sobol", RANGES, 2048, 1)
     assert len(points) == 2048 * block_size("sobol", 3)
-    found = analyse("sobol", RANGES, points, ishigami(points), np.zeros(len(points)), 1)
-    first, total = found.table["S1"].to_numpy(), found.table["ST"].to_numpy()
+    indices = analyse("sobol", RANGES, points, ishigami(points), np.zeros(len(points)), 1)
+    first, total = indices.table["S1"].to_numpy(), indices.table["ST"].to_numpy()
     assert first == pytest.approx([0.3139, 0.4424, 0.0], abs=0.03)
     assert total == pytest.approx([0.5576, 0.4424, 0.2437], abs=0.03)
-    assert found.left_out == 0 and found.noise_share == 0.0
+    assert indices.left_out == 0 and indices.noise_share == 0.0
 
 
 @pytest.mark.filterwarnings("ignore::FutureWarning")
 @pytest.mark.filterwarnings("ignore::DeprecationWarning")
 @pytest.mark.parametrize("method", ["morris", "sobol"])
-def test_the_default_seed_gives_the_same_numbers_again(method: Method) -> None:
-    """SALib takes 0 for no seed: the same command would print other intervals each time."""
+def test_the_default_seed_is_reproducible(method: Method) -> None:
+    """SALib treats 0 as no seed, so the same command would print different intervals."""
     points = [sample(method, RANGES, 16, 0) for _ in range(2)]
     assert (points[0] == points[1]).all()
     results, errors = ishigami(points[0]), np.zeros(len(points[0]))
-    one, other = (analyse(method, RANGES, points[0], results, errors, 0) for _ in range(2))
-    assert one.table.equals(other.table)
+    first, second = (analyse(method, RANGES, points[0], results, errors, 0) for _ in range(2))
+    assert first.table.equals(second.table)
 
 
 @pytest.mark.filterwarnings("ignore::FutureWarning")
 @pytest.mark.filterwarnings("ignore::DeprecationWarning")
-def test_a_sample_with_a_failed_point_is_left_out_as_a_whole() -> None:
-    """SALib would return NaN for everything, or take results of one sample for another's."""
+def test_a_block_with_a_failed_point_is_dropped() -> None:
+    """SALib would return NaN, or match results with the wrong block."""
     points = sample("morris", RANGES, 30, 2)
     results = ishigami(points)
-    whole = analyse("morris", RANGES, points, results, np.zeros(len(points)), 2)
+    complete = analyse("morris", RANGES, points, results, np.zeros(len(points)), 2)
     results[5] = np.nan
-    found = analyse("morris", RANGES, points, results, np.full(len(points), 0.1), 2)
-    assert (found.blocks, found.left_out, whole.blocks) == (29, 1, 30)
-    assert np.isfinite(found.table["mu_star"].to_numpy()).all()
-    assert 0 < found.noise_share < 0.01
+    indices = analyse("morris", RANGES, points, results, np.full(len(points), 0.1), 2)
+    assert (indices.blocks, indices.left_out, complete.blocks) == (29, 1, 30)
+    assert np.isfinite(indices.table["mu_star"].to_numpy()).all()
+    assert 0 < indices.noise_share < 0.01
     results[: 4 * 27] = np.nan
     with pytest.raises(ValueError, match="only 3 of 30 samples"):
         analyse("morris", RANGES, points, results, np.zeros(len(points)), 2)
@@ -115,15 +115,15 @@ def test_a_sample_with_a_failed_point_is_left_out_as_a_whole() -> None:
 
 
 def test_without_salib_it_says_how_to_get_it(monkeypatch: pytest.MonkeyPatch) -> None:
-    """An optional package that is absent would end in an ImportError."""
+    """A missing optional package would end in an ImportError."""
     monkeypatch.setitem(__import__("sys").modules, "SALib", None)
     with pytest.raises(NotInstalled, match=r"sengu\[sensitivity\]"):
         sample("morris", RANGES, 4, 0)
 
 
 @pytest.mark.slow
-def test_a_tornado_is_kept_and_drawn(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
-    """Its bars would not be those of the table, or `sengu plot` would not find it."""
+def test_a_tornado_is_saved_and_drawn(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
+    """The table would be inconsistent, or `sengu plot` would not find it."""
     out = tmp_path / "study"
     vary = ["--vary", f"{DOWN_AFTER}=1s,60s", "--vary", f"{FLAPS}=10d,300d"]
     # One end is the value as it is: nothing differs.
@@ -145,13 +145,13 @@ def test_a_tornado_is_kept_and_drawn(tmp_path: Path, capsys: pytest.CaptureFixtu
 @pytest.mark.filterwarnings("ignore::FutureWarning")
 @pytest.mark.filterwarnings("ignore::DeprecationWarning")
 def test_morris_runs_on_a_design(capsys: pytest.CaptureFixture[str]) -> None:
-    """The values between the ends would not be ones that a design accepts."""
+    """The design would reject the interpolated values."""
     vary = ["--vary", f"{DOWN_AFTER}=1s,60s", "--vary", f"{FLAPS}=10d,300d"]
     words = ["--method", "morris", "--samples", "4", "--years", "2", "--json"]
     assert main(["sensitivity", "deck-redis", *vary, *SHORT, *words]) == 0
-    found = json.loads(capsys.readouterr().out)
-    assert {row["parameter"] for row in found["rows"]} == {DOWN_AFTER, FLAPS}
-    assert all(row["mu_star"] >= 0 for row in found["rows"])
+    document = json.loads(capsys.readouterr().out)
+    assert {row["parameter"] for row in document["rows"]} == {DOWN_AFTER, FLAPS}
+    assert all(row["mu_star"] >= 0 for row in document["rows"])
 
 
 @pytest.mark.parametrize(
@@ -166,16 +166,16 @@ def test_morris_runs_on_a_design(capsys: pytest.CaptureFixture[str]) -> None:
         (["--vary", "sentinel.foo.quorom=1,2"], "did you mean 'quorum'"),
     ],
 )
-def test_what_cannot_be_varied_is_told_in_a_line(
+def test_invalid_options_are_reported_in_one_line(
     words: list[str], told: str, capsys: pytest.CaptureFixture[str]
 ) -> None:
-    """A hundred runs would be over before the typing error is found."""
+    """A typo would be found only after a hundred runs."""
     capsys.readouterr()
     assert main(["sensitivity", "deck-redis", *SHORT, "--years", "1", *words]) == 2
     printed = capsys.readouterr()
     assert told in printed.err and printed.err.count("\n") == 1 and printed.out == ""
 
 
-def test_times_between_are_written_as_a_file_has_them() -> None:
-    """A time of half a nanosecond, or without its unit, is refused by every spec."""
+def test_interpolated_durations_are_valid_text() -> None:
+    """A duration with fractional nanoseconds or without a unit would be rejected."""
     assert range_of(read_variation("a=1s,60s")).at(0.37) == "4549000270ns"

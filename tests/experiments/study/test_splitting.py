@@ -1,4 +1,4 @@
-"""Splitting against exact answers, against plain runs, and what branches have in common."""
+"""Splitting, validated against exact results and plain runs."""
 
 from __future__ import annotations
 
@@ -32,7 +32,7 @@ HORIZON_H = 40.0
 
 
 class WornWalk(UnitsWalk):
-    """Three units whose lives are short or long (Weibull, shape 0.7): a law with a memory."""
+    """Three units with Weibull lifetimes of shape 0.7, which are not memoryless."""
 
     def __init__(self, replication: int) -> None:
         self.kernel = Kernel(seed=20261130, replication=replication)
@@ -46,13 +46,13 @@ class WornWalk(UnitsWalk):
 
 
 def worn_tree(replication: int, *splits: int) -> Tree:
-    """The tree of one root of such units."""
+    """Simulate one root of `WornWalk` with its branches."""
     return grow(partial(WornWalk, replication), Splits(splits), hours(HORIZON_H))
 
 
 @pytest.mark.slow
-def test_what_is_rare_comes_often_and_its_mean_is_exact() -> None:
-    """A branch that is not weighted, or is followed after it has fallen, would count too much."""
+def test_splitting_is_unbiased_and_reduces_variance() -> None:
+    """An unweighted branch, or one that outlives its level, would count too much."""
     tree_h = model_of(UNITS).sample(50)[:, 0]
     mean_h, error_h = mean_of(tree_h)
     assert abs(mean_h - down_h(UNITS)) < 3.5 * error_h
@@ -62,8 +62,8 @@ def test_what_is_rare_comes_often_and_its_mean_is_exact() -> None:
 
 
 @pytest.mark.slow
-def test_lives_that_remember_are_split_like_others() -> None:
-    """A branch that forgot how long a unit has lived would see other lives."""
+def test_splitting_is_unbiased_for_non_exponential_lifetimes() -> None:
+    """A branch that forgot a unit's age would sample the wrong lifetimes."""
     plain_h = np.array([worn_tree(number, 1).harm_s for number in range(1000, 4000)])
     split = [worn_tree(number, 3, 6) for number in range(150)]
     (plain, plain_error), (mean, error) = (
@@ -73,17 +73,17 @@ def test_lives_that_remember_are_split_like_others() -> None:
     assert [sum(tree.reached[level] for tree in split) > 150 for level in (0, 1)] == [True, True]
 
 
-def test_a_root_is_the_run_that_it_would_be_alone() -> None:
-    """Branches that disturbed it would make every check against plain runs one against itself."""
+def test_a_root_equals_a_plain_run() -> None:
+    """The built-in check against plain runs would be meaningless."""
     alone = [worn_tree(number, 1).harm_s for number in range(60)]
     assert [worn_tree(number, 2, 3).own_s for number in range(60)] == alone
     assert any(alone)
 
 
 @pytest.mark.parametrize("waited_h", [0.2, 3.0])
-def test_a_life_drawn_again_is_one_that_has_lasted_so_long(waited_h: float) -> None:
-    """Lives drawn anew from their beginning would be too long for units that have aged."""
-    law = Weibull.from_mean_shape(LIFE_H * 3600, 2.0)
+def test_a_branch_draws_lifetimes_conditional_on_age(waited_h: float) -> None:
+    """Lifetimes drawn from age 0 would be too long for aged units."""
+    distribution = Weibull.from_mean_shape(LIFE_H * 3600, 2.0)
     left_s = []
     for replication in range(2500):
         kernel = Kernel(seed=5, replication=replication)
@@ -91,7 +91,7 @@ def test_a_life_drawn_again_is_one_that_has_lasted_so_long(waited_h: float) -> N
         unit = Unit(kernel, "unit")
         board = board_of(kernel)
         # The first life began before the run; the second begins when the first fault is over.
-        wear(kernel, board, unit.path, unit.effect(), law, lasts=Fixed(0.0))
+        wear(kernel, board, unit.path, unit.effect(), distribution, lasts=Fixed(0.0))
         board.listen(lambda fault, began, to=struck: to.append(fault.start_ns) if began else None)
         while not struck:
             kernel.step()
@@ -103,16 +103,18 @@ def test_a_life_drawn_again_is_one_that_has_lasted_so_long(waited_h: float) -> N
                 kernel.step()
             left_s.append(to_seconds(struck[1] - born_ns))
     since_s = waited_h * 3600
-    survived = 1 - law.cdf(since_s)
+    survived = 1 - distribution.cdf(since_s)
     assert len(left_s) > 2000 * survived
-    found = kstest(left_s, lambda x: (np.vectorize(law.cdf)(x) - law.cdf(since_s)) / survived)
-    assert found.pvalue > 1e-3
+    fit = kstest(
+        left_s, lambda x: (np.vectorize(distribution.cdf)(x) - distribution.cdf(since_s)) / survived
+    )
+    assert fit.pvalue > 1e-3
 
 
 @pytest.mark.parametrize("law", [Fixed(3600.0), Replay((3600.0, 7200.0))])
-def test_a_life_without_chance_has_one_future(law: Distribution) -> None:
-    """A trace would skip a value, or a fixed time begin again."""
-    found = set()
+def test_deterministic_lifetimes_are_unaffected_by_branching(law: Distribution) -> None:
+    """A trace would skip a value, or a fixed time would restart."""
+    histories = set()
     for number in (0, 1, 2):
         kernel = Kernel(seed=0)
         unit, board = Unit(kernel, "unit"), board_of(kernel)
@@ -124,12 +126,12 @@ def test_a_life_without_chance_has_one_future(law: Distribution) -> None:
         if number:
             kernel.branch(number)
         kernel.run_until(hours(6.0))
-        found.add(tuple(struck))
-    assert len(found) == 1
+        histories.add(tuple(struck))
+    assert len(histories) == 1
 
 
-def test_a_design_is_split_and_nothing_depends_on_the_workers() -> None:
-    """A study whose bits depend on who simulated it could not be held against another."""
+def test_the_result_does_not_depend_on_the_workers() -> None:
+    """Studies from different machines could not be compared."""
     design, profile = design_of("deck-redis"), profile_of("clean-lab")
     names = ("deck-redis", design, "clean-lab", profile)
     study = run_splitting_study(order := SplittingOrder(*names, roots=4, splits=(3, 2), seed=3))
@@ -141,26 +143,26 @@ def test_a_design_is_split_and_nothing_depends_on_the_workers() -> None:
     assert study.own_mean_s == pytest.approx(own_s, rel=1e-12)
 
 
-def test_the_level_is_what_is_wrong_at_once_and_falls_when_it_is_over() -> None:
-    """A level that stays up splits years at faults that have nothing to do with harm."""
+def test_the_level_follows_the_active_faults() -> None:
+    """A level that never falls would split years at harmless faults."""
     names = ("deck-full", design_of("deck-full"), "cloud-2015", profile_of("cloud-2015"))
     run = WorldTrajectory(RunOrder(*names), "down")
-    turns = [run.level()]
+    levels = [run.level()]
     while run.kernel.now < YEAR_NS // 6:
         run.kernel.step()
-        if run.level() != turns[-1]:
-            turns.append(run.level())
-    assert turns.count(0) > 20
-    begun = len(run._world.board.faults)
+        if run.level() != levels[-1]:
+            levels.append(run.level())
+    assert levels.count(0) > 20
+    active = len(run._world.board.faults)
     sources = {source.path: source for source in run._world.sources}
     for path in ("fault/pause/a01", "fault/pause/b01"):
         sources[path].trigger()
         run.kernel.settle()
-    assert run.level() == begun + 2
+    assert run.level() == active + 2
 
 
-def test_a_mean_of_few_trees_is_not_told() -> None:
-    """Two lucky branches would pass for a result."""
+def test_a_mean_of_few_trees_is_rough() -> None:
+    """Two lucky branches would look like a reliable result."""
     order = SplittingOrder(
         "deck-redis",
         design_of("deck-redis"),
@@ -170,9 +172,9 @@ def test_a_mean_of_few_trees_is_not_told() -> None:
         horizon_ns=YEAR_NS // 12,
         metric=metric_of("split-brain"),
     )
-    nothing = run_splitting_study(order)
-    assert nothing.interval.estimate == nothing.effective == nothing.z == 0
-    assert nothing.interval.p_any_high is not None and nothing.branches == 40
+    uneventful = run_splitting_study(order)
+    assert uneventful.interval.estimate == uneventful.effective == uneventful.z == 0
+    assert uneventful.interval.p_any_high is not None and uneventful.branches == 40
     few = SplittingOrder(
         "deck-redis",
         design_of("deck-redis"),
@@ -184,8 +186,8 @@ def test_a_mean_of_few_trees_is_not_told() -> None:
     assert run_splitting_study(few).interval.thin
 
 
-def test_a_difference_of_rounding_is_none() -> None:
-    """Thirds that do not add up would be a difference of many errors, or a division by 0."""
+def test_rounding_errors_give_a_z_score_of_zero() -> None:
+    """Rounding would look like a significant difference, or cause a division by 0."""
     assert _z_score(np.array([1e-16, 1e-16]), 1e-9) == 0
     assert _z_score(np.array([3.0, 3.0]), 1e-9) == np.inf
     assert _z_score(np.array([1.0, 3.0]), 1e-9) == pytest.approx(2.0)

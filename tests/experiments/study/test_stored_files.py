@@ -1,4 +1,4 @@
-"""What somebody has stored stays theirs, and stays what it was."""
+"""Users' files are never removed, and damage to stored studies is detected."""
 
 from __future__ import annotations
 
@@ -40,47 +40,47 @@ def whole(tmp_path_factory: pytest.TempPathFactory) -> Path:
 
 @pytest.fixture
 def stored(whole: Path, tmp_path: Path) -> Path:
-    """A copy of it."""
+    """A copy of the complete study."""
     return Path(shutil.copytree(whole, tmp_path / "stored"))
 
 
 THEIRS = ("chunks/thesis.txt", "chunks/2024/0-0-0.zip", ".thesis.tmp", "notes.parquet", "a.tmp")
 
 
-def with_files_of_a_user(directory: Path) -> None:
+def add_user_files(directory: Path) -> None:
     for name in THEIRS:
         (directory / name).parent.mkdir(parents=True, exist_ok=True)
         (directory / name).write_text("mine")
 
 
-def left(directory: Path) -> tuple[str, ...]:
+def remaining_user_files(directory: Path) -> tuple[str, ...]:
     return tuple(name for name in THEIRS if (directory / name).exists())
 
 
 def test_force_removes_only_what_sengu_wrote(tmp_path: Path) -> None:
-    """Somebody's thesis would be gone, for a study that was to stand beside it."""
-    with_files_of_a_user(tmp_path)
+    """A user's own files in the directory would be deleted."""
+    add_user_files(tmp_path)
     (tmp_path / "chunks" / "0-0-0.zip").write_bytes(b"")
     (tmp_path / ".runs.parquet.77.tmp").write_bytes(b"")
     for _ in range(2):
         finish_study(study(years=1), Execution(), tmp_path, force=True)
-        assert left(tmp_path) == THEIRS and require_complete(tmp_path) == 0
+        assert remaining_user_files(tmp_path) == THEIRS and require_complete(tmp_path) == 0
     finish_study(study(years=2), Execution(), tmp_path)
-    assert left(tmp_path) == THEIRS and require_complete(tmp_path) == 0
+    assert remaining_user_files(tmp_path) == THEIRS and require_complete(tmp_path) == 0
     assert not [*tmp_path.glob("chunks/*.zip"), *tmp_path.glob(".runs*")]
 
 
-def test_going_on_removes_only_what_sengu_wrote(whole: Path, tmp_path: Path) -> None:
-    """The end of a study would take the notes with it that were made meanwhile."""
+def test_resuming_removes_only_what_sengu_wrote(whole: Path, tmp_path: Path) -> None:
+    """Finishing a study would delete files that a user had added in the meantime."""
     interrupted(tmp_path, 3)
-    with_files_of_a_user(tmp_path)
+    add_user_files(tmp_path)
     resume_study(tmp_path, Execution())
-    assert left(tmp_path) == THEIRS
+    assert remaining_user_files(tmp_path) == THEIRS
     assert tables_of(tmp_path) == tables_of(whole)
 
 
-def test_a_file_of_the_same_name_is_not_written_over(tmp_path: Path) -> None:
-    """The description of somebody's API is called spec.json, too."""
+def test_a_foreign_file_of_the_same_name_is_not_overwritten(tmp_path: Path) -> None:
+    """An unrelated spec.json, such as an API description, would be lost."""
     spec, table = tmp_path / "api" / "spec.json", tmp_path / "data" / "runs.parquet"
     for path in (spec, table):
         path.parent.mkdir()
@@ -95,41 +95,41 @@ def test_a_file_of_the_same_name_is_not_written_over(tmp_path: Path) -> None:
 
 @pytest.mark.parametrize("ending", [resume_study, end_study])
 def test_an_edited_spec_loses_no_years(ending: object, whole: Path, tmp_path: Path) -> None:
-    """A night of years would be thrown away for a seed that somebody tried to change."""
+    """Editing the seed would discard a night of simulation."""
     interrupted(tmp_path, 5)
     spec, chunks = tmp_path / "spec.json", sorted((tmp_path / "chunks").iterdir())
-    kept = spec.read_text()
-    spec.write_text(kept.replace('"seed": 3', '"seed": 4'))
+    original = spec.read_text()
+    spec.write_text(original.replace('"seed": 3', '"seed": 4'))
     arguments = [tmp_path, Execution()] if ending is resume_study else [tmp_path]
     with pytest.raises(StudyRefused, match=r"was changed after the 5 saved runs were made"):
         ending(*arguments)  # type: ignore[operator]
     assert sorted((tmp_path / "chunks").iterdir()) == chunks
-    spec.write_text(kept)
+    spec.write_text(original)
     resume_study(tmp_path, Execution())
     assert tables_of(tmp_path) == tables_of(whole)
 
 
 def test_each_flipped_bit_is_noticed(stored: Path) -> None:
-    """One flipped bit made 2.68e+14 interventions a year, and nobody would have known."""
+    """One flipped bit would silently give results such as 2.68e+14 interventions a year."""
     draw = random.Random(5)
     for name in (*TABLES, "complete"):
         path = stored / (f"{name}.parquet" if name in TABLES else "complete.json")
-        sound = path.read_bytes()
+        intact = path.read_bytes()
         for _ in range(4):
-            damaged = bytearray(sound)
-            damaged[draw.randrange(len(sound))] ^= 1 << draw.randrange(8)
+            damaged = bytearray(intact)
+            damaged[draw.randrange(len(intact))] ^= 1 << draw.randrange(8)
             # Of a new inode, as a disk leaves no trace of when it lost the bit.
             path.unlink()
             path.write_bytes(damaged)
             with pytest.raises((ResultsError, StudyRefused), match=path.name):
                 require_complete(stored)
                 read_tables(stored)
-        path.write_bytes(sound)
+        path.write_bytes(intact)
     read_tables(stored)
 
 
 def test_a_study_without_checksums_opens(stored: Path) -> None:
-    """All that was stored before there were checksums would be called damaged."""
+    """Studies from before checksums would be reported as damaged."""
     complete = stored / "complete.json"
     document = json.loads(complete.read_text())
     # What 0.1.0 reads of the file, which it still has.
@@ -141,31 +141,31 @@ def test_a_study_without_checksums_opens(stored: Path) -> None:
 
 
 @pytest.mark.slow
-def test_more_years_leave_the_looks_of_a_fresh_study(tmp_path: Path) -> None:
-    """How sure a decision was after ten years would depend on how often somebody went on."""
-    asked = replace(study(years=12), precision=Decision("writes-lost", worth_share=0.01))
-    longer = replace(asked, replications=20)
-    for one, place in ((asked, "grown"), (longer, "grown"), (longer, "fresh")):
-        finish_study(one, Execution(), tmp_path / place)
-    told = [(tmp_path / name / "complete.json").read_bytes() for name in ("grown", "fresh")]
-    looks = json.loads(told[0])["stopping"]["looks"]
-    assert [one["years"] for one in looks] == [10, 20]
-    assert told[0] == told[1]
+def test_an_extended_study_has_the_checks_of_a_fresh_one(tmp_path: Path) -> None:
+    """The interim checks would depend on how often a study was extended."""
+    short = replace(study(years=12), precision=Decision("writes-lost", worth_share=0.01))
+    longer = replace(short, replications=20)
+    for item, name in ((short, "grown"), (longer, "grown"), (longer, "fresh")):
+        finish_study(item, Execution(), tmp_path / name)
+    records = [(tmp_path / name / "complete.json").read_bytes() for name in ("grown", "fresh")]
+    looks = json.loads(records[0])["stopping"]["looks"]
+    assert [item["years"] for item in looks] == [10, 20]
+    assert records[0] == records[1]
 
 
 @pytest.mark.slow
-def test_years_that_are_there_are_not_dropped_for_lack_of_time(tmp_path: Path) -> None:
-    """Who goes on in a hurry would have fewer years than before."""
-    asked = replace(study(years=12), precision=Decision("writes-lost", worth_share=0.01))
-    finish_study(asked, Execution(), tmp_path)
-    longer = replace(asked, replications=20)
+def test_a_time_limit_never_drops_saved_years(tmp_path: Path) -> None:
+    """Extending a study with a short time limit would lose years."""
+    short = replace(study(years=12), precision=Decision("writes-lost", worth_share=0.01))
+    finish_study(short, Execution(), tmp_path)
+    longer = replace(short, replications=20)
     assert len(finish_study(longer, Execution(max_time_s=0.0), tmp_path).tables.runs) == 2 * 10
 
 
-def test_a_name_that_is_no_utf_8_is_refused_before_the_simulation(
+def test_a_non_utf_8_name_is_refused_before_the_simulation(
     tmp_path: Path, capsys: pytest.CaptureFixture[str], monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    """The night's work would end in a traceback of Arrow's."""
+    """A night of simulation would end in a traceback from Arrow."""
     monkeypatch.chdir(tmp_path)
     assert main(["show", "deck-redis"]) == 0
     design = os.fsdecode(b"caf\xe9.yaml")
@@ -180,10 +180,10 @@ def test_a_name_that_is_no_utf_8_is_refused_before_the_simulation(
     assert "is not UTF-8; choose another directory" in second
 
 
-def test_a_table_that_may_not_be_read_is_not_called_damaged(
+def test_a_permission_error_is_not_reported_as_damage(
     stored: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    """Somebody would run a sound study again, for want of a permission."""
+    """Users would rerun an intact study because of a missing permission."""
 
     def refused(self: Path, *_: object, **__: object) -> None:
         raise PermissionError(13, "Permission denied", str(self))
@@ -195,22 +195,24 @@ def test_a_table_that_may_not_be_read_is_not_called_damaged(
 
 
 @pytest.mark.parametrize("error", [MemoryError(), OSError("Failed to launch worker thread")])
-def test_a_table_for_which_there_is_no_memory_is_not_called_damaged(
+def test_a_memory_error_is_not_reported_as_damage(
     error: Exception, stored: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    """Somebody would throw away a sound study, because a container is small."""
+    """Users would discard an intact study because their container is small."""
 
     def refused(*_: object, **__: object) -> None:
         raise error
 
     monkeypatch.setattr("pyarrow.parquet.ParquetFile", refused)
-    with pytest.raises(ResultsError, match=r"runs\.parquet: cannot be read: ") as told:
+    with pytest.raises(ResultsError, match=r"runs\.parquet: cannot be read: ") as caught:
         read_tables(stored)
-    assert "--force" not in str(told.value)
+    assert "--force" not in str(caught.value)
 
 
-def test_the_way_out_of_damage_is_one(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
-    """Who does as the message says would be refused with the same message."""
+def test_the_advice_for_a_damaged_study_works(
+    tmp_path: Path, capsys: pytest.CaptureFixture[str]
+) -> None:
+    """Following the message would give the same error again."""
     words = ["run", *SHORT, "--workers", "1", "--out", str(tmp_path)]
     assert main(words) == 0
     (tmp_path / "runs.parquet").write_bytes(b"PAR1")
@@ -220,8 +222,10 @@ def test_the_way_out_of_damage_is_one(tmp_path: Path, capsys: pytest.CaptureFixt
     assert main([*words, "--force"]) == 0
 
 
-def test_a_lost_ending_is_named(stored: Path, capsys: pytest.CaptureFixture[str]) -> None:
-    """All tables would be there, and nobody know what is not."""
+def test_a_missing_completion_marker_is_named(
+    stored: Path, capsys: pytest.CaptureFixture[str]
+) -> None:
+    """The error would not say which file is missing."""
     (stored / "complete.json").unlink()
     for words in (["resume"], ["adjust"], ["run", *SHORT, "--out"]):
         assert main([*words, str(stored)]) == 2
@@ -236,8 +240,8 @@ def test_a_closed_terminal_leaves_nothing_behind(
 ) -> None:
     """Each closed window would leave some megabytes in the temporary directory."""
     words = ["--profile", "cloud-2015", "--years", "100000", "--workers", workers]
-    own = {**os.environ, "TMPDIR": str(tmp_path)}
-    process = in_terminal("run", "deck-redis", *words, env=own)
+    environment = {**os.environ, "TMPDIR": str(tmp_path)}
+    process = in_terminal("run", "deck-redis", *words, env=environment)
     end_s = time.monotonic() + 60
     while not list(tmp_path.glob("sengu-*/chunks/*.zip")):
         assert time.monotonic() < end_s
@@ -252,7 +256,7 @@ def test_a_closed_terminal_leaves_nothing_behind(
 def test_a_finished_study_on_a_read_only_disk_is_shown(
     stored: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    """What is only to be read would need a disk that can be written."""
+    """Reading a study would require a writable disk."""
 
     def refused(**_: object) -> None:
         raise OSError(30, "Read-only file system")

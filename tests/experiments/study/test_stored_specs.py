@@ -28,7 +28,7 @@ def _run(years: int, out: Path | None, *settings: str) -> sengu.Results:
 
 @pytest.fixture
 def stored(tmp_path: Path) -> Path:
-    """A study as a release stored it whose profile had no `felt-from`."""
+    """A study from a release whose profile had no `felt-from`."""
     _run(1, tmp_path, f"{FELT_FROM}=null")
     document = json.loads((tmp_path / SPEC).read_text()) | {"source": "0" * 12}
     del document["profiles"]["evidence-2026"]["faults"]["live-migration"]["felt-from"]

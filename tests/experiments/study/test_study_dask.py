@@ -1,4 +1,4 @@
-"""A study on a Dask cluster: the same bytes as in processes, and one line for what goes wrong."""
+"""Studies on a Dask cluster: identical tables, and one-line errors."""
 
 from __future__ import annotations
 
@@ -35,8 +35,8 @@ def bytes_of(directory: Path) -> list[bytes]:
 
 
 @pytest.mark.slow
-def test_a_cluster_makes_the_same_bytes_as_this_process(tmp_path: Path) -> None:
-    """A study would say something else on a cluster than on the laptop where it was begun."""
+def test_a_cluster_writes_identical_tables(tmp_path: Path) -> None:
+    """A study would give different results on a cluster and on a laptop."""
     alone, cluster = tmp_path / "alone", tmp_path / "cluster"
     run_study(study(), Execution(), directory=alone)
     run_study(study(), Execution(2, 2, dask="local"), directory=cluster)
@@ -44,16 +44,16 @@ def test_a_cluster_makes_the_same_bytes_as_this_process(tmp_path: Path) -> None:
 
 
 @pytest.mark.slow
-def test_two_clusters_of_one_machine_do_not_get_in_each_others_way() -> None:
+def test_two_local_clusters_do_not_conflict() -> None:
     """The second study would begin with Dask's warning that a port is in use."""
     with dask_executor(LOCAL, 1) as (first, _), dask_executor(LOCAL, 1) as (second, _):
-        assert [one.submit(len, "abc").result(60) for one in (first, second)] == [3, 3]
+        assert [executor.submit(len, "abc").result(60) for executor in (first, second)] == [3, 3]
 
 
-def test_a_scheduler_that_does_not_answer_is_told(
+def test_an_unreachable_scheduler_is_reported(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    """A wrong address would end in a page of Dask's own tracebacks, or leave half a study."""
+    """A wrong address would end in Dask's tracebacks, or leave a partial study."""
     monkeypatch.setattr("sengu.experiments.study.dask_cluster._TIMEOUT_S", 0.2)
     out = tmp_path / "results"
     with pytest.raises(StudyRefused, match="cannot be reached"):
@@ -62,8 +62,8 @@ def test_a_scheduler_that_does_not_answer_is_told(
 
 
 @pytest.mark.parametrize("address", ["", "scheduler", "http://127.0.0.1:1", "tcp://:", 5])
-def test_what_is_no_address_is_refused_at_once(address: str) -> None:
-    """Dask says so after half a minute, in a traceback."""
+def test_an_invalid_address_is_refused_at_once(address: str) -> None:
+    """Dask would report it only after half a minute, with a traceback."""
     with (
         pytest.raises(StudyRefused, match=r"expected an address such as tcp://"),
         dask_executor(address, 1),
@@ -72,7 +72,7 @@ def test_what_is_no_address_is_refused_at_once(address: str) -> None:
 
 
 def test_a_worker_with_another_source_is_refused() -> None:
-    """Half of the years would come from another program."""
+    """Some of the years would come from a different version."""
     call = pickle.dumps((max, (2, 3), {}))
     assert run_if_same_source(source_digest(), call) == 3
     with pytest.raises(StudyRefused, match="a worker has a different sengu"):
@@ -80,5 +80,5 @@ def test_a_worker_with_another_source_is_refused() -> None:
 
 
 def test_a_lost_cluster_ends_a_study_like_a_killed_worker() -> None:
-    """What has finished is kept for every executor that breaks, and not for pools only."""
+    """Finished chunks would be saved when a pool breaks, but not when a cluster does."""
     assert issubclass(ClusterLost, BrokenExecutor)

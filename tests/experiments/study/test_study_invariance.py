@@ -1,4 +1,4 @@
-"""What must not change a study: the order of a file, strangers, workers, chunks, hashes."""
+"""Results do not depend on key order, unused hosts, workers, chunks or hash seeds."""
 
 from __future__ import annotations
 
@@ -55,18 +55,20 @@ def days(design: str) -> int:
 
 
 def study(design: str, *, hosts: dict[str, Any] | None = None, shuffled: bool = False) -> Study:
-    """A short study of a shipped design, with more hosts, or with every mapping turned round."""
+    """Return a short study of a shipped design, optionally with more hosts or reversed mappings."""
     name, spec = load_design(design, SETS.get(design, ()))
-    profile_name, under = load_profile("cloud-2015")
+    profile_name, profile = load_profile("cloud-2015")
     if hosts or shuffled:
         plain = as_file(spec)
         plain["hosts"].update(hosts or {})
-        spec = DesignSpec.model_validate_json(json.dumps(turned(plain) if shuffled else plain))
+        spec = DesignSpec.model_validate_json(
+            json.dumps(reverse_keys(plain) if shuffled else plain)
+        )
     if shuffled:
-        faults = dict(reversed(under.faults.items()))
-        under = under.model_copy(update={"faults": faults})
-        assert isinstance(under, ProfileSpec)
-    return Study((StudyPoint(name, spec, profile_name, under),), RUNS, 7, days(design) * DAY_NS)
+        faults = dict(reversed(profile.faults.items()))
+        profile = profile.model_copy(update={"faults": faults})
+        assert isinstance(profile, ProfileSpec)
+    return Study((StudyPoint(name, spec, profile_name, profile),), RUNS, 7, days(design) * DAY_NS)
 
 
 def as_file(spec: DesignSpec) -> Any:
@@ -77,10 +79,10 @@ def as_file(spec: DesignSpec) -> Any:
     return YAML(typ="safe").load(resolved_yaml(spec))
 
 
-def turned(value: Any) -> Any:
-    """The same mapping, entries in the opposite order at every depth; lists as they are."""
+def reverse_keys(value: Any) -> Any:
+    """Reverse the order of every mapping, recursively; lists are unchanged."""
     if isinstance(value, dict):
-        return {key: turned(value[key]) for key in reversed(list(value))}
+        return {key: reverse_keys(value[key]) for key in reversed(list(value))}
     return value
 
 
@@ -89,10 +91,10 @@ def reference(design: str) -> Tables:
     return run_study(study(design)).tables
 
 
-def assert_same(one: Tables, other: Tables) -> None:
-    for table, like in zip(one, other, strict=True):
-        assert len(table) == len(like)
-        assert table.equals(like)
+def assert_same(first: Tables, second: Tables) -> None:
+    for table, expected in zip(first, second, strict=True):
+        assert len(table) == len(expected)
+        assert table.equals(expected)
 
 
 @pytest.mark.parametrize("design", one_in(3, ["deck-full", "deck-redis", "sentinel-3-hosts"]))
@@ -102,8 +104,8 @@ def test_the_order_of_entries_changes_nothing(design: str) -> None:
     assert_same(reference(design), run_study(study(design, shuffled=True)).tables)
 
 
-def test_the_whole_system_has_something_to_differ_in() -> None:
-    """Nothing that people, names, buffers or MySQL do would be compared below."""
+def test_the_full_design_exercises_all_components() -> None:
+    """The invariance tests would not cover operators, DNS, buffers or MySQL."""
     (runs,) = [reference("deck-full").runs]
     sums = runs[["interventions", "hosts_rewrites", "requests_saved", "failovers_true", "pages"]]
     assert (sums.sum() > 0).all(), sums
@@ -124,7 +126,7 @@ def test_the_size_of_a_chunk_changes_nothing(design: str, chunk_runs: int) -> No
     "design", [pytest.param("deck-redis", marks=pytest.mark.slow), "deck-full"]
 )
 def test_the_number_of_workers_changes_nothing(design: str) -> None:
-    """A laptop and a server would disagree about the same study."""
+    """A laptop and a server would give different results for the same study."""
     assert_same(
         reference(design), run_study(study(design), Execution(workers=2, chunk_runs=1)).tables
     )
@@ -139,7 +141,7 @@ def test_the_number_of_workers_changes_nothing(design: str) -> None:
     ],
 )
 def test_hash_randomisation_changes_nothing(design: str, hash_seed: str, tmp_path: Path) -> None:
-    """The same command would give other numbers each time: something iterates over a set."""
+    """Iteration over a set would make the same command give different numbers."""
     command = [sys.executable, "-m", "sengu", "run", design]
     command += ["--profile", "cloud-2015", "--years", str(RUNS), "--seed", "7"]
     command += ["--horizon", f"{days(design)}d", "--workers", "1", "--out", str(tmp_path)]
@@ -149,10 +151,10 @@ def test_hash_randomisation_changes_nothing(design: str, hash_seed: str, tmp_pat
     assert_same(reference(design), read_tables(tmp_path))
 
 
-def test_a_host_that_nobody_uses_changes_nothing_for_the_others() -> None:
-    """Adding a machine to a file would redraw everybody's luck, and no two designs be paired."""
-    stranger = {"zz": {"site": "lan", "boot": "30s"}, "00": {"site": "lan", "boot": "30s"}}
+def test_an_unused_host_does_not_affect_the_others() -> None:
+    """Adding a host would change all random numbers, so designs could not be paired."""
+    unused = {"zz": {"site": "lan", "boot": "30s"}, "00": {"site": "lan", "boot": "30s"}}
     alone = reference("sentinel-3-hosts")
-    more = run_study(study("sentinel-3-hosts", hosts=stranger)).tables
+    more = run_study(study("sentinel-3-hosts", hosts=unused)).tables
     assert alone.runs[OUTCOMES].equals(more.runs[OUTCOMES])
     assert (more.runs["faults"] >= alone.runs["faults"]).all()

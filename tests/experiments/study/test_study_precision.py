@@ -1,4 +1,4 @@
-"""Studies that end by precision: when they look, when they stop, and what must not move that."""
+"""Studies with a precision target: when they check, when they stop, and reproducibility."""
 
 from __future__ import annotations
 
@@ -61,44 +61,44 @@ people:
 """
 
 
-def study(most: int = 400, *, hours: int = 2, **asked: object) -> Study:
-    """A design for a time of some 5 ms, in which hardly anything happens."""
+def study(max_runs: int = 400, *, hours: int = 2, **options: object) -> Study:
+    """Return a study whose runs take about 5 ms and have almost no faults."""
     design = parse_spec(LONE, POINT[0], DesignSpec)
     point = StudyPoint(POINT[0], design, POINT[1], parse_spec(CRASHES, POINT[1], ProfileSpec))
-    wanted = Precision(**{"error_share": 0.05, **asked})  # type: ignore[arg-type]
-    return Study((point,), most, 1, hours * HOUR_NS, precision=wanted)
+    target = Precision(**{"error_share": 0.05, **options})  # type: ignore[arg-type]
+    return Study((point,), max_runs, 1, hours * HOUR_NS, precision=target)
 
 
 def bytes_of(directory: Path) -> list[bytes]:
-    """The bytes of the tables, and of what says how the study ended."""
+    """Return the bytes of the tables and of ``complete.json``."""
     names = [f"{name}.parquet" for name in FILES]
     return [(directory / name).read_bytes() for name in (*names, "complete.json")]
 
 
-def known(sample: Sample) -> Interval:
-    """Downtime, as if it were known as soon as 142 runs have been seen, whatever they were."""
+def precise_from_142(sample: Sample) -> Interval:
+    """Return a fake downtime that is precise from 142 runs on."""
     reach = 0.04 if sample.runs >= 142 else 0.9
     return Interval(10.0, 10 - 10 * reach, 10 + 10 * reach, "known", sample.runs, 100)
 
 
 @pytest.fixture
 def enough_at(monkeypatch: pytest.MonkeyPatch) -> None:
-    """Let studies stop by `known`."""
-    monkeypatch.setitem(precision.STOPPABLE, "downtime", known)  # type: ignore[arg-type]
+    """Make studies stop by `precise_from_142`."""
+    monkeypatch.setitem(precision.STOPPABLE, "downtime", precise_from_142)  # type: ignore[arg-type]
 
 
 @pytest.fixture(scope="module")
 def whole(tmp_path_factory: pytest.TempPathFactory) -> Path:
-    """The study that stops by `known`, never interrupted."""
+    """The uninterrupted study that stops by `precise_from_142`."""
     directory = tmp_path_factory.mktemp("whole")
     with pytest.MonkeyPatch.context() as patch:
-        patch.setitem(precision.STOPPABLE, "downtime", known)  # type: ignore[arg-type]
+        patch.setitem(precision.STOPPABLE, "downtime", precise_from_142)  # type: ignore[arg-type]
         run_study(study(), directory=directory)
     return directory
 
 
-def test_looks_are_fixed_beforehand() -> None:
-    """When a study ends would depend on how it was run, or it would look at every year."""
+def test_check_sizes_are_predetermined() -> None:
+    """The stopping point would depend on the execution, or every year would be checked."""
     sizes = list(look_sizes(100, 1000))
     assert sizes == [100, 142, 200, 283, 400, 566, 800, 1000]
     assert all(b <= math.ceil(a * GROWTH) for a, b in pairwise(sizes))
@@ -106,16 +106,16 @@ def test_looks_are_fixed_beforehand() -> None:
     assert list(Precision(0.1).looks(30)) == [30]
 
 
-def test_an_estimate_is_within_the_error_if_its_interval_holds() -> None:
-    """`5 %` would be 5 % of the estimate, which is less than 5 % of a truth above it."""
+def test_the_relative_error_is_met_if_the_interval_covers() -> None:
+    """`5 %` would be relative to the estimate, and could exceed 5 % of the true value."""
     error_share = 0.25
     reach = bound_share(error_share)
     for truth in (1 - reach, 1 + reach):
         assert abs(1 - truth) / truth <= error_share + 1e-12
 
 
-def test_what_was_hardly_seen_is_not_precise() -> None:
-    """Three equal outages would end a study at its first look."""
+def test_a_mean_of_few_events_is_not_precise() -> None:
+    """Three equal outages would stop a study at its first check."""
     few = rare_mean(np.array([1.0] * (MIN_EVENTS - 1) + [0.0] * 100))
     many = rare_mean(np.array([1.0] * 4 * MIN_EVENTS + [0.0] * 100))
     assert relative_half_width(few) == math.inf
@@ -125,26 +125,26 @@ def test_what_was_hardly_seen_is_not_precise() -> None:
 
 
 def test_the_years_needed_grow_with_the_square() -> None:
-    """The bar would promise an end that never comes."""
-    known, unknown = (
+    """The progress bar would underestimate the remaining work."""
+    precise_from_142, unknown = (
         Look(100, (Reach(*POINT, "downtime", reach, 50),)) for reach in (0.5, math.inf)
     )
-    assert known.needed(Precision(0.25)) == 625
+    assert precise_from_142.needed(Precision(0.25)) == 625
     assert unknown.needed(Precision(0.25)) is None
 
 
 @pytest.mark.usefixtures("enough_at")
-def test_a_study_ends_at_the_first_look_that_suffices(tmp_path: Path) -> None:
-    """It would go on to the last year, or leave rows of years that no look has seen."""
-    told: list[int] = []
-    result = run_study(study(), Execution(expected=told.append), directory=tmp_path)
+def test_a_study_stops_at_the_first_sufficient_check(tmp_path: Path) -> None:
+    """The study would run to its limit, or include years that no check has seen."""
+    expected: list[int] = []
+    result = run_study(study(), Execution(expected=expected.append), directory=tmp_path)
     assert len(result.tables.runs) == 142
     assert list(result.tables.runs["replication"]) == list(range(142))
     stopping = result.stopping
     assert stopping is not None and stopping.reached
     assert [look.years for look in stopping.looks] == [100, 142]
     assert stopping.looks[-1].worst() == Reach(*POINT, "downtime", pytest.approx(0.04), 100)
-    assert told == [100, 400]
+    assert expected == [100, 400]
     assert not (tmp_path / "chunks").exists()
 
 
@@ -152,24 +152,24 @@ def test_a_study_ends_at_the_first_look_that_suffices(tmp_path: Path) -> None:
 @pytest.mark.parametrize(
     ("workers", "chunk_runs"), [pytest.param(1, 33, marks=pytest.mark.slow), (2, 50)]
 )
-def test_neither_workers_nor_chunks_move_the_end(
+def test_workers_and_chunks_do_not_change_the_stopping_point(
     workers: int, chunk_runs: int, whole: Path, tmp_path: Path
 ) -> None:
-    """The same command would give other years on another machine."""
+    """The same command would simulate a different number of years on another machine."""
     run_study(study(), Execution(workers=workers, chunk_runs=chunk_runs), directory=tmp_path)
     assert bytes_of(tmp_path) == bytes_of(whole)
 
 
 class Enough(KeyboardInterrupt):
-    """Somebody pressed Ctrl-C."""
+    """A simulated Ctrl-C."""
 
 
 @pytest.mark.usefixtures("enough_at")
 @pytest.mark.parametrize("after_runs", [*slow_unless(lambda runs: runs == 120, (30, 100, 120))])
-def test_an_interruption_does_not_move_the_end(
+def test_an_interruption_does_not_change_the_stopping_point(
     after_runs: int, whole: Path, tmp_path: Path
 ) -> None:
-    """A study that was resumed would have looked at other years."""
+    """A resumed study would check at different sizes."""
     done = 0
 
     def count(runs: int) -> None:
@@ -185,13 +185,13 @@ def test_an_interruption_does_not_move_the_end(
     assert (tmp_path / "spec.json").read_bytes() == (whole / "spec.json").read_bytes()
 
 
-def test_years_that_do_not_suffice_are_told(tmp_path: Path) -> None:
-    """A study at its limit would pass for one that knows what it was asked."""
+def test_reaching_the_year_limit_is_recorded(tmp_path: Path) -> None:
+    """A study that hit its limit would look as if it had reached its goal."""
     result = run_study(study(120, metrics=("downtime", "split-brain")), directory=tmp_path)
     stopping = read_stopping(tmp_path)
     assert stopping is not None and not stopping.reached
     assert (stopping.limit, [look.years for look in stopping.looks]) == ("years", [100, 120])
-    assert [one.metric for one in stopping.looks[0].reaches] == ["downtime", "split-brain"]
+    assert [reach.metric for reach in stopping.looks[0].reaches] == ["downtime", "split-brain"]
     assert len(result.tables.runs) == 120
     # JSON has no infinity; it comes back as one.
     assert "Infinity" not in (tmp_path / "complete.json").read_text()
@@ -199,8 +199,8 @@ def test_years_that_do_not_suffice_are_told(tmp_path: Path) -> None:
 
 
 @pytest.mark.slow
-def test_a_look_sees_what_the_summary_prints(tmp_path: Path) -> None:
-    """The interval that was stopped by would be another than the one in the report."""
+def test_a_check_uses_the_printed_interval(tmp_path: Path) -> None:
+    """The study would stop on a different interval from the one in the report."""
     result = run_study(study(100, hours=240), directory=tmp_path)
     [summary] = result.summaries()
     assert result.stopping is not None
@@ -211,8 +211,8 @@ def test_a_look_sees_what_the_summary_prints(tmp_path: Path) -> None:
     assert precision.STOPPABLE["downtime"] is unserved_minutes
 
 
-def test_no_time_ends_a_study_at_a_look(tmp_path: Path) -> None:
-    """A night's limit would leave a study that is neither complete nor gone on with."""
+def test_the_time_limit_stops_a_study_at_a_check(tmp_path: Path) -> None:
+    """A time limit would leave the study incomplete."""
     result = run_study(study(), Execution(max_time_s=0.0), directory=tmp_path)
     assert result.stopping is not None
     assert (result.stopping.limit, len(result.stopping.looks)) == ("time", 1)
@@ -222,9 +222,9 @@ def test_no_time_ends_a_study_at_a_look(tmp_path: Path) -> None:
 
 def test_all_points_stop_together(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
     """A paired comparison would lack the years of one design."""
-    one = study().points[0]
+    point = study().points[0]
     both = Study(
-        (one, StudyPoint("other", one.design, one.profile_name, one.profile)),
+        (point, StudyPoint("other", point.design, point.profile_name, point.profile)),
         200,
         1,
         HOUR_NS,
@@ -246,14 +246,14 @@ def test_all_points_stop_together(monkeypatch: pytest.MonkeyPatch, tmp_path: Pat
     }
 
 
-def test_the_precision_is_part_of_what_a_study_is(tmp_path: Path) -> None:
-    """A resumed study would end by another rule than it was begun with."""
-    asked = study(metrics=("split-brain", "downtime"), first_look=150)
-    document = json.loads(as_bytes(document_of(asked)))
-    assert study_from(document, tmp_path) == asked
-    begin(tmp_path, asked)
-    assert reopen(tmp_path)[0] == asked
-    plain = Study(asked.points, 400)
+def test_the_precision_is_stored_with_the_study(tmp_path: Path) -> None:
+    """A resumed study would stop by a different rule."""
+    requested = study(metrics=("split-brain", "downtime"), first_look=150)
+    document = json.loads(as_bytes(document_of(requested)))
+    assert study_from(document, tmp_path) == requested
+    begin(tmp_path, requested)
+    assert reopen(tmp_path)[0] == requested
+    plain = Study(requested.points, 400)
     assert "precision" not in document_of(plain)
     document["precision"]["error"] = 5
     with pytest.raises(StudyRefused, match="cannot be read back: must lie between"):
@@ -269,14 +269,14 @@ def test_the_precision_is_part_of_what_a_study_is(tmp_path: Path) -> None:
         ({"first_look": 99}, "at least 100 years"),
     ],
 )
-def test_what_nobody_can_stop_by_is_refused(change: dict[str, object], message: str) -> None:
-    """A typing error would run for a hundred thousand years."""
+def test_an_invalid_target_is_rejected(change: dict[str, object], message: str) -> None:
+    """A typo would start a study of a hundred thousand years."""
     with pytest.raises(ValueError, match=message):
         study(**change)
 
 
-def test_the_worst_known_metric_decides() -> None:
-    """A study would end when its best known number is known."""
+def test_the_least_precise_metric_decides() -> None:
+    """A study would stop as soon as one metric is precise."""
     look = Look(100, (Reach(*POINT, "downtime", 0.1, 50), Reach(*POINT, "split-brain", 0.3, 40)))
     assert look.worst().metric == "split-brain"
     assert look.is_enough(Precision(0.5)) and not look.is_enough(Precision(0.2))

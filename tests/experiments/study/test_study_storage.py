@@ -1,4 +1,4 @@
-"""What a study keeps on disk while it runs, and what it refuses to go on with."""
+"""The files of a running study, resuming from them, and when that is refused."""
 
 from __future__ import annotations
 
@@ -73,22 +73,22 @@ def test_finished_runs_are_not_run_again(tmp_path: Path, monkeypatch: pytest.Mon
     """A week of computing would be done a second time."""
     interrupted(tmp_path, 5)
     ordered: list[int] = []
-    sound = execution.run_and_pack
+    original = execution.run_and_pack
 
     def counted(orders: tuple[simulation.RunOrder, ...]) -> PackedChunk:
         ordered.extend(order.replication for order in orders)
-        return sound(orders)
+        return original(orders)
 
     monkeypatch.setattr(execution, "run_and_pack", counted)
-    told: list[tuple[int, int]] = []
-    resume_study(tmp_path, Execution(), begun=lambda kept, damaged: told.append((kept, damaged)))
-    assert (told, len(ordered)) == ([(5, 0)], 3)
+    reports: list[tuple[int, int]] = []
+    resume_study(tmp_path, Execution(), begun=lambda kept, damaged: reports.append((kept, damaged)))
+    assert (reports, len(ordered)) == ([(5, 0)], 3)
 
 
-def test_ctrl_c_amid_the_writing_of_a_chunk_waits_for_it(
+def test_ctrl_c_waits_for_a_chunk_to_be_written(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    """A second of work would be lost, or half of it be written."""
+    """A second of work would be lost, or half written."""
     add = ChunkFiles.add
 
     def interrupted_add(*args: object) -> None:
@@ -99,8 +99,8 @@ def test_ctrl_c_amid_the_writing_of_a_chunk_waits_for_it(
     with pytest.raises(KeyboardInterrupt):
         run_study(study(), Execution(chunk_runs=1), directory=tmp_path)
     with locked(tmp_path):
-        _, found = reopen(tmp_path)
-        assert [chunk.runs for chunk in found.scan()[0]] == [1]
+        _, files = reopen(tmp_path)
+        assert [chunk.runs for chunk in files.scan()[0]] == [1]
 
 
 def cut(path: Path) -> None:
@@ -119,15 +119,15 @@ def empty(path: Path) -> None:
 
 @pytest.mark.parametrize("damage", [cut, flip, empty])
 def test_damaged_chunks_are_run_again(damage: object, whole: Path, tmp_path: Path) -> None:
-    """A flipped bit on a disk would be in the report, or end every attempt to go on."""
+    """A flipped bit would reach the report, or prevent the study from resuming."""
     interrupted(tmp_path, 4)
     victims = sorted((tmp_path / "chunks").iterdir())[:2]
     for victim in victims:
         damage(victim)  # type: ignore[operator]
     (tmp_path / "chunks" / ".0-7-7.zip.1.tmp").write_bytes(b"half")
-    told: list[tuple[int, int]] = []
-    resume_study(tmp_path, Execution(), begun=lambda kept, damaged: told.append((kept, damaged)))
-    assert told == [(2, 2)]
+    reports: list[tuple[int, int]] = []
+    resume_study(tmp_path, Execution(), begun=lambda kept, damaged: reports.append((kept, damaged)))
+    assert reports == [(2, 2)]
     assert tables_of(tmp_path) == tables_of(whole)
 
 
@@ -147,29 +147,29 @@ def test_chunks_of_another_study_do_not_count(whole: Path, tmp_path: Path) -> No
 def test_a_full_disk_is_one_line_and_loses_nothing(
     whole: Path, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    """A disk that fills in the night would end in a traceback, and the night be lost."""
-    sound = ChunkFiles.add
+    """A full disk would end in a traceback and lose the finished runs."""
+    original = ChunkFiles.add
     added: list[Chunk] = []
 
     def fills(self: ChunkFiles, chunk: Chunk, finished: PackedChunk) -> None:
         if len(added) == 3:
             raise OSError(errno.ENOSPC, os.strerror(errno.ENOSPC))
         added.append(chunk)
-        sound(self, chunk, finished)
+        original(self, chunk, finished)
 
     monkeypatch.setattr(ChunkFiles, "add", fills)
     with pytest.raises(StudyError, match="cannot be written: no space left on device"):
         run_study(study(), Execution(chunk_runs=1), directory=tmp_path)
-    monkeypatch.setattr(ChunkFiles, "add", sound)
+    monkeypatch.setattr(ChunkFiles, "add", original)
     assert count_saved_runs(tmp_path) == 3
     resume_study(tmp_path, Execution())
     assert tables_of(tmp_path) == tables_of(whole)
 
 
-def test_a_disk_full_of_tables_keeps_the_chunks(
+def test_chunks_survive_a_full_disk_while_writing_tables(
     whole: Path, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    """The chunks would be gone before the tables are there."""
+    """The chunks would be removed before the tables exist."""
 
     def refuses(self: TableWriter, piece: object) -> None:
         raise OSError(errno.ENOSPC, "x")
@@ -187,13 +187,13 @@ def test_a_disk_full_of_tables_keeps_the_chunks(
 def test_the_first_failed_run_can_end_a_study(
     whole: Path, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    """Whoever looks for a defect would wait for the other nine thousand runs."""
-    sound = simulation.simulate
+    """Debugging a failure would mean waiting for all other runs."""
+    original = simulation.simulate
 
     def broken(order: simulation.RunOrder, run: simulation.DrivenWorld) -> simulation.RunRecord:
         if order.replication == 2:
             raise RuntimeError("the third run is broken")
-        return sound(order, run)
+        return original(order, run)
 
     with monkeypatch.context() as patch:
         patch.setattr(simulation, "simulate", broken)
@@ -206,14 +206,14 @@ def test_the_first_failed_run_can_end_a_study(
 
 
 def test_two_processes_never_share_a_study(tmp_path: Path) -> None:
-    """Two of them would overwrite each other's chunks and remove them under way."""
+    """Two processes would overwrite and remove each other's chunks."""
     interrupted(tmp_path, 2)
     with locked(tmp_path), pytest.raises(StudyRefused, match="is in use by another sengu process"):
         resume_study(tmp_path, Execution())
 
 
-def test_an_unfinished_study_is_not_written_over(tmp_path: Path) -> None:
-    """The same command, given again, would throw away what the first one had done."""
+def test_an_unfinished_study_is_not_overwritten(tmp_path: Path) -> None:
+    """A second command would discard the first one's work."""
     interrupted(tmp_path, 3)
     claim_directory(tmp_path, study=study())
     with pytest.raises(StudyRefused, match=r"another unfinished.*: seed: was 3, now 9;.*--force"):
@@ -231,10 +231,10 @@ def test_an_unfinished_study_is_not_written_over(tmp_path: Path) -> None:
         ),
     ],
 )
-def test_what_would_run_otherwise_is_refused(
+def test_an_inconsistent_spec_is_refused(
     change: dict[str, object], message: str, tmp_path: Path
 ) -> None:
-    """Half of the years of a study would come from another program, or another design."""
+    """Some of a study's years would come from a different design."""
     begin(tmp_path, study())
     path = tmp_path / "spec.json"
     path.write_text(json.dumps(json.loads(path.read_text()) | change))
@@ -255,7 +255,7 @@ def test_a_changed_timer_is_named(tmp_path: Path) -> None:
 
 @pytest.mark.parametrize("kind", ["design", "profile"])
 def test_every_shipped_spec_reads_back_exactly(kind: str) -> None:
-    """A law would move by a bit when its study is resumed."""
+    """A distribution would change slightly when its study is resumed."""
     load, model = {
         "design": (load_design, DesignSpec),
         "profile": (load_profile, ProfileSpec),
@@ -275,7 +275,7 @@ def test_every_shipped_spec_reads_back_exactly(kind: str) -> None:
         Replay((3.25, 1 / 3, 2.0)),
     ],
 )
-def test_every_law_reads_back_exactly(law: Distribution) -> None:
+def test_every_distribution_round_trips_exactly(law: Distribution) -> None:
     """A resumed study would draw other repair times, or need a file that is gone."""
     _, profile = load_profile("clean-lab")
     cause, fault = next(iter(profile.faults.items()))
@@ -286,30 +286,30 @@ def test_every_law_reads_back_exactly(law: Distribution) -> None:
     assert repr(back.faults[cause].every) == repr(law)
 
 
-def test_a_law_that_cannot_be_read_back_is_refused() -> None:
-    """A law that only one program knows would become another one, or code that is executed."""
+def test_an_unknown_distribution_is_refused() -> None:
+    """An unknown distribution would be misread, or executed as code."""
     with pytest.raises(ValueError, match="the distribution Hastened cannot be read back"):
         from_json({"people": {"=law": "Hastened", "text": "x"}}, ProfileSpec)
 
 
-def test_points_of_one_name_and_several_specs_are_kept_apart(tmp_path: Path) -> None:
+def test_different_specs_of_one_name_are_stored_separately(tmp_path: Path) -> None:
     """A sweep over a profile would be resumed with one of its profiles for all points."""
-    one, other = study().points
-    changed = one.profile.model_copy(update={"title": "changed"})
-    other = StudyPoint("x=2", one.design, one.profile_name, changed)
-    swept = Study((one, other), 2, 0, DAY_NS)
+    first, other = study().points
+    changed = first.profile.model_copy(update={"title": "changed"})
+    other = StudyPoint("x=2", first.design, first.profile_name, changed)
+    swept = Study((first, other), 2, 0, DAY_NS)
     document = json.loads(as_bytes(document_of(swept)))
     assert study_from(document, tmp_path) == swept
     with pytest.raises(StudyRefused, match="two points are called deck-redis under cloud-2015"):
-        document_of(Study((one, one), 2))
+        document_of(Study((first, first), 2))
 
 
 @pytest.mark.parametrize("fixed_runs", [None, 1, 3, 1000])
 def test_gaps_are_filled_exactly_once(fixed_runs: int | None) -> None:
     """A year would be missing from a resumed study, or be there twice."""
-    kept = {Chunk(0, 0, 0): 0.1, Chunk(0, 5, 9): 0.1, Chunk(1, 0, 19): 2.0}
-    queue = ChunkQueue(study(years=20), fixed_runs, kept)
-    chunks = list(kept)
+    saved = {Chunk(0, 0, 0): 0.1, Chunk(0, 5, 9): 0.1, Chunk(1, 0, 19): 2.0}
+    queue = ChunkQueue(study(years=20), fixed_runs, saved)
+    chunks = list(saved)
     while (chunk := queue.next()) is not None:
         chunks.append(chunk)
         queue.learn(chunk, 0.01 * chunk.runs)
@@ -318,25 +318,25 @@ def test_gaps_are_filled_exactly_once(fixed_runs: int | None) -> None:
     assert queue.cpu_left_s() == 0
 
 
-def test_the_time_left_is_known_from_what_is_there() -> None:
+def test_the_remaining_time_is_estimated_from_saved_chunks() -> None:
     """A resumed study would have to run for a while before it says how long it takes."""
     assert ChunkQueue(study(years=20)).cpu_left_s() is None
-    kept = {Chunk(0, 0, 9): 5.0}
-    assert ChunkQueue(study(years=20), None, kept).cpu_left_s() == pytest.approx(15.0)
+    saved = {Chunk(0, 0, 9): 5.0}
+    assert ChunkQueue(study(years=20), None, saved).cpu_left_s() == pytest.approx(15.0)
 
 
-def test_summaries_from_the_files_are_those_from_the_tables(whole: Path) -> None:
-    """Reading only what is needed would leave out something that is."""
+def test_summaries_from_files_match_those_from_tables(whole: Path) -> None:
+    """Streaming would omit a column that a summary needs."""
     result = run_study(study())
     document = read_document(result.directory)
     assert result.summaries() == with_rare_causes(summarise(read_tables(whole)), document)
     assert result.directory.exists()
-    kept = result.directory
+    directory = result.directory
     del result
-    assert not kept.exists()
+    assert not directory.exists()
 
 
-def test_the_bytes_of_a_table_do_not_depend_on_its_pieces(whole: Path, tmp_path: Path) -> None:
+def test_a_file_does_not_depend_on_the_batch_size(whole: Path, tmp_path: Path) -> None:
     """The files of two equal studies would differ, and no checksum could compare them."""
     incidents = read_tables(whole).incidents
     many = incidents.loc[incidents.index.repeat(1 + 3 * ROWS_PER_GROUP // len(incidents))]
@@ -352,7 +352,7 @@ def test_the_bytes_of_a_table_do_not_depend_on_its_pieces(whole: Path, tmp_path:
     rows = [batch.num_rows for batch in batches(tmp_path, "incidents", ["id"])]
     assert rows[:-1] == [ROWS_PER_GROUP] * (len(many) // ROWS_PER_GROUP)
     part = [b for b in batches(tmp_path, "incidents", ["id"], ROWS_PER_GROUP - 2, 5)]
-    ids = [one for batch in part for one in batch["id"].to_pylist()]
+    ids = [identity for batch in part for identity in batch["id"].to_pylist()]
     assert ids == list(many["id"].iloc[ROWS_PER_GROUP - 2 : ROWS_PER_GROUP + 3])
     write_tables(tmp_path / "again", read_tables(whole))
     assert tables_of(tmp_path / "again") == tables_of(whole)

@@ -1,4 +1,4 @@
-"""Studies that earlier versions of sengu have stored open, and are never mixed with others."""
+"""Studies from earlier versions open, and their years are never mixed with different results."""
 
 from __future__ import annotations
 
@@ -40,14 +40,14 @@ INTERRUPTED = RELEASED / "interrupted" / "results"
 DAY_NS = 86_400 * NS_PER_S
 
 
-def copied(stored: Path, place: Path) -> Path:
-    return Path(shutil.copytree(stored, place / "results"))
+def copy_study(stored: Path, directory: Path) -> Path:
+    return Path(shutil.copytree(stored, directory / "results"))
 
 
-def test_the_design_of_a_study_is_shown_as_a_file_that_runs_the_same(
+def test_show_prints_a_stored_design_as_an_equivalent_file(
     tmp_path: Path, capsys: pytest.CaptureFixture[str]
 ) -> None:
-    """Whoever has a study but not its files any more could not go on from them."""
+    """A design could not be recovered from a study whose input files are lost."""
     study = study_from(read_document(COMPLETE), COMPLETE)
     assert main(["show", str(COMPLETE)]) == 0
     shown = capsys.readouterr().out
@@ -59,8 +59,8 @@ def test_the_design_of_a_study_is_shown_as_a_file_that_runs_the_same(
         assert main(["show", str(COMPLETE), *wrong]) == 2
 
 
-def test_it_opens_from_python() -> None:
-    """A notebook that reads a kept study would end in an error."""
+def test_an_old_study_opens_from_python() -> None:
+    """A notebook that reads a stored study would fail."""
     results = sengu.open_study(COMPLETE)
     study = study_from(read_document(results.directory), results.directory)
     assert len(results.summary().designs) == len(study.points)
@@ -70,16 +70,20 @@ def test_it_opens_from_python() -> None:
 def test_an_unfinished_study_can_be_ended(
     tmp_path: Path, capsys: pytest.CaptureFixture[str]
 ) -> None:
-    """Who cannot go on with it would have simulated for nothing."""
-    place = copied(INTERRUPTED, tmp_path)
-    (study, _), there = reopen(place), count_saved_runs(place)
-    assert 0 < there < study.runs
-    assert main(["resume", str(place), "--as-is", "--json"]) == 0
-    assert len(read_tables(place).runs) == there
-    told = json.loads(capsys.readouterr().out)
+    """The runs of a study that cannot be resumed would be lost."""
+    directory = copy_study(INTERRUPTED, tmp_path)
+    (study, _), saved_runs = reopen(directory), count_saved_runs(directory)
+    assert 0 < saved_runs < study.runs
+    assert main(["resume", str(directory), "--as-is", "--json"]) == 0
+    assert len(read_tables(directory).runs) == saved_runs
+    document = json.loads(capsys.readouterr().out)
     # It is a study of 0.1.0, which told the years that were asked for.
-    assert told["years"] == study.replications > max(one["runs"] for one in told["summaries"])
-    assert load_if_complete(place, study) is None
+    assert (
+        document["years"]
+        == study.replications
+        > max(summary["runs"] for summary in document["summaries"])
+    )
+    assert load_if_complete(directory, study) is None
 
 
 def contents(place: Path) -> dict[Path, bytes]:
@@ -87,24 +91,24 @@ def contents(place: Path) -> dict[Path, bytes]:
 
 
 def study(years: int = 6) -> Study:
-    """Two designs for four days, which take some 20 ms each."""
-    under = load_profile("cloud-2015")
+    """Return two designs for four days, which take about 20 ms a run."""
+    profile = load_profile("cloud-2015")
     names = ("deck-redis", "sentinel-3-hosts")
     return Study(
-        tuple(StudyPoint(*load_design(name), *under) for name in names), years, 3, 4 * DAY_NS
+        tuple(StudyPoint(*load_design(name), *profile) for name in names), years, 3, 4 * DAY_NS
     )
 
 
-def begun_by_another(
-    place: Path, monkeypatch: pytest.MonkeyPatch, runs: int = 12, **more: int
+def run_as_other_version(
+    directory: Path, monkeypatch: pytest.MonkeyPatch, runs: int = 12, **offsets: int
 ) -> None:
-    """Another version begins the study and is interrupted; its runs have more ``pages`` or so."""
-    sound = simulation.simulate
+    """Run ``runs`` runs of the study as another version, which adds ``offsets`` to columns."""
+    original = simulation.simulate
     done = 0
 
     def other(order: simulation.RunOrder, run: simulation.DrivenWorld) -> simulation.RunRecord:
-        record = sound(order, run)
-        for column, number in more.items():
+        record = original(order, run)
+        for column, number in offsets.items():
             record.run[column] += number
         return record
 
@@ -120,9 +124,9 @@ def begun_by_another(
         patch.setattr(simulation, "simulate", other)
         if runs < study().runs:
             with pytest.raises(KeyboardInterrupt):
-                run_study(study(), Execution(chunk_runs=2, finished=count), directory=place)
+                run_study(study(), Execution(chunk_runs=2, finished=count), directory=directory)
         else:
-            run_study(study(), directory=place)
+            run_study(study(), directory=directory)
 
 
 def test_the_digest_fails_on_a_missing_package(monkeypatch: pytest.MonkeyPatch) -> None:
@@ -133,43 +137,43 @@ def test_the_digest_fails_on_a_missing_package(monkeypatch: pytest.MonkeyPatch) 
 
 
 def test_the_version_is_that_of_the_source(capsys: pytest.CaptureFixture[str]) -> None:
-    """Who has fetched the newest source would be told, and would report, an older version."""
-    said = (ROOT / "pyproject.toml").read_text("utf-8")
+    """A checkout would report the version that was installed earlier."""
+    pyproject = (ROOT / "pyproject.toml").read_text("utf-8")
     assert main(["--version"]) == 0
     number = capsys.readouterr().out.removeprefix("sengu ").strip()
-    assert f'\nversion = "{number}"\n' in said and sengu.__version__ == number
+    assert f'\nversion = "{number}"\n' in pyproject and sengu.__version__ == number
 
 
-def test_years_are_added_to_those_of_another_version_with_the_same_results(
+def test_a_study_resumes_under_a_version_with_the_same_results(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     """After every update a week of computing would be thrown away."""
-    begun_by_another(tmp_path, monkeypatch, 4)
+    run_as_other_version(tmp_path, monkeypatch, 4)
     resumed = resume_study(tmp_path, Execution()).tables
     assert all(map(pd.DataFrame.equals, resumed, run_study(study()).tables))
 
 
-def test_years_are_not_added_to_those_of_another_version_with_other_results(
+def test_a_study_is_refused_under_a_version_with_different_results(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    """Half of the years of a study would come from another program."""
-    begun_by_another(tmp_path, monkeypatch, 4, pages=1)
-    told = (
+    """Some of a study's years would come from different models."""
+    run_as_other_version(tmp_path, monkeypatch, 4, pages=1)
+    pattern = (
         r"4 of 12 runs were saved by sengu 0\.0\.9, and this version gives different results: "
         r"pages of deck-redis/cloud-2015/0 was \d+, now \d+; `sengu resume .* --as-is` finishes"
     )
-    with pytest.raises(StudyRefused, match=told):
+    with pytest.raises(StudyRefused, match=pattern):
         resume_study(tmp_path, Execution())
     assert end_study(tmp_path).tables.runs["pages"].min() >= 1
 
 
-def test_a_complete_study_of_another_version_is_there_if_its_results_are_the_same(
+def test_a_complete_study_is_reused_only_if_its_results_match(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    """The command, given again after an update, would run everything anew, or show old numbers."""
+    """After an update, the same command would rerun everything, or show outdated numbers."""
     same, other = tmp_path / "same", tmp_path / "other"
-    begun_by_another(same, monkeypatch)
-    begun_by_another(other, monkeypatch, pages=1)
+    run_as_other_version(same, monkeypatch)
+    run_as_other_version(other, monkeypatch, pages=1)
     claim_directory(same, study=study())
     assert load_if_complete(same, study()) is not None
     assert load_if_complete(same, replace(study(), seed=4)) is None
@@ -179,50 +183,48 @@ def test_a_complete_study_of_another_version_is_there_if_its_results_are_the_sam
         load_if_complete(other, study())
 
 
-def test_a_new_column_makes_no_other_results(
-    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
-) -> None:
-    """With each new metric, no study that is kept could get further years."""
-    begun_by_another(tmp_path, monkeypatch)
+def test_a_new_column_is_not_a_difference(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    """Each new metric would prevent all stored studies from being extended."""
+    run_as_other_version(tmp_path, monkeypatch)
     runs = read_tables(tmp_path).runs
     runs.drop(columns=["failovers_needless"]).to_parquet(tmp_path / "runs.parquet")
     (tmp_path / "complete.json").unlink()
-    columns = {name: [one.name for one in table] for name, table in TABLES.items()}
+    columns = {name: [column.name for column in table] for name, table in TABLES.items()}
     stored = partial(parquet.batches, tmp_path)
     assert not first_difference(study(), [(0, 0)], lambda name: stored(name, columns[name]))
 
 
-def test_how_the_simulator_works_is_no_result(
+def test_the_event_count_is_not_a_difference(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    """A faster version would refuse years that come out the same."""
-    begun_by_another(tmp_path, monkeypatch, kernel_events=8)
+    """A faster version would refuse years with identical results."""
+    run_as_other_version(tmp_path, monkeypatch, kernel_events=8)
     assert load_if_complete(tmp_path, study()) is not None
     longer = finish_study(study(years=7), Execution(), tmp_path)
     assert len(longer.tables.runs) == 2 * 7
 
 
-def test_refused_years_leave_a_study_as_it_was(
+def test_a_refused_extension_leaves_the_study_unchanged(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    """Who asks for too much would lose the study that opened a minute before."""
-    begun_by_another(tmp_path, monkeypatch, pages=1)
+    """Asking for more years would destroy a study that could still be read."""
+    run_as_other_version(tmp_path, monkeypatch, pages=1)
     before = contents(tmp_path)
     with pytest.raises(StudyRefused, match="this version gives different results: pages of"):
         finish_study(study(years=9), Execution(), tmp_path)
     assert contents(tmp_path) == before
 
 
-def test_a_fault_that_strikes_nothing_makes_no_other_study(tmp_path: Path) -> None:
-    """Each fault that a shipped profile gets would close the studies of all designs."""
+def test_a_fault_that_affects_nothing_is_not_a_difference(tmp_path: Path) -> None:
+    """Adding a fault to a shipped profile would invalidate the studies of all designs."""
 
     def asked(*on: str) -> Study:
         faults = study().points[0].profile.faults
-        one = next(fault for fault in faults.values() if fault.fault == "kill")
-        more = {f"new-{name}": one.model_copy(update={"on": name}) for name in on}
+        kill = next(fault for fault in faults.values() if fault.fault == "kill")
+        more = {f"new-{name}": kill.model_copy(update={"on": name}) for name in on}
         now = {"faults": {**faults, **more}}
-        under = (replace(p, profile=p.profile.model_copy(update=now)) for p in study().points)
-        return replace(study(), points=tuple(under))
+        points = (replace(p, profile=p.profile.model_copy(update=now)) for p in study().points)
+        return replace(study(), points=tuple(points))
 
     before = document_of(study())
     assert spec_json.describe_changes(before, asked("vip-manager", "etcd"), tmp_path) == ""
@@ -231,31 +233,33 @@ def test_a_fault_that_strikes_nothing_makes_no_other_study(tmp_path: Path) -> No
     )
 
 
-def test_a_text_for_readers_makes_no_other_study(tmp_path: Path) -> None:
-    """A source that is cited better would have everything simulated again."""
+def test_descriptive_text_is_not_a_difference(tmp_path: Path) -> None:
+    """Improving a citation would invalidate stored studies."""
     now = {"title": "Another title"}
-    points = (replace(one, profile=one.profile.model_copy(update=now)) for one in study().points)
-    asked = replace(study(), points=tuple(points))
-    assert spec_json.describe_changes(document_of(study()), asked, tmp_path) == ""
+    points = (
+        replace(point, profile=point.profile.model_copy(update=now)) for point in study().points
+    )
+    requested = replace(study(), points=tuple(points))
+    assert spec_json.describe_changes(document_of(study()), requested, tmp_path) == ""
 
 
 def test_the_runs_that_are_compared_are_few_and_spread() -> None:
-    """To go on would take as long as to begin anew, or a design would not be looked at."""
-    there = [Chunk(0, 0, 99), Chunk(1, 0, 99)]
-    assert choose_runs(there, 45) == [(0, 0), (0, 50), (1, 0), (1, 50)]
-    assert choose_runs(there, 3) == [(0, 0), (1, 0)]
-    assert len(choose_runs(there, 100_000)) == 20
-    assert len(choose_runs(there[:1], 100_000)) == 20
+    """Resuming would take as long as starting over, or a design would go unchecked."""
+    chunks = [Chunk(0, 0, 99), Chunk(1, 0, 99)]
+    assert choose_runs(chunks, 45) == [(0, 0), (0, 50), (1, 0), (1, 50)]
+    assert choose_runs(chunks, 3) == [(0, 0), (1, 0)]
+    assert len(choose_runs(chunks, 100_000)) == 20
+    assert len(choose_runs(chunks[:1], 100_000)) == 20
     assert choose_runs([Chunk(1, 3, 4)], 100_000) == [(1, 3), (1, 4)]
 
 
 def stored(**changed: object) -> dict[str, Any]:
-    """What another version has written for the study."""
+    """Return the document that another version wrote for the study."""
     document: dict[str, Any] = json.loads(as_bytes(document_of(study())))
     return {**document, "source": "0" * 12, **changed}
 
 
-def test_an_option_that_came_later_has_its_default(tmp_path: Path) -> None:
+def test_an_option_added_later_has_its_default(tmp_path: Path) -> None:
     """A new option of a design would make every study unreadable that was stored before."""
     document = stored()
     del document["designs"]["deck-redis"]["sentinel"]["foo"]["failover-timeout"]
@@ -287,16 +291,14 @@ def test_format_3_has_no_provenance(tmp_path: Path) -> None:
 
 
 def test_a_later_format_says_which_version_is_needed(tmp_path: Path) -> None:
-    """The reader would be told that the study is damaged."""
+    """Users would be told that the study is damaged."""
     document = stored(format=spec_json.FORMAT + 1, version="9.1.0")
     (tmp_path / "spec.json").write_text(json.dumps(document))
     with pytest.raises(StudyRefused, match=r"has format 6.* sengu 9\.1\.0 or later reads it"):
         read_document(tmp_path)
 
 
-def test_a_column_that_came_later_is_filled_in(
-    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
-) -> None:
+def test_a_column_added_later_is_filled_in(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     """A new metric would make every study unreadable that was stored before."""
     run_study(study(), directory=tmp_path)
     now = read_tables(tmp_path).runs

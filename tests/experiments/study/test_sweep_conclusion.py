@@ -87,7 +87,9 @@ def test_an_effect_in_every_year_outweighs_the_allowance_for_unseen_outages() ->
     long = short + np.array([*[3.0] * 19, 12.0])
     points = {"x=1s": short, "x=30s": long}
     summaries = [
-        DesignSummary(name, "p", 20, 0, 20.0, "year", 20, {DOWNTIME.number: wide(minutes.mean())})
+        DesignSummary(
+            name, "p", 20, 0, 20.0, "year", 20, {DOWNTIME.number: wide_interval(minutes.mean())}
+        )
         for name, minutes in points.items()
     ]
     rows = [
@@ -101,7 +103,7 @@ def test_an_effect_in_every_year_outweighs_the_allowance_for_unseen_outages() ->
     assert title == "Downtime rises 3-fold as x goes from 1s to 30s"
 
 
-def wide(estimate: float) -> Interval:
+def wide_interval(estimate: float) -> Interval:
     """Return a mean whose upper bound allows for a long outage."""
     return Interval(estimate, estimate / 2, estimate + 30, "", 20, 200)
 

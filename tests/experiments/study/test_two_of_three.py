@@ -1,4 +1,4 @@
-"""The benchmark's weighted incidents say what whole years say: the exact share of a year."""
+"""Incident mode on the two-of-three benchmark, validated against its exact unavailability."""
 
 from __future__ import annotations
 
@@ -11,14 +11,14 @@ from tests.benchmarks.peers.question import DOWN_SHARE, EXACT, MTTR_H, YEAR_H
 from tests.benchmarks.peers.sengu_incidents import ask
 
 
-def test_weighted_incidents_hit_the_exact_share() -> None:
-    """If this fails, the tool is compared with others on another question, or tells a wrong error.
+def test_weighted_incidents_match_the_exact_share() -> None:
+    """The benchmark would estimate a different quantity, or report a wrong error.
 
-    A year begins with all up, so it lacks the time in which outages build up: 1.5 repairs.
+    A year starts with all units up, so it lacks the warm-up of 1.5 repair times.
     """
     exact = EXACT * (1 - 1.5 * MTTR_H * (1 - DOWN_SHARE) / YEAR_H)
-    found = [ask(1000, seed) for seed in range(1, 21)]
-    error = math.hypot(*(one.error_share for one in found)) / len(found)
-    assert fmean(one.share for one in found) == pytest.approx(exact, abs=4 * error)
+    estimates = [ask(1000, seed) for seed in range(1, 21)]
+    error = math.hypot(*(estimate.error_share for estimate in estimates)) / len(estimates)
+    assert fmean(estimate.share for estimate in estimates) == pytest.approx(exact, abs=4 * error)
     assert error < 0.01 * exact
-    assert stdev(one.share for one in found) < 1.7 * error * math.sqrt(len(found))
+    assert stdev(estimate.share for estimate in estimates) < 1.7 * error * math.sqrt(len(estimates))

@@ -1,4 +1,4 @@
-"""Incident mode held against whole years: what is rare by its number, the rest by its mean."""
+"""The comparison of incident mode with whole years: rare incidents by count, others by mean."""
 
 from __future__ import annotations
 
@@ -25,7 +25,7 @@ MEAN = float(VALUES @ A_YEAR)
 
 
 def study(mean: float = MEAN) -> IncidentStudy:
-    """Ten incidents of a minute a year, and once in 500 years one of 25 hours."""
+    """Return ten one-minute incidents a year, and one of 25 hours in 500 years."""
     design, profile = design_of("deck-redis"), profile_of("clean-lab")
     order = IncidentOrder("deck-redis", design, "clean-lab", profile, metric=DOWNTIME)
     interval = Interval(mean, mean - 1, mean + 1, "as told", 2, 2)
@@ -33,7 +33,7 @@ def study(mean: float = MEAN) -> IncidentStudy:
 
 
 def years(large: int) -> Years:
-    """A thousand of them, with so many incidents of 25 hours."""
+    """Return a thousand years with ``large`` incidents of 25 hours."""
     size = 1000
     small = np.random.default_rng(3).poisson(10.0, size)
     year = np.concatenate([np.repeat(np.arange(size), small), np.arange(large)])
@@ -41,31 +41,31 @@ def years(large: int) -> Years:
     return Years(np.bincount(year, rank_by_harm, minlength=size), rank_by_harm, year)
 
 
-def test_years_that_were_lucky_agree_all_the_same() -> None:
-    """Without one large incident their mean is a quarter too low, and tells an error of 1 %."""
+def test_lucky_years_still_agree() -> None:
+    """Years that lack large incidents would disagree: their mean is 25 % low, with a 1 % error."""
     a_year = np.repeat([10.0, 0.004], EACH) / EACH
-    told = replace(study(float(VALUES @ a_year)), a_year=a_year)
-    found = agreement([told, told], years(large=1))
-    assert (found.limit, found.seen) == (SMALL_S, 1)
-    assert found.expected == pytest.approx(4.0)
-    assert abs(found.errors) < 3 and found.chance > 0.05
+    estimate = replace(study(float(VALUES @ a_year)), a_year=a_year)
+    result = agreement([estimate, estimate], years(large=1))
+    assert (result.limit, result.seen) == (SMALL_S, 1)
+    assert result.expected == pytest.approx(4.0)
+    assert abs(result.errors) < 3 and result.chance > 0.05
 
 
-def test_what_is_common_and_told_wrongly_is_found() -> None:
-    """A bias of a tenth that rare incidents would hide."""
+def test_a_bias_in_common_incidents_is_detected() -> None:
+    """Rare incidents would hide a 10 % bias."""
     assert agreement([study(1.1 * MEAN)], years(large=2)).errors > 3
 
 
-def test_large_incidents_that_are_not_told_are_found() -> None:
-    """Days of outage that incident mode does not know."""
+def test_missing_large_incidents_are_detected() -> None:
+    """Days of outage that incident mode misses would go unnoticed."""
     assert agreement([study()], years(large=12)).chance < 0.001
 
 
-def test_metrics_whose_incidents_are_not_told_apart_are_judged_as_they_are() -> None:
-    """The pages of a year."""
+def test_metrics_without_incident_values_are_compared_by_mean() -> None:
+    """Metrics such as pages could not be validated."""
     plain = years(large=2)._replace(incidents=np.zeros(0), year=np.zeros(0, dtype=np.int64))
-    found = agreement([study()], plain)
-    assert (found.limit, found.expected, found.seen, found.chance) == (np.inf, 0.0, 0, 1.0)
-    assert found.errors == pytest.approx(
+    result = agreement([study()], plain)
+    assert (result.limit, result.expected, result.seen, result.chance) == (np.inf, 0.0, 0, 1.0)
+    assert result.errors == pytest.approx(
         (MEAN - plain.values.mean()) / (plain.variance + 0.25) ** 0.5
     )

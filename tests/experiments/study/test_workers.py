@@ -1,4 +1,4 @@
-"""Worker processes: what they do about garbage, and when they end."""
+"""Worker processes: garbage collection, shutdown and resource limits."""
 
 from __future__ import annotations
 
@@ -21,16 +21,16 @@ from sengu.experiments.study.container import Limits, limits
 from sengu.experiments.study.workers import WorkStopped, process_pool, processors, submit
 
 
-class Circle:
-    """Garbage that only a collection finds."""
+class Cycle:
+    """An object that only the cycle collector can free."""
 
     def __init__(self) -> None:
         self.itself = self
 
 
 @pytest.fixture
-def collected_by_hand() -> Iterator[None]:
-    """Nothing is collected unless somebody asks for it; afterwards all is as before."""
+def manual_gc() -> Iterator[None]:
+    """Disable automatic garbage collection for the test."""
     before = gc.get_threshold()
     gc.disable()
     gc.set_threshold(700)
@@ -41,8 +41,8 @@ def collected_by_hand() -> Iterator[None]:
 
 @pytest.mark.usefixtures("collected_by_hand")
 def test_a_worker_collects_after_each_run() -> None:
-    """The worlds of a worker pile up, or a notebook's whole heap is gone through run by run."""
-    left_alone = weakref.ref(Circle())
+    """A worker's worlds would accumulate, or a notebook's heap would be scanned after each run."""
+    left_alone = weakref.ref(Cycle())
     collect_after_run()
     assert left_alone() is not None
     collect_between_runs()
@@ -51,35 +51,35 @@ def test_a_worker_collects_after_each_run() -> None:
 
 
 @pytest.mark.usefixtures("collected_by_hand")
-def test_what_outlives_a_run_is_not_gone_through_again() -> None:
+def test_survivors_of_a_run_are_frozen() -> None:
     """Each run would pay for the modules that the first one imported."""
     collect_between_runs()
-    imported = Circle()
-    assert any(one is imported for one in gc.get_objects())
+    imported = Cycle()
+    assert any(item is imported for item in gc.get_objects())
     collect_after_run()
-    assert not any(one is imported for one in gc.get_objects())
+    assert not any(item is imported for item in gc.get_objects())
 
 
-def sleeps_for_ever(item: int) -> None:
-    """What a year is that takes minutes."""
+def sleep_forever(item: int) -> None:
+    """Stand in for a run that takes minutes."""
     while True:
         time.sleep(0.01)
 
 
 def test_workers_stop_when_the_study_is_interrupted() -> None:
-    """Ctrl-C would do nothing until the years at work have ended."""
+    """Ctrl-C would do nothing until the running years have finished."""
     with pytest.raises(KeyboardInterrupt), process_pool(2) as pool:
         # More than there are workers: some have not begun.
-        work = [submit(pool, sleeps_for_ever, item) for item in range(5)]
+        work = [submit(pool, sleep_forever, item) for item in range(5)]
         while not work[0].running():
             time.sleep(0.01)
         time.sleep(1.0)
         began_s = time.monotonic()
         raise KeyboardInterrupt
     assert time.monotonic() - began_s < 1.0
-    stopped = [one for one in work if not one.cancelled()]
+    stopped = [future for future in work if not future.cancelled()]
     assert stopped
-    assert {type(one.exception()) for one in stopped} == {WorkStopped}
+    assert {type(future.exception()) for future in stopped} == {WorkStopped}
 
 
 def blocks_in_a_finaliser(marker: Path) -> None:
@@ -87,7 +87,7 @@ def blocks_in_a_finaliser(marker: Path) -> None:
 
     def finalise() -> None:
         marker.touch()
-        sleeps_for_ever(0)
+        sleep_forever(0)
 
     weakref.finalize(set(), finalise)
     for _ in range(1000):
@@ -116,36 +116,36 @@ def test_a_script_needs_no_main_guard(tmp_path: Path) -> None:
         "    print(*map_in_order(pool, format_duration, [10**9, 2 * 10**9]))\n"
         "print(__file__ is not None)\n"
     )
-    done = subprocess.run([sys.executable, script], capture_output=True, text=True, check=False)
-    assert (done.stdout, done.stderr) == ("begun\n1s 2s\nTrue\n", "")
+    process = subprocess.run([sys.executable, script], capture_output=True, text=True, check=False)
+    assert (process.stdout, process.stderr) == ("begun\n1s 2s\nTrue\n", "")
 
 
-def test_work_that_somebody_has_shared_out_is_not_shared_again() -> None:
-    """Sixteen studies at a time would start 256 processes, or none: a daemon may have no child."""
+def test_a_worker_does_not_start_workers() -> None:
+    """Sixteen parallel studies would start 256 processes, or fail, as daemons cannot fork."""
     with process_pool(1) as pool:
         assert submit(pool, processors).result() == 1
 
 
-def in_company(place: Path, item: int) -> int:
-    """Be done once two processes have begun to work."""
-    (place / str(os.getpid())).touch()
-    while len(list(place.iterdir())) < 2:
+def wait_for_second_process(directory: Path, item: int) -> int:
+    """Return ``item`` once two processes have started working."""
+    (directory / str(os.getpid())).touch()
+    while len(list(directory.iterdir())) < 2:
         time.sleep(0.01)
     return item
 
 
-def test_many_short_works_are_shared_with_a_new_process(
+def test_short_tasks_are_shared_with_a_new_process(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    """This process waits for the new one instead of working, or one of them does a work again."""
+    """This process would wait instead of working, or a task would run twice."""
     monkeypatch.setattr(worker_map, "_should_use_pool", lambda spent_s, done, left: done == 0)
     with worker_map.worker_map(2, short=True) as map_over:
-        done = list(map_over(partial(in_company, tmp_path), range(20)))
+        done = list(map_over(partial(wait_for_second_process, tmp_path), range(20)))
     assert sorted(done) == list(range(20))
 
 
-def test_little_work_is_done_here() -> None:
-    """Two processes would start for what is over before they are there."""
+def test_a_small_job_stays_in_this_process() -> None:
+    """Processes would be started for work that finishes before they are ready."""
     with worker_map.worker_map(2, short=True) as map_over:
         assert list(map_over(lambda item: os.getpid(), range(20))) == [os.getpid()] * 20
 
@@ -178,7 +178,7 @@ def test_little_work_is_done_here() -> None:
 def test_the_limits_of_a_container_are_read(
     files: dict[str, str], expected: tuple[float, float], tmp_path: Path
 ) -> None:
-    """With 64 processors and one to use, a study would take gigabytes, and be killed for it."""
+    """With 64 processors and a quota of one, a study would use gigabytes and be killed."""
     for name, text in files.items():
         (tmp_path / name).parent.mkdir(parents=True, exist_ok=True)
         (tmp_path / name).write_text(f"{text}\n")
@@ -186,7 +186,7 @@ def test_the_limits_of_a_container_are_read(
 
 
 def test_a_small_container_gets_few_workers(monkeypatch: pytest.MonkeyPatch) -> None:
-    """What ran in one process for years would be killed after an update."""
+    """A study in a small container would start too many workers and be killed."""
     monkeypatch.setattr("os.sched_getaffinity", lambda _: range(64), raising=False)
     for allowed, number in (((inf, inf), 64), ((1.5, inf), 2), ((8, 512e6), 2), ((8, 1e8), 1)):
         monkeypatch.setattr("sengu.experiments.study.workers.limits", lambda a=allowed: Limits(*a))
