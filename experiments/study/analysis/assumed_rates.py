@@ -236,7 +236,7 @@ def _describe_links(design: DesignSpec, profile: ProfileSpec) -> str:
 
 
 def _describe_main_cause(cause: str, name: str, profile: ProfileSpec) -> str:
-    """Describe a cause's rate, and how to replace it if it is assumed; "" if it has no rate."""
+    """Describe a cause's rate, and how to replace a shipped one; "" if it has no rate."""
     fault = profile.faults.get(cause)
     if fault is None or fault.every is None:
         return ""
@@ -246,7 +246,7 @@ def _describe_main_cause(cause: str, name: str, profile: ProfileSpec) -> str:
     if not _is_shipped_rate(cause, name, profile):
         return f"Main cause: {cause} ({rate})."
     return (
-        f"Main cause: {cause} (assumed {rate}).\n"
+        f"Main cause: {cause} ({rate}).\n"
         f"To use your own rate: --set profile.{mtbf_path(cause, fault)}={other}"
     )
 

@@ -70,7 +70,7 @@ def test_the_main_cause_comes_with_a_working_override(name: str) -> None:
     profile = load_profile(name)[1]
     for cause, fault in profile.faults.items():
         *_, sentence = describe_rates(two_databases("fra ber"), name, profile, ["aftermath", cause])
-        assert f"Main cause: {cause} (assumed MTBF " in sentence
+        assert f"Main cause: {cause} (MTBF " in sentence
         _, changes = split_overrides([sentence.rpartition("--set ")[2]])
         changed = load_profile(name, changes)[1].faults[cause]
         assert changed.every is not None
@@ -78,10 +78,10 @@ def test_the_main_cause_comes_with_a_working_override(name: str) -> None:
         assert changed.every.mean_s <= YEAR_S != fault.every.mean_s
 
 
-def test_a_rate_that_the_user_chose_is_not_called_assumed() -> None:
+def test_a_rate_that_the_user_chose_gets_no_hint() -> None:
     """Users would be advised to replace their own rate with their own rate."""
-    design, (name, shipped) = two_databases("fra ber"), load_profile("two-regions")
-    overridden = load_profile(name, ["faults.path-outage.every.mean=1d"])[1]
+    design, (name, shipped) = two_databases("fra ber"), load_profile("cloud-2015")
+    overridden = load_profile(name, ["faults.path-outage.mtbf=1d"])[1]
     for profile_name, spec in ((name, overridden), ("mine", shipped)):
         profile = spec.model_copy(update={"extends": None})
         *_, sentence = describe_rates(design, profile_name, profile, ["path-outage"])
@@ -93,5 +93,5 @@ def test_a_rate_that_the_user_chose_is_not_called_assumed() -> None:
 
 def test_the_rate_of_a_link_is_marked_as_a_sum_of_causes() -> None:
     """The total would seem to contradict the MTBF of the main cause in the next line."""
-    (sentence,) = describe_rates(two_databases("fra ber"), *load_profile("two-regions"), [])
+    (sentence,) = describe_rates(two_databases("fra ber"), *load_profile("cloud-2015"), [])
     assert sentence.endswith(" causes together.")

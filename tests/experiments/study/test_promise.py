@@ -127,7 +127,7 @@ def test_without_faults_any_slo_is_met() -> None:
 def test_a_share_lies_between_0_and_1(share: float) -> None:
     """99.95 without a percent sign would be accepted as a share."""
     results = sengu.run("sentinel-2-hosts", "no-faults", years=1)
-    with pytest.raises(ValueError, match="promise: expected a percentage between"):
+    with pytest.raises(ValueError, match="promise: expected a share between"):
         results.promise(share)
     with pytest.raises(ValueError, match="at_most: expected a share between"):
         results.promise(0.999, at_most=share)
@@ -146,4 +146,5 @@ def test_the_exit_code_distinguishes_yes_no_and_undecided(
     assert slo_exit_code([open_answer, worse]) == 1
     for invalid in ("150%", "0", "100%", "lots"):
         assert main([*few, "--promise", invalid]) == 2
-        assert "--promise: expected a share" in capsys.readouterr().err
+        expected = "percentage" if invalid == "lots" else "share"
+        assert f"--promise: expected a {expected}" in capsys.readouterr().err
