@@ -96,8 +96,7 @@ def build_study(
     other arguments are those of :func:`sengu.run` and :func:`sengu.compare`; ``years`` and
     ``max_years`` take their defaults if None.
 
-    Raises SpecError for a missing or invalid design or profile, and ArgumentError for any other
-    invalid argument.
+    Raises SpecError for a missing or invalid design or profile, else ArgumentError.
     """
     if years is None:
         years = DEFAULT_YEARS if decide is None else MIN_YEARS

@@ -87,7 +87,7 @@ def _time_released(
     for metric, column in zip(METRICS, columns, strict=True):
         first, second = (runs[runs["design"] == name][column].to_numpy() for name in pair)
         better, worse = sorted((first, second), key=lambda values: float(values.sum()))
-        needed[metric] = years * distance(worse, better, WORTH, confidence=0.95) ** 2
+        needed[metric] = years * distance(worse, better, DEFAULT_MARGIN, confidence=0.95) ** 2
     return spent_s / years, needed
 
 

@@ -271,7 +271,7 @@ def memory_figures(runs: int) -> list[Figure]:
 def _run_and_retain(replication: int, chunks: list[tuple[bytes, ...]]) -> int:
     """Simulate a year, retain its tables as a study does, and return the number of rows."""
     tables = chunk_tables(run_chunk((_order(replication),)))
-    chunks.append(packed(tables))
+    chunks.append(pack_tables(tables))
     return sum(map(len, tables))
 
 

@@ -55,8 +55,7 @@ def run(
 
     Args:
         designs, profile: one or more names, paths or objects.
-        years: the number of runs per design, each a year long unless ``horizon`` is set. With
-            ``precision`` or ``decide``, the minimum number.
+        years: runs of length ``horizon`` per design; with ``precision`` or ``decide``, the minimum.
         seed, workers, horizon, settings: random seed; processes; the length of a run; overrides.
         precision, metrics: run until each metric's mean has this relative error (0.05 is 5 %).
         max_years, max_time: limits for ``precision`` and ``decide``.
@@ -66,11 +65,9 @@ def run(
         dask: the address of a Dask scheduler, or ``"local"`` to start one on this machine.
         promise, at_most: a monthly SLO such as 0.9995, and the share of months that may miss it.
         long_split_brain: split-brain risk is the probability of a year with a longer one.
-        fresh_start: start every year from the design file. By default, ten consecutive years form
-            a service life, in which moved masters and latent faults carry over.
+        fresh_start: start every year from the design file, not in service lives of ten years.
 
-    Raises SpecError for an invalid design or profile, StudyError if the study cannot be finished,
-    and ValueError for any other invalid argument.
+    Raises SpecError for an invalid file, ValueError for another invalid argument, or StudyError.
     """
     from sengu.experiments.api.arguments import read_long_split_brain
     from sengu.experiments.api.studies import build_execution, simulate_designs
@@ -79,16 +76,13 @@ def run(
 
     slo, execution = read_slo(promise, at_most), build_execution(workers, dask, max_time)
     long_split_brain_s = read_long_split_brain(long_split_brain)
-    goal: Any = {"precision": precision, "metrics": metrics, "max_years": max_years}
-    goal |= {"decide": decide, "worth": worth}
     options: Any = {"years": years, "seed": seed, "horizon": horizon, "settings": settings}
-    options["fresh_start"] = fresh_start
+    options |= {"precision": precision, "metrics": metrics, "decide": decide, "worth": worth}
+    options |= {"fresh_start": fresh_start, "max_years": max_years, "force": force}
     site_losses: list[str] = []
     if slo is not None:
         options["before_start"] = partial(add_site_losses, site_losses, slo)
-    result, notes = simulate_designs(
-        designs, profile, execution, out, force=force, **options, **goal
-    )
+    result, notes = simulate_designs(designs, profile, execution, out, **options)
     result.long_split_brain_s = long_split_brain_s
     return Results(result, notes, slo, site_losses)
 

@@ -100,7 +100,7 @@ def test_mixed_files_of_two_studies_are_reported(
     assert "complete.json: is damaged" in error_output()
     (study / "complete.json").write_text(json.dumps(completion))
     spec.write_text(original.replace('"seed": 0', '"seed": 1'))
-    assert "spec.json: is not what the study was run from" in error_output()
+    assert "spec.json: was changed after the study was run" in error_output()
     spec.write_text(original[:100])
     assert "spec.json: is" in error_output()
 

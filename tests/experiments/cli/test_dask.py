@@ -50,9 +50,9 @@ def test_every_long_command_can_use_dask(
     addresses = []
 
     @contextmanager
-    def fake_executor(address: str, workers: int) -> Iterator[tuple[InThisProcess, int]]:
+    def fake_executor(address: str, workers: int) -> Iterator[tuple[InlineExecutor, int]]:
         addresses.append(address)
-        yield InThisProcess(), 1
+        yield InlineExecutor(), 1
 
     for module in (execution, worker_map):
         monkeypatch.setattr(module, "dask_executor", fake_executor)
@@ -69,7 +69,7 @@ def test_every_long_command_can_use_dask(
 
 def test_python_functions_can_use_dask(monkeypatch: pytest.MonkeyPatch) -> None:
     """A Python function would ignore its ``dask`` argument."""
-    monkeypatch.setattr("sengu.experiments.study.dask_cluster._PATIENCE_S", 0.05)
+    monkeypatch.setattr("sengu.experiments.study.dask_cluster._TIMEOUT_S", 0.05)
     design, profile, unreachable = "deck-redis", "no-faults", "tcp://127.0.0.1:1"
     vary = {"sentinel.foo.quorum": [1, 2]}
     for simulate in (

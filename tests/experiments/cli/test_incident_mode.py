@@ -37,7 +37,7 @@ def each_study_once() -> Iterator[None]:
 
     with pytest.MonkeyPatch.context() as patch:
         # Half the real minimum, since only the output is tested here.
-        patch.setattr(study, "_LEAST_STREAMS", 16)
+        patch.setattr(study, "_MIN_STREAMS", 16)
         patch.setattr(rare_events, "run_incident_study", run_cached)
         yield
 

@@ -85,7 +85,7 @@ def test_a_killed_study_resumes_to_identical_tables(
     assert 0 < saved < 24 and not (out / "runs.parquet").exists()
     assert main(["resume", str(out), "--workers", resume_workers, "--chunk-runs", "5"]) == 0
     printed = capfd.readouterr()
-    assert f"{saved} of 24 runs are there" in printed.err
+    assert f"{saved} of 24 runs already done" in printed.err
     assert "downtime" in printed.out
     assert tables_of(out) == uninterrupted
     assert not (out / "chunks").exists()
@@ -239,7 +239,7 @@ def test_a_complete_study_says_that_max_time_changes_nothing(
     capsys.readouterr()
     assert main(["resume", str(tmp_path), "--max-time", "1h"]) == 0
     errors = capsys.readouterr().err
-    assert errors == f"sengu: {tmp_path}: is complete already, so that --max-time changes nothing\n"
+    assert errors == f"sengu: {tmp_path}: is already complete, so --max-time has no effect\n"
     assert main(["resume", str(tmp_path), "--max-time", "soon"]) == 2
 
 
@@ -274,8 +274,8 @@ def test_an_unfinished_study_is_not_overwritten(
     command = ["run", *SHORT, "--workers", "1", "--out", str(out)]
     assert main(command) == 2
     errors = capsys.readouterr().err
-    assert "holds another unfinished study" in errors and "years: 24 there, 3 here" in errors
-    assert f"`sengu resume {out}` goes on with it, `--force` begins anew" in errors
+    assert "contains another unfinished study" in errors and "years: was 24, now 3" in errors
+    assert f"`sengu resume {out}` continues it, `--force` starts over" in errors
     assert errors.count("\n") == 1
     assert main([*command, "--force"]) == 0
     assert not (out / "chunks").exists()

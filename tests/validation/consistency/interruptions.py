@@ -120,7 +120,7 @@ def _outcomes(
         after_s = kill_times.uniform() * references[started].took_s
         out = directory / f"trial-{number}"
         error_output = _run_and_kill(out, started, after_s)
-        saved_runs = runs_in(out) if is_unfinished(out) else None
+        saved_runs = count_saved_runs(out) if is_unfinished(out) else None
         damaged = bool(saved_runs) and number % 5 == 0 and _truncate_chunk(out / CHUNKS)
         if saved_runs is not None:
             error_output = _run("resume", str(out), *resumed, "--chunk-runs", str(1 + number % 4))

@@ -118,9 +118,9 @@ class ToyIncidents(IncidentLooks):
         super().__init__(study, map, lambda incidents: None)
         self.number, self.times = number, times
 
-    def _work(self, wanted: Wanted) -> IncidentWork:
+    def _start_work(self, wanted: PointMetric) -> IncidentWork:
         index = 2 * self.number + [*self.times].index(wanted.design)
-        return ToyWork(index, self.times[wanted.design], self._finished)
+        return ToyWork(index, self.times[wanted.design], self._on_progress)
 
 
 def toy_years(random: Stream, years: range) -> list[tuple[int, float]]:
@@ -180,7 +180,7 @@ def run_to_goal(scenario: Scenario, number: int) -> StudyOutcome:
             most, least = (select(values, key=np.sum) for select in (max, min))
             return StudyOutcome(_is_right(scenario, means, difference(most - least)), False, years)
         if incidents.take(look, costs, lambda times: True):
-            means = [study.yearly() for study in incidents.found.values()]
+            means = [study.yearly() for study in incidents.studies.values()]
             less, *others = sorted(means, key=lambda mean: mean.estimate)
             gap = difference_of_means(others[-1], less) if others else less
             return StudyOutcome(_is_right(scenario, means, gap), True, years)

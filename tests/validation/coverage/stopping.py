@@ -205,7 +205,7 @@ def main() -> int:
     print(
         "Studies that run until mean yearly downtime is known to a relative error: nominal "
         f"{100 * CONFIDENCE:g} % intervals at the stop.\nFirst look at {FIRST_LOOK} years, then "
-        f"sqrt 2 times as many; at least {LEAST_EVENTS} outages. Seed {SEED}.\n"
+        f"sqrt 2 times as many; at least {MIN_EVENTS} outages. Seed {SEED}.\n"
         "covers: share of intervals with the true mean; above, below: that lie above or below it; "
         "within: share of\nestimates within the target error; bias: mean of the estimates minus "
         "the truth; years: median at the\nstop; least: (1.96 / g')^2 CV^2, the years needed "

@@ -100,7 +100,7 @@ def _sample(record: int, stream: Stream) -> tuple[float, bool, bool, bool]:
         exposure = cause.targets * record
         seen = poisson.ppf(stream.uniform(), cause.rate * exposure)
         rates[name] = Counted.in_years(int(seen), exposure)
-    unknown = Unknown(rates)
+    unknown = RateUncertainty(rates)
     rates_covered = [
         _covers(rate_bounds(rates[name]), cause.rate) for name, cause in CAUSES.items()
     ]
