@@ -26,12 +26,12 @@ YEARS = st.lists(DIFFERENCES, min_size=2, max_size=60).filter(any)
 def test_the_interval_covers_the_difference(
     first: float, second: float, law: str, years: int
 ) -> None:
-    """A comparison would call the wrong design better more often than it says."""
-    found = measure(Scenario(first, second, law, years), SAMPLES)
+    """A comparison would pick the wrong design more often than its error rate allows."""
+    result = measure(Scenario(first, second, law, years), SAMPLES)
     error = math.sqrt(CONFIDENCE * (1 - CONFIDENCE) / SAMPLES)
-    assert found.coverage >= MIN_COVERAGE - 2 * error
+    assert result.coverage >= MIN_COVERAGE - 2 * error
     if law != "exponential" and first != second:
-        assert found.hall < MIN_COVERAGE - 2 * error
+        assert result.hall < MIN_COVERAGE - 2 * error
 
 
 def test_a_design_without_its_rare_outage_is_not_significantly_better() -> None:
@@ -39,7 +39,7 @@ def test_a_design_without_its_rare_outage_is_not_significantly_better() -> None:
     failovers = np.array([2.0, 1.0, 4.0, 2.5, 3.0, 1.5, 2.0, 3.5, 2.0, 1.0])
     low = difference(failovers).low
     assert low is not None and low < 0
-    # So often the same is no luck any more.
+    # Over a hundred years, the same differences are significant.
     low = difference(np.tile(failovers, 10)).low
     assert low is not None and low > 0
 

@@ -54,18 +54,18 @@ def in_years(parts: list[float], n: int) -> np.ndarray[tuple[int], np.dtype[np.f
 def test_downtime_interval_covers_the_true_value(
     unavailability: float, outage: str, years: int, law: str
 ) -> None:
-    """Reviews would rest on intervals that miss more often than they say, on the bad side."""
-    coverage = measure(Cell(unavailability, outage, years, law), samples=1000)
-    assert coverage.coverage >= MIN_COVERAGE - 2 * coverage.error
-    # Whatever is too short lies below the truth: the lower bound alone keeps half the promise.
-    assert coverage.above <= (1 - CONFIDENCE) / 2 + 2 * coverage.error
+    """Intervals would miss more often than they claim, and on the optimistic side."""
+    result = measure(Cell(unavailability, outage, years, law), samples=1000)
+    assert result.coverage >= MIN_COVERAGE - 2 * result.error
+    # The lower bound alone must stay within half of the error rate.
+    assert result.above <= (1 - CONFIDENCE) / 2 + 2 * result.error
 
 
 @pytest.mark.parametrize("log_sd", ["s = 1.4", "s = 1.94"])
 def test_hall_is_not_enough_for_rare_outages(log_sd: str) -> None:
-    """The more complicated interval would have no reason to be."""
-    coverage = measure(Cell(1e-6, "10 min", 100, log_sd), samples=1000)
-    assert coverage.hall < 0.9 < MIN_COVERAGE <= coverage.coverage
+    """The more complex interval would be unnecessary."""
+    result = measure(Cell(1e-6, "10 min", 100, log_sd), samples=1000)
+    assert result.hall < 0.9 < MIN_COVERAGE <= result.coverage
 
 
 def test_the_grid_spans_many_outages_to_none() -> None:

@@ -102,7 +102,7 @@ def test_other_harms_include_rate_uncertainty(harm: str) -> None:
     summary = replace(
         summary_of(numbers, {"cut": minutes(4)}), harm_by_cause={harm: {"cut": split}}
     )
-    # What the years have hardly met costs downtime: nobody knows that it loses writes.
+    # An undersampled cause is assumed to cost downtime, but not to lose writes.
     ranged = with_ranges(
         summary, RateUncertainty({"cut": FEW}, (UndersampledCause("zone", 500.0, 1),))
     )

@@ -29,7 +29,7 @@ BASE = BaseProposals.of(
     np.full((2, 2), 0.5),
 )
 HIT = 4
-"""So many of five incidents bring anything."""
+"""The number of incidents in five that have a non-zero value."""
 
 
 def make_sample(brings: dict[int, float], hit: int = HIT) -> WeightedSample:

@@ -70,7 +70,7 @@ def test_simulated_starts_match_the_proposal() -> None:
     for cycle in alone:
         assert cycle.lasted_s == pytest.approx(cycle.start.second_after_s)
         assert cycle.lasted_s > cycle.start.duration_s
-    # What else it takes, until somebody comes, does not depend on the repair.
+    # The rest of the incident, such as the operator's response, is independent of the repair.
     lasted, repaired = np.array([(cycle.lasted_s, cycle.start.duration_s) for cycle in alone]).T
     assert (lasted - repaired).std() < repaired.std() / 3
 
@@ -101,7 +101,7 @@ def test_the_excess_is_additive_and_has_mean_zero() -> None:
     assert np.allclose(parts.sum(axis=1), np.array(drawn_ns) / NS_PER_S - distribution.mean_s)
     errors = parts.std(axis=0) / np.sqrt(len(drawn_ns))
     assert (np.abs(parts.mean(axis=0)) < 4 * errors).all()
-    # One that is over at once is no wait: what others take on average was never to be expected.
+    # A duration of zero has no excess, because nobody waited for it.
     assert AwaitedDuration(frozenset({"repair"}), distribution, 5, 5).excess_s(0, 10) == 0
 
 

@@ -96,7 +96,7 @@ def test_a_study_that_ran_out_of_time_can_continue(
     main([*words, *options, "--max-time", "10ms", "--out", str(tmp_path), "--workers", "1"])
     capsys.readouterr()
     before = json.loads((tmp_path / "complete.json").read_text("utf-8"))
-    # Who takes it as it is changes nothing.
+    # --as-is leaves the study unchanged.
     main(["resume", str(tmp_path), "--max-time", "1s", "--as-is"])
     assert before == json.loads((tmp_path / "complete.json").read_text("utf-8"))
     main(["resume", str(tmp_path), "--max-time", "1h", "--workers", "1"])

@@ -34,7 +34,7 @@ SETS = {
         "names.resolver.nscd=yes",
     )
 }
-"""What a shipped design does not have, and draws or adds up as well."""
+"""Features that the shipped design lacks, and that also use random numbers or counters."""
 OUTCOMES = [
     "availability",
     "good_s",

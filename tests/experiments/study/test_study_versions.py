@@ -77,7 +77,7 @@ def test_an_unfinished_study_can_be_ended(
     assert main(["resume", str(directory), "--as-is", "--json"]) == 0
     assert len(read_tables(directory).runs) == saved_runs
     document = json.loads(capsys.readouterr().out)
-    # It is a study of 0.1.0, which told the years that were asked for.
+    # It is a study of 0.1.0, which reported the requested years.
     assert (
         document["years"]
         == study.replications
@@ -303,7 +303,7 @@ def test_a_column_added_later_is_filled_in(tmp_path: Path, monkeypatch: pytest.M
     run_study(study(), directory=tmp_path)
     now = read_tables(tmp_path).runs
     now.drop(columns=["swaps"]).to_parquet(tmp_path / "runs.parquet")
-    # Which has the checksum of the table with this column.
+    # It has the checksum of the original table.
     (tmp_path / "complete.json").unlink()
     with pytest.raises(ResultsError, match="it has no column swaps"):
         read_tables(tmp_path)
