@@ -55,6 +55,7 @@ class Agent(Entity):
         server: The server that receives its calls. A server calls itself. A client keeps a random
             one, or has None if it could reach none.
         forwarding: Each server's connection to the leader, by host; empty in 2015.
+        lists_lost_servers: Whether it is isolated, but has not declared all servers failed yet.
         leaving: Whether it has begun to leave the cluster.
     """
 
@@ -68,8 +69,10 @@ class Agent(Entity):
     anti_entropy: Final[AntiEntropy]
     connection: Final[RpcConnection]
     switch_timer: Final[Timer]
+    decay_timer: Final[Timer]
     leave_timer: Final[Timer]
     server: Server | None = state(None)
+    lists_lost_servers: bool = state(False)
     leaving: bool = state(False)
     checks: tuple[Check, ...] = hidden(())
 
@@ -93,6 +96,7 @@ class Agent(Entity):
         self.own_server = next((server for server in servers if server.process is process), None)
         self.server = self.own_server or self._pick(servers)
         self.switch_timer = Timer(kernel, f"{self.path}/give-up")
+        self.decay_timer = Timer(kernel, f"{self.path}/list-decay")
         self.leave_timer = Timer(kernel, f"{self.path}/leave")
 
         def remote_server() -> Server | None:
@@ -199,7 +203,7 @@ class Agent(Entity):
 
         In ``new``, failed servers are missing from it until the member lists have merged.
         """
-        if self.era == "2015":
+        if self.era == "2015" or self.lists_lost_servers:
             return self.reachable_servers()
         views, host = self.gossip.views, self.process.host.name
         reachable = self.reachable_servers()
@@ -238,6 +242,14 @@ class Agent(Entity):
     def _choose(self) -> None:
         self.switch_timer.clear()
         self.server = self._pick(self._known_servers())
+        self._drop_lost_servers()
+        if self.server is None and (decay_ns := self.gossip.list_decay_ns(self.process.host.name)):
+            self.lists_lost_servers = True
+            self.decay_timer.set(self.kernel.now + decay_ns, self._drop_lost_servers)
+
+    def _drop_lost_servers(self) -> None:
+        self.lists_lost_servers = False
+        self.decay_timer.clear()
 
     def _should_rotate(self) -> bool:
         """Return whether a failed coordinate update could lead to a server that cannot answer."""
@@ -279,6 +291,7 @@ class Agent(Entity):
             check.stop()
         self.anti_entropy.stopped()
         self.switch_timer.clear()
+        self._drop_lost_servers()
         self.leave_timer.clear()
         self.leaving = False
 

@@ -43,6 +43,8 @@ _SHORT_SPLIT_S: Final = 2.0
 _P_GOSSIP_HEALS: Final = 0.5
 # ``SuspicionMaxTimeoutMult`` in memberlist's ``DefaultLANConfig``.
 _SUSPICION_MAX_MULT: Final = 6
+# ``AwarenessMaxMultiplier``: a member whose probes all fail slows them down by up to this factor.
+_AWARENESS_MAX_MULT: Final = 8
 
 
 def suspicion_s(members: int, spec: ConsulSpec) -> float:
@@ -144,6 +146,18 @@ class Gossip:
         probe_s = intervals * (spec.gossip.probe_interval / NS_PER_S)
         spread_s = GOSSIP_INTERVAL_S * draw.uniform_at(2 * now + 1)
         return from_seconds(probe_s + factor * suspicion_s(size, spec) + spread_s)
+
+    def list_decay_ns(self, here: str) -> int:
+        """Return the time from the first failed server of an isolated client to the last; else 0.
+
+        It suspects one member for each slowed probe. The last of S servers in a shuffled list of
+        N - 1 members is at the mean position S N / (S + 1).
+        """
+        if self.spec.simulated_era == "2015" or len(self._neighbours(here)) > 1:
+            return 0
+        servers = len(self.spec.servers)
+        probes = servers * len(self.members) / (servers + 1) - 1
+        return round(probes * _AWARENESS_MAX_MULT * self.spec.gossip.probe_interval)
 
     def merge_wait_s(self, server: Server) -> float:
         """Return the time from the heal of a partition until the member lists merge.

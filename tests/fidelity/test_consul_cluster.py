@@ -83,6 +83,14 @@ def test_an_update_that_is_forwarded_to_a_silent_leader_blocks_the_agent() -> No
     assert max(delays_s) > 10
 
 
+@pytest.mark.parametrize(("isolated_s", "at_once"), [(50, True), (200, False)])
+def test_an_isolated_client_drops_its_servers_slowly(isolated_s: int, at_once: bool) -> None:
+    """If this fails, DNS waits for serf's merge after 50 s of isolation, or not after 200 s."""
+    log = run(f"isolate app2 at 1s for {isolated_s}s", until_s=isolated_s + 40)
+    answered = log.all("dns-answer", entity="consul@app2", status="noerror")[-1]
+    assert (answered.at_s < isolated_s + 1.1) is at_once
+
+
 def test_an_agent_that_restarts_while_leaving_is_listed_again() -> None:
     """If this fails, a quick `systemctl restart consul` removes the node for good."""
     log = run("down consul@redis1 at 1s for 1s", until_s=20)

@@ -111,4 +111,5 @@ def test_name_metrics_separate_failed_from_empty_answers() -> None:
         | {"addresses": addresses}
         for at_s, status, addresses in answers
     ]
-    assert [*name_metrics(events, ["w"], 10).values()] == [2, 3, 5, 0]
+    assert [*name_metrics(events, ["w"], "a", 10).values()] == [2, 3, 5, 0]
+    assert name_metrics(events[-1:], ["w"], "a", 10)["w_dns_settled_s"] == 8

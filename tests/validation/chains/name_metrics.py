@@ -16,13 +16,13 @@ def name_columns(hosts: Iterable[str]) -> list[str]:
 
 
 def name_metrics(
-    events: Iterable[Mapping[str, Any]], hosts: Iterable[str], until_s: float
+    events: Iterable[Mapping[str, Any]], hosts: Iterable[str], master: str, until_s: float
 ) -> dict[str, float]:
     """Summarise the ``dns-answer`` and ``hosts-entry`` events of each host.
 
     ``dns_failed_s`` is the time without an answer, and ``dns_empty_s`` the time with an answer
-    but no address. ``*_settled_s`` is the time of the last change, or 0; failed queries between
-    two equal answers are no change.
+    but no address. ``*_settled_s`` is the time of the last change, or 0. The name starts at
+    ``master``, and failed queries between two equal answers are no change.
     """
     in_script = [event for event in events if 0 <= event["time_s"] <= until_s]
     metrics: dict[str, float] = {}
@@ -39,8 +39,8 @@ def name_metrics(
         values = (
             failed_s,
             no_address_s - failed_s,
-            _last_change_s(answered),
-            _last_change_s(entries),
+            _last_change_s(answered, master),
+            _last_change_s(entries, master),
         )
         metrics |= zip(name_columns([host]), (round(value, 1) for value in values), strict=True)
     return metrics
@@ -50,6 +50,7 @@ def _select(events: list[Mapping[str, Any]], entity: str, kind: str) -> list[Map
     return [event for event in events if (event["entity"], event["event"]) == (entity, kind)]
 
 
-def _last_change_s(events: list[Mapping[str, Any]]) -> float:
-    changes = [new for old, new in pairwise(events) if old["addresses"] != new["addresses"]]
+def _last_change_s(events: list[Mapping[str, Any]], initial: str) -> float:
+    states = [{"addresses": initial}, *events]
+    changes = [new for old, new in pairwise(states) if old["addresses"] != new["addresses"]]
     return float(changes[-1]["time_s"]) if changes else 0.0

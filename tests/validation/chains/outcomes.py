@@ -115,7 +115,8 @@ def predict(chain: Chain, replication: int) -> dict[str, object]:
     """Return one simulated trial as a row: the chain, its outcome and its name metrics."""
     trial = run_trial(chain.order(replication), trace_names)
     events = as_events(trial.world.trace.records, trial.start_ns)
-    metrics = name_metrics(events, chain.lookups, chain.until_s)
+    master = trial.old_master.partition("@")[2]
+    metrics = name_metrics(events, chain.lookups, master, chain.until_s)
     return {**chain._asdict(), **outcome_of(trial)._asdict(), **metrics}
 
 

@@ -106,7 +106,7 @@ class LabTrial:
         return {
             **self.chain._asdict(),
             **seen.outcome._asdict(),
-            **name_metrics(self.events, self.lookups, self.chain.until_s),
+            **name_metrics(self.events, self.lookups, self.cluster.servers[0], self.chain.until_s),
             "acked": len(seen.acks),
             "late_s": round(late_s, 2),
             "zero": datetime.fromtimestamp(self.zero_s, UTC).isoformat(),
