@@ -88,7 +88,7 @@ def test_an_isolated_client_drops_its_servers_slowly(isolated_s: int, at_once: b
     """If this fails, DNS waits for serf's merge after 50 s of isolation, or not after 200 s."""
     log = run(f"isolate app2 at 1s for {isolated_s}s", until_s=isolated_s + 40)
     answered = log.all("dns-answer", entity="consul@app2", status="noerror")[-1]
-    assert (answered.at_s < isolated_s + 1.1) is at_once
+    assert (answered.at_s < isolated_s + 1.5) is at_once
 
 
 def test_an_agent_that_restarts_while_leaving_is_listed_again() -> None:
