@@ -2,13 +2,15 @@
 
 from __future__ import annotations
 
+import os
+import subprocess
 from pathlib import Path
 from tempfile import TemporaryDirectory
 from typing import Final
 
 import sengu
 from docs.writers.markdown import ROOT
-from tests.support.chromium import Tab
+from tests.support.chromium import CHROMIUM
 
 PICTURE: Final = ROOT / "docs/images/review.png"
 
@@ -19,19 +21,25 @@ sentinel: {shop: [a, b, c]}
 applications: {web: [a, b]}
 """
 
-_WIDTH: Final = 1060
-_FIRST_FINDING_END: Final = "document.querySelector('article').getBoundingClientRect().bottom"
+_SIZE: Final = "1060,1028"
+"""The page down to the end of its first finding, in pixels."""
 
 
 def write() -> None:
-    """Review the README's design, and capture the page down to its first finding."""
+    """Review the README's design, and capture the top of the page."""
     with TemporaryDirectory() as name:
-        directory = Path(name)
-        (directory / "my-design.yaml").write_text(DESIGN)
-        design, out = directory / "my-design.yaml", directory / "page.html"
-        page = sengu.review(design, years=30, incidents=0, out=out)
-        with Tab(page.as_uri(), directory / "measure", _WIDTH) as tab:
-            height = round(tab.find(_FIRST_FINDING_END)) + 10
-        with Tab(page.as_uri(), directory / "capture", _WIDTH, height) as tab:
-            tab.find("document.documentElement.style.overflow = 'hidden'")
-            tab.picture(PICTURE)
+        design, out = Path(name) / "my-design.yaml", Path(name) / "page.html"
+        design.write_text(DESIGN)
+        _capture(sengu.review(design, years=30, incidents=0, out=out), Path(name) / "profile")
+
+
+def _capture(page: Path, profile: Path) -> None:
+    assert CHROMIUM is not None, "no Chromium is installed"
+    is_root = hasattr(os, "geteuid") and os.geteuid() == 0
+    flags = [
+        *("--headless", "--disable-gpu", "--disable-quic", "--no-first-run", "--hide-scrollbars"),
+        *("--disable-background-networking", "--disable-component-update", "--disable-sync"),
+        *["--no-sandbox"] * is_root,
+        *(f"--user-data-dir={profile}", f"--window-size={_SIZE}", f"--screenshot={PICTURE}"),
+    ]
+    subprocess.run([CHROMIUM, *flags, page.as_uri()], check=True, capture_output=True, timeout=60)
