@@ -65,7 +65,7 @@ def test_the_tables_are_readable(
     capsys.readouterr()
     assert main(["adjust", str(study)]) == 0
     printed = capsys.readouterr().out
-    assert f"deck-redis-never-moved less deck-redis, under cloud-2015, {years} years" in printed
+    assert f"deck-redis-never-moved minus deck-redis, under cloud-2015, {years} years" in printed
     assert "1 means no gain" in printed
     assert max(map(len, printed.splitlines())) <= 100
 
