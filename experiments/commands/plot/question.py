@@ -86,8 +86,7 @@ def plot(
             detection-time, busiest-share, peak-load, overload, or a JSON number; A,B draws two.
         rows: for timeline, the maximum number of rows. Default: 8.
         title: replace the generated title.
-        xlabel: replace the label of the x-axis.
-        ylabel: replace the label of the y-axis; repeat it for a second panel.
+        xlabel, ylabel: replace the label of the x-axis; that of the y-axis, once for each panel.
     """
     from sengu.experiments.api.arguments import read_integer, read_long_split_brain
     from sengu.experiments.commands.plot.answer import plot_study

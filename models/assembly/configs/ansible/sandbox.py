@@ -104,6 +104,7 @@ class BoundedEnvironment(SandboxedEnvironment):
     budget: Budget
 
     def call_binop(self, context: Context, operator: str, left: Any, right: Any) -> Any:
+        """Apply an operator, unless its result would exceed the limits."""
         if operator == "*":
             for items, count in ((left, right), (right, left)):
                 if (
@@ -119,6 +120,7 @@ class BoundedEnvironment(SandboxedEnvironment):
         return self.budget.measure(super().call_binop(context, operator, left, right))
 
     def call(self, context: Context, function: Any, /, *arguments: Any, **named: Any) -> Any:
+        """Call a function, unless its arguments or its result exceed the limits."""
         # The sandbox wraps str.format, and a placeholder answers to any attribute.
         owner = getattr(getattr(function, "__wrapped__", function), "__self__", None)
         name = str(getattr(function, "__name__", ""))
@@ -132,6 +134,7 @@ class Instrumenter(NodeTransformer):
     """Route loops through the filter ``_iterate``, and new containers through ``_measure``."""
 
     def generic_visit(self, node: nodes.Node, *arguments: Any, **named: Any) -> nodes.Node:
+        """Instrument a node after its children."""
         node = super().generic_visit(node, *arguments, **named)
         if isinstance(node, nodes.For):
             node.iter = _through("_iterate", node.iter)
