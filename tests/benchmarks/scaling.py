@@ -153,8 +153,8 @@ def time_study(backend: Backend, runs: int) -> Timing:
         execute(
             *(study, files, backend.executor),
             in_flight=backend.in_flight,
-            kept={},
-            how=Execution(),
+            saved={},
+            execution=Execution(),
         )
         wall_s, after_s = time.perf_counter() - started_s, cpu_by_thread_s()
     cpu_s = sorted((s - before_s.get(thread, 0.0) for thread, s in after_s.items()), reverse=True)
