@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import math
 from collections.abc import Iterator, Sequence
-from dataclasses import asdict
+from dataclasses import asdict, replace
 from typing import TYPE_CHECKING
 
 from sengu.experiments.results.estimates import FEW_YEARS
@@ -134,7 +134,9 @@ def _table_rows(summaries: Sequence[DesignSummary]) -> Iterator[list[str]]:
     if classes:
         yield ["time a year by class", *("" for _ in summaries)]
     for name in classes:
-        means = (summary.seconds_by_class.get(name) for summary in summaries)
+        means = [summary.seconds_by_class.get(name) for summary in summaries]
+        if name == "good":  # nearly the whole year, whatever rare causes add to the others
+            means = [mean and replace(mean, needed=None) for mean in means]
         yield [f"  {name}", *(number_cell(mean, number=format_seconds) for mean in means)]
 
 

@@ -243,11 +243,7 @@ def _mark_too_few(summary: DesignSummary, rare: list[RareCause]) -> DesignSummar
         numbers={**summary.numbers, **marked},
         downtime_minutes_by_cause=by_cause(summary.downtime_minutes_by_cause),
         unserved_minutes_by_cause=by_cause(summary.unserved_minutes_by_cause),
-        # Class good is nearly the whole year, whatever the rare causes add to the others.
-        seconds_by_class={
-            name: value if name == "good" else mark(value)
-            for name, value in summary.seconds_by_class.items()
-        },
+        seconds_by_class={name: mark(value) for name, value in summary.seconds_by_class.items()},
         too_few=f"{prefix} to know the downtime: {rare[0].cause} affects {rare[0].target} once in "
         f"{format_seconds(rare[0].every_s)}, {needed:,} needed"
         if marked[DOWNTIME.number].period != INCIDENT

@@ -211,7 +211,7 @@ class MonitorSpec(MysqlFailoverSpec):
         watched = design.mysql.get(self.of)
         if watched is None:
             known = listed(design.mysql)
-            raise FieldError((*place, "of"), f"unknown mysql '{self.of}'; the groups are {known}")
+            raise FieldError((*place, "of"), f"unknown mysql '{self.of}'; known groups: {known}")
         for key in ("slaves", "candidates"):
             for number, host in enumerate(getattr(self, key)):
                 require_server(host, watched.hosts, (*place, key, number))

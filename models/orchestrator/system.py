@@ -50,7 +50,7 @@ ORCHESTRATOR: Final = System(
         "Step times are fitted to failovers under 3.2.6; six blocked recoveries were predicted.",
     ),
     omits=(
-        "The effects of hooks, chained replicas and its own database are left out. Of its "
+        "The effects of hooks, chained replicas and the backend database are left out. Of its "
         "Raft, only the majority and the election time are simulated."
     ),
     process="orchestrator",

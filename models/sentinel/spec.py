@@ -94,7 +94,7 @@ class SentinelSpec(StrictModel):
         name = place[-1]
         if name not in design.redis:
             known = listed(design.redis)
-            raise FieldError(place, f"sentinel '{name}' monitors no redis; the groups are {known}")
+            raise FieldError(place, f"sentinel '{name}' monitors no redis; known groups: {known}")
         if self.quorum > len(self.processes):
             raise FieldError(
                 (*place, "quorum"),

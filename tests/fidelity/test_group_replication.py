@@ -96,7 +96,7 @@ def design(setting: str) -> DesignSpec:
 def fixed_order() -> Iterator[None]:
     """Query the members in their listed order, like the lab's client and unlike Router."""
     listed = property(lambda router: [*router.store.servers.values()])
-    with patch.object(Router, "asking_order", listed):
+    with patch.object(Router, "query_order", listed):
         yield
 
 

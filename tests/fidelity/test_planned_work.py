@@ -107,7 +107,7 @@ def design_of(cluster: str) -> DesignSpec:
 
 
 @cache
-@patch.object(Switchovers, "_misleading", False)
+@patch.object(Switchovers, "_routes_to_old_master", False)
 def simulated(cluster: str, work: str) -> tuple[RolloutResult, ...]:
     """Simulate the measured rollouts, which did not wait for HAProxy to mark the master DOWN."""
     design, finished = design_of(cluster), WORKS[work]

@@ -89,7 +89,7 @@ def test_unrestorable_state_is_rejected(obj: Any) -> None:
 def test_each_idle_design_can_be_checkpointed(name: str) -> None:
     """`sengu faults` would rebuild the world for each trial, at five times the cost."""
     runner = TrialRunner(TrialConfig(design_of(name), (), 0))
-    assert runner._beginning._start is not None, "something in its world cannot be put back"
+    assert runner._beginning._checkpoint is not None, "something in its world cannot be put back"
 
 
 @pytest.mark.parametrize(

@@ -10,6 +10,7 @@ from collections.abc import Iterator
 from dataclasses import replace
 
 from sengu.experiments.simulation.trials.fault_script import FaultCommand
+from sengu.experiments.simulation.trials.name_events import trace_names
 from sengu.experiments.simulation.trials.still_failing import still_failing
 from sengu.experiments.simulation.trials.trial import Trial, run_trial
 from sengu.experiments.spec.phrases import join_words
@@ -105,7 +106,7 @@ def _has_no_effect(trial: Trial, index: int, fault: FaultCommand) -> bool:
     if any(event.time_ns == at_ns and event.entity == fault.target for event in events):
         return False
     others = trial.config.faults[:index] + trial.config.faults[index + 1 :]
-    return _logged_events(run_trial(replace(trial.config, faults=others))) == events
+    return _logged_events(run_trial(replace(trial.config, faults=others), trace_names)) == events
 
 
 def _logged_events(trial: Trial) -> list[Record]:

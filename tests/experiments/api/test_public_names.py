@@ -91,7 +91,7 @@ def test_trials_have_text_and_html_forms() -> None:
     """A table of milestones would be displayed as a list of dicts."""
     trials = sengu.inject("sentinel-2-hosts", "kill redis@a at 60s", trials=2)
     assert repr(trials) == "<2 trials of sentinel-2-hosts>"
-    assert "sdown_first" in str(trials) and "<table>" in trials._repr_html_()
+    assert "the old Redis master is demoted" in str(trials) and "<table>" in trials._repr_html_()
     assert len(trials.milestones) == 2
     assert {"time_s", "entity", "event", "words"} == set(trials.trace(1).columns)
     assert trials.timeline().png().startswith(b"\x89PNG")

@@ -48,7 +48,7 @@ def test_unsimulated_input_is_listed_first(capsys: pytest.CaptureFixture[str]) -
     assert capsys.readouterr().out.partition("\n\n")[2].splitlines()[:5] == [
         "Not simulated:",
         "  left out: to-consul.sh (belongs to no supported program)",
-        "  dnsmasq.conf: addn-hosts, local-ttl",
+        "  dnsmasq.conf: no-hosts, addn-hosts, local-ttl",
         "  sentinel.conf: client-reconfig-script",
         "",
     ]

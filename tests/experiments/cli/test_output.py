@@ -75,4 +75,4 @@ def test_unencodable_characters_are_escaped(tmp_path: Path) -> None:
         env={**os.environ, "PYTHONIOENCODING": "ascii"},
     )
     assert (result.returncode, result.stderr) == (0, "")
-    assert "2 trials of \\xe9, " in result.stdout
+    assert "2 trials of \\xe9" in result.stdout

@@ -590,7 +590,7 @@ def test_load_shares_are_weighted_by_requests() -> None:
 def test_nines_table_shows_its_uncertainty() -> None:
     """If this fails, a zero or a mean of a dozen events is presented as certain."""
     plot = drawn(FIGURES["nines"])
-    for cell in ("none seen", "at most 12 s", "50", "rough, 0 to 7.7 million", "99.96 to 99.98 %"):
+    for cell in ("none seen", "at most 12 s", "50", "rough", "99.96 to 99.98 %"):
         assert plot.words.count(cell) == 2, cell
     assert plot.title.startswith("The designs are down 1 h to 1 h 30 min a year")
 

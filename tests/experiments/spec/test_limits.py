@@ -31,8 +31,8 @@ PAGE = (ROOT / "docs/reference/limits.md").read_text()
         f"| {contents.MAX_BYTES / 1e6:.0f} MB, {yaml_document.MAX_VALUES:,} values, "
         f"{yaml_document.MAX_DEPTH} levels",
         f"| {config_text.MAX_BYTES / 1e6:.0f} MB, {reading.MAX_LINES:,} lines, "
-        f"blocks {hcl._DEEPEST} deep; in YAML {yaml_document.MAX_CHARACTERS / 1e6:.0f} MB "
-        f"and {mappings._MOST:,} values; {includes._MOST_INCLUDED} files",
+        f"blocks {hcl._MAX_DEPTH} deep; in YAML {yaml_document.MAX_CHARACTERS / 1e6:.0f} MB "
+        f"and {mappings._MAX_VALUES:,} values; {includes._MAX_INCLUDES} files",
         f"| {MOST_HOSTS} hosts |",
         f"| {mapping._MAX_TRACE_BYTES / 1e6:.0f} MB: a million",
         f"| {LONGEST_NS // YEAR_NS} years |",

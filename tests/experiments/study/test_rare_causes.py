@@ -45,7 +45,7 @@ def test_a_study_that_may_have_missed_a_cause_says_so() -> None:
     means = few.numbers["downtime_minutes_per_year"], few.seconds_by_class["down"]
     for mean in means:
         assert mean.text() == "too few years (about 80 needed)"
-    assert few.seconds_by_class["good"].needed is None
+    assert few.seconds_by_class["good"].needed == 80
     downtime = results.compare().frame.query("metric == 'downtime, min/year'")
     assert not downtime["sure"].any()
 

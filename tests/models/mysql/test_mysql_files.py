@@ -189,7 +189,7 @@ def test_faults_takes_sites_and_prints_commands_that_run(
     monkeypatch.chdir(tmp_path)
     Path("my.cnf").write_text(GALERA["my.cnf"])
     sites = ["--site", "main=one,two", "--site", "annex=three"]
-    assert main(["faults", "my.cnf", *sites, "--repeat", "1", "--workers", "1"]) == 0
+    assert main(["faults", "my.cnf", *sites, "--repeat", "1", "--workers", "1", "--all"]) == 0
     out, err = capsys.readouterr()
     make, _, file = err[err.index("sengu design") :].splitlines()[0].partition(" > ")
     assert main(shlex.split(make)[1:]) == 0
