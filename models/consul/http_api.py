@@ -93,7 +93,12 @@ class HttpApi(Entity):
         """Whether a call would be committed now."""
         return self._call_state() == "good"
 
-    # Request handling------------------------------------------------------------------------
+    @property
+    def is_leaving(self) -> bool:
+        """Whether the agent has begun to leave the cluster."""
+        return self.agent.leaving
+
+    # Request handling ------------------------------------------------------------------------
 
     def _call(self, apply: Callable[[], object], done: Done) -> None:
         self.calls += 1

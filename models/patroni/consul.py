@@ -114,10 +114,19 @@ class ConsulDcs(Dcs):
             return
 
         def renew() -> int:
-            renewed = self.session and self.keys.renew(self.session)
-            return self.session if renewed else self.keys.grant(self.ttl_ns, self.name)
+            if self.session and self.keys.renew(self.session):
+                return self.session
+            # Consul rejects a new session for a node that has left the catalogue
+            # (``sessionCreateTxn`` in ``agent/consul/state/session.go``).
+            return 0 if self.api.is_leaving else self.keys.grant(self.ttl_ns, self.name)
 
-        self.session = yield from self._request_with_retry(renew, retry)
+        def attempt() -> Work[int]:
+            session = yield from self._request(renew)
+            if not session:
+                raise RetryableError
+            return session
+
+        self.session = yield from (retry or self._retry()).repeat(self.kernel, attempt)
         self.refreshed_ns = self.kernel.now
 
     # Keys --------------------------------------------------------------------------------------

@@ -96,5 +96,9 @@ class ConsulApi(Protocol):
     def works(self) -> bool:
         """Whether a call would be committed now. Observable."""
 
+    @property
+    def is_leaving(self) -> bool:
+        """Whether the agent has begun to leave the cluster. It still responds for a while."""
+
     def write(self, apply: Callable[[], object], done: Callable[[int | None], object]) -> None:
         """Make a call; ``apply`` is called when it is committed, ``done`` with the status."""
