@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections import Counter, defaultdict
 from collections.abc import Callable, Iterator
-from math import log2
+from math import sqrt
 from typing import Final
 
 import numpy as np
@@ -29,10 +29,8 @@ from sengu.experiments.spec.profile import ProfileSpec
 from sengu.models.assembly.design.design import DesignSpec
 from sengu.sim.clock import YEAR_NS
 
-_EVENTS_PER_FAULT: Final = 10
-"""Measured: 5 to 20 for most shipped designs."""
-
-_MAX_LIVES: Final = 32
+_LIFE_COUNTS: Final = (2, 4, 8, 16, 32)
+"""The possible numbers of lives. They are few, so that similar designs get the same years."""
 
 Origin = tuple[str, str]
 """The cause and the target of an incident's first fault."""
@@ -48,23 +46,24 @@ def simulate_lives(
     on_progress: Callable[[float], object],
 ) -> YearlyTotal:
     """Estimate the annual harm from the years that `sengu run` simulates with the same seed."""
-    years = SERVICE_LIFE_YEARS * _count_lives(sources, max_events)
-    shape = years, len(MEASURED) + len(design.stores)
+    shape = SERVICE_LIFE_YEARS * _LIFE_COUNTS[-1], len(MEASURED) + len(design.stores)
     by_origin = {
         (source.cause, target): source for source in sources for target in source.target.split(", ")
     }
     harms = {source.name: np.zeros(shape) for source in sources}
     others, counts = defaultdict[Origin, Floats](lambda: np.zeros(shape)), Counter[Origin]()
     placements = Counter[tuple[str, ...]]()
-    for year, recorder in enumerate(_simulate_years(design, profile, seed, years, placements)):
+    years = 0
+    budget = max_events if sources else 0
+    for recorder in _simulate_years(design, profile, seed, budget, placements, on_progress):
         for incident, harm in zip(recorder.incidents, split_by_incident(recorder), strict=True):
             source = by_origin.get(origin := (incident.cause, incident.target))
-            (others[origin] if source is None else harms[source.name])[year] += harm
+            (others[origin] if source is None else harms[source.name])[years] += harm
             counts[origin] += 1
-        on_progress((year + 1) / years)
+        years += 1
     # Planned work and late after-effects have no source.
-    samples = [(source, harms[source.name]) for source in sources]
-    samples += [(IncidentSource(*key, counts[key] / years), others[key]) for key in others]
+    samples = [(source, harms[source.name][:years]) for source in sources]
+    samples += [(IncidentSource(*key, counts[key] / years), others[key][:years]) for key in others]
     signs, stores = multipliers(years, "years") / years, tuple(design.stores)
     faults = (
         YearlyFault(source, stores, mean, signs @ (sample - mean), sample.max(axis=0) / years)
@@ -75,23 +74,24 @@ def simulate_lives(
     return YearlyTotal(rank_by_harm(faults), sample_size=years, fallback=reason, placements=shares)
 
 
-def _count_lives(sources: list[IncidentSource], max_events: int) -> int:
-    """Return a power of two, so that similar designs get the same years and can be paired."""
-    faults = SERVICE_LIFE_YEARS * sum(source.per_year for source in sources)
-    affordable = max_events / (_EVENTS_PER_FAULT * max(faults, 1.0))
-    return int(np.clip(2 ** round(log2(affordable)), 2, _MAX_LIVES if sources else 2))
-
-
 def _simulate_years(
     design: DesignSpec,
     profile: ProfileSpec,
     seed: int,
-    years: int,
+    max_events: int,
     placements: Counter[tuple[str, ...]],
+    on_progress: Callable[[float], object],
 ) -> Iterator[Recorder]:
-    """Yield the closed recorder after each year, and count the masters in the middle of each."""
-    for first in range(0, years, SERVICE_LIFE_YEARS):
+    """Yield the closed recorder after each year, and count the masters in the middle of each.
+
+    It stops at the number of lives whose kernel events come nearest to ``max_events``.
+    """
+    events = 0
+    for life in range(_LIFE_COUNTS[-1]):
+        if life in _LIFE_COUNTS and events * sqrt(2) >= max_events:
+            return
         collect_after_run()
+        first = life * SERVICE_LIFE_YEARS
         world, recorder = build_run(RunOrder("", design, "", profile, seed, first))
         placements[read_rest_state(world).masters] += 0
         for _ in range(SERVICE_LIFE_YEARS):
@@ -101,3 +101,5 @@ def _simulate_years(
             recorder.close()
             yield recorder
             recorder.start_next_run()
+        events += world.kernel.events
+        on_progress((life + 1) / _LIFE_COUNTS[-1])
