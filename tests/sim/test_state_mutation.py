@@ -63,6 +63,7 @@ PROXYSQL = (
     "proxysql={db: [web1, web2]}",
     "applications.web.stores.db={resolver: proxysql, write-rate: 50/s}",
 )
+ROUND_ROBIN = ("haproxy.proxy.listen.db.backup=[]", "applications.web.stores.db.max-lifetime=10min")
 WORLDS: tuple[tuple[str, int, tuple[str, ...]], ...] = (
     ("deck-redis", 0, ()),
     ("deck-redis", 1, ALL_OPTIONS),
@@ -85,6 +86,7 @@ WORLDS: tuple[tuple[str, int, tuple[str, ...]], ...] = (
     ("mysql-orchestrator", 0, ("orchestrator.db.replication-lag-query=yes",)),
     ("galera-haproxy", 0, ()),
     ("galera-haproxy", 0, PROXYSQL),
+    ("galera-haproxy", 0, ROUND_ROBIN),
     ("patroni-vip-manager", 0, ()),
     ("patroni-vip-manager", 0, ("vip-manager.pg-address.version=2.2",)),
     ("patroni-kubernetes", 0, ()),
