@@ -31,6 +31,7 @@ from sengu.sim.clock import from_seconds
 from sengu.sim.state import Entity, StateError
 from tests.support.parameters import one_in
 from tests.support.shipped_specs import design_of
+from tests.support.short_trials import PROXIED_REDIS, run_faults
 from tests.validation.consistency.engines import stressed_order
 
 Declaration = tuple[type[Entity], str]
@@ -63,7 +64,6 @@ PROXYSQL = (
     "proxysql={db: [web1, web2]}",
     "applications.web.stores.db={resolver: proxysql, write-rate: 50/s}",
 )
-ROUND_ROBIN = ("haproxy.proxy.listen.db.backup=[]", "applications.web.stores.db.max-lifetime=10min")
 WORLDS: tuple[tuple[str, int, tuple[str, ...]], ...] = (
     ("deck-redis", 0, ()),
     ("deck-redis", 1, ALL_OPTIONS),
@@ -86,7 +86,6 @@ WORLDS: tuple[tuple[str, int, tuple[str, ...]], ...] = (
     ("mysql-orchestrator", 0, ("orchestrator.db.replication-lag-query=yes",)),
     ("galera-haproxy", 0, ()),
     ("galera-haproxy", 0, PROXYSQL),
-    ("galera-haproxy", 0, ROUND_ROBIN),
     ("patroni-vip-manager", 0, ()),
     ("patroni-vip-manager", 0, ("vip-manager.pg-address.version=2.2",)),
     ("patroni-kubernetes", 0, ()),
@@ -131,6 +130,9 @@ def run_worlds() -> None:
     small = design_of("patroni-3-hosts")
     script = parse_script(small, ("shutdown a at 10s for 60s", "switchover pg at 90s"))
     run_trial(TrialConfig(small, script, from_seconds(120)))
+    # HAProxy routes to two masters for a while, and connections expire.
+    lifetime = ("applications.app.stores.shop.max-lifetime=2s",)
+    run_faults(PROXIED_REDIS, "down redis@a at 10s for 40s", until_s=100, sets=lifetime)
     scripted = sengu.design(WITH_SCRIPTS, scripts=[follow, once]).spec
     script = parse_script(scripted, ("delay east-west at 10s for 30s by 50ms",))
     # Only timelines read a script's state.

@@ -9,6 +9,14 @@ from sengu.experiments.spec.load import parse_spec
 from sengu.models.assembly.design.design import DesignSpec
 from sengu.sim.clock import from_seconds
 
+PROXIED_REDIS = """
+hosts: [a, b, c, lb, app]
+redis: {shop: [a, b, c]}
+sentinel: {shop: {processes: [a, b, c], down-after-milliseconds: 5s}}
+haproxy: {lb: [lb]}
+applications: {app: {instances: [app], stores: {shop: {write-rate: 100/s}}}}
+"""
+
 
 @cache
 def parse_design(text: str, sets: tuple[str, ...] = ()) -> DesignSpec:

@@ -7,7 +7,7 @@ import pytest
 from sengu.experiments.commands.inject.remarks import remarks_on
 from sengu.experiments.fmea.failure_modes import possible_faults
 from sengu.experiments.fmea.symmetry import DesignParts
-from tests.support.short_trials import downtime_s, parse_design, run_faults
+from tests.support.short_trials import PROXIED_REDIS, downtime_s, parse_design, run_faults
 
 BALANCED = """
 hosts: [lb1, lb2, web1, web2, app1, app2, spare]
@@ -23,13 +23,6 @@ consul: {servers: [s1, s2, s3], services: {web: {of: web, http-check: {interval:
 applications:
   app: {instances: [app1], calls: {web: {resolver: consul}}}
   web: {instances: [web1, web2], traffic: internal}
-"""
-PROXIED_REDIS = """
-hosts: [a, b, c, lb, app]
-redis: {shop: [a, b, c]}
-sentinel: {shop: {processes: [a, b, c], down-after-milliseconds: 5s}}
-haproxy: {lb: [lb]}
-applications: {app: {instances: [app], stores: {shop: {write-rate: 100/s}}}}
 """
 
 
