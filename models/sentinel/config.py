@@ -227,7 +227,7 @@ def _add_sentinels(draft: Draft, watch: Watch) -> bool:
     group = draft.groups["sentinel", watch.name]
     quorum = Sourced(watch.quorum, draft.origin(watch.monitor))
     if not watch.quorum:
-        reason = f", as there is a placeholder in {quorum.origin}" if watch.monitor.value else ""
+        reason = f", placeholder in {draft.place(watch.monitor)}" if watch.monitor.value else ""
         quorum = Sourced(min(2, len(group.hosts)), f"{ASSUMED}{reason}")
         if watch.monitor.value:
             draft.report_placeholder(watch.monitor, "quorum")

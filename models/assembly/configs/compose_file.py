@@ -128,9 +128,13 @@ class ComposeFile:
         self.is_rendered = is_rendered("\n".join(lines))
         overrides = default_overrides(source) if overrides is None else overrides
         self.inputs = [Path(file) for file in overrides]
-        options = join(word for file in (source, *overrides) for word in ("-f", file))
-        self.remedy = f"docker compose {options} config | sengu check -" if lines else ""
         self.variables = {} if self.is_rendered else read_env_file(self.directory / ".env")
+        if "COMPOSE_FILE" in self.variables:  # -f would override it
+            command = f"({join(['cd', str(self.directory)])} && docker compose config)"
+        else:
+            options = join(word for file in (source, *overrides) for word in ("-f", file))
+            command = f"docker compose {options} config"
+        self.remedy = f"{command} | sengu check -" if lines else ""
         self.values = {name: line.value for name, line in self.variables.items()}
         documents = [*documents, *(part for file in overrides for part in self._read(Path(file)))]
         merged = reduce(merge, (self._prepare(document) for document in documents))
