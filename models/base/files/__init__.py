@@ -21,6 +21,7 @@ addresses.py      listen addresses
 containers.py     the image, command and environment of a container
 servers.py        the servers of a data store, counted once
 groups.py         entries of the inventory: the instances of one program
+local_scripts.py  scripts that were copied along with a configuration file
 sourced.py        values of a design, each with its origin
 findings.py       lint rules and their findings
 edits.py          line edits that preserve formatting
