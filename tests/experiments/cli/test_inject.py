@@ -61,7 +61,7 @@ NOT_OVER = "not recovered when the trial ends: down"
 @pytest.mark.parametrize(
     ("design", "faults", "remarks"),
     [
-        ("deck-redis", ["cut a01-admin01 at 1s for 2s"], ["no effect in this trial"]),
+        ("deck-redis", ["cut consul02-admin01 at 1s for 2s"], ["no effect in this trial"]),
         ("deck-redis", ["loss east-west at 1s for 5min p 10%"], ["to try other phases"]),
         ("deck-redis", ["kill redis@a01 at 1s"], [NOT_OVER]),
         (

@@ -26,7 +26,7 @@ def test_a_duration_is_centred_on_its_mean() -> None:
     assert controls.values(0) == {"lasts/cut": pytest.approx(120.0 - 2 * distribution.mean_s)}
 
 
-@pytest.mark.parametrize("law", [Fixed(60.0), Replay((10.0, 90.0))])
+@pytest.mark.parametrize("distribution", [Fixed(60.0), Replay((10.0, 90.0))])
 def test_deterministic_durations_are_ignored(distribution: Fixed | Replay) -> None:
     """A fixed or replayed duration would be treated as a random draw."""
     controls = Controls()
