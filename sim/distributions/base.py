@@ -41,7 +41,7 @@ class Distribution(Protocol):
     def residual_at(self, u: float, v: float) -> float:
         """Transform two uniform numbers into a residual life in seconds."""
 
-    def mean_residual_s(self, age_s: float) -> float:
+    def mean_left_s(self, age_s: float) -> float:
         """Return the mean residual life in seconds, E[X - age | X > age].
 
         `age_s` must be at least 0 and below the largest possible draw.
@@ -77,7 +77,7 @@ class SamplingMixin:
         """See `Distribution.quantile`."""
 
     @abstractmethod
-    def mean_residual_s(self, age_s: float) -> float:
+    def mean_left_s(self, age_s: float) -> float:
         """See `Distribution.mean_left_s`."""
 
     @abstractmethod

@@ -36,7 +36,7 @@ class Uniform(SamplingMixin):
     def quantile(self, u: float) -> float:
         return self.low_s + u * (self.high_s - self.low_s)
 
-    def mean_residual_s(self, age_s: float) -> float:
+    def mean_left_s(self, age_s: float) -> float:
         return (max(age_s, self.low_s) + self.high_s) / 2 - age_s
 
     def residual_at(self, u: float, v: float) -> float:
@@ -68,7 +68,7 @@ class Fixed(SamplingMixin):
     def quantile(self, u: float) -> float:
         return self.value_s
 
-    def mean_residual_s(self, age_s: float) -> float:
+    def mean_left_s(self, age_s: float) -> float:
         return self.value_s - age_s
 
     def residual_at(self, u: float, v: float) -> float:

@@ -83,13 +83,13 @@ class Mixture(SamplingMixin):
         chosen, rest = _choose(u, self.weights)
         return self.laws[chosen].value_at(rest)
 
-    def mean_residual_s(self, age_s: float) -> float:
+    def mean_left_s(self, age_s: float) -> float:
         parts = zip(self.weights, self.laws, strict=True)
         survivors = [
             (weight * (1.0 - component.cdf(age_s)), component) for weight, component in parts
         ]
         residual_s = math.fsum(
-            share * component.mean_residual_s(age_s) for share, component in survivors if share > 0
+            share * component.mean_left_s(age_s) for share, component in survivors if share > 0
         )
         return residual_s / math.fsum(share for share, _ in survivors)
 
@@ -145,7 +145,7 @@ class Empirical(SamplingMixin):
         size = len(self.values_s)
         return self.values_s[min(max(math.ceil(u * size - 1e-9), 1), size) - 1]
 
-    def mean_residual_s(self, age_s: float) -> float:
+    def mean_left_s(self, age_s: float) -> float:
         return mean(self.values_s[bisect_right(self.values_s, age_s) :]) - age_s
 
     def residual_at(self, u: float, v: float) -> float:
@@ -189,8 +189,8 @@ class Replay(SamplingMixin):
     def quantile(self, u: float) -> float:
         return Empirical(self.values_s).quantile(u)
 
-    def mean_residual_s(self, age_s: float) -> float:
-        return Empirical(self.values_s).mean_residual_s(age_s)
+    def mean_left_s(self, age_s: float) -> float:
+        return Empirical(self.values_s).mean_left_s(age_s)
 
     def residual_at(self, u: float, v: float) -> float:
         return self.values_s[0]

@@ -53,7 +53,7 @@ class Exponential(SamplingMixin):
     def quantile(self, u: float) -> float:
         return -self.mean_s * math.log1p(-u)
 
-    def mean_residual_s(self, age_s: float) -> float:
+    def mean_left_s(self, age_s: float) -> float:
         return self.mean_s
 
     def residual_at(self, u: float, v: float) -> float:
@@ -109,7 +109,7 @@ class Weibull(SamplingMixin):
     def quantile(self, u: float) -> float:
         return float(self.scale_s * (-math.log1p(-u)) ** (1 / self.shape))
 
-    def mean_residual_s(self, age_s: float) -> float:
+    def mean_left_s(self, age_s: float) -> float:
         from scipy.special import gammaincc
 
         hazard = self._hazard(age_s)
@@ -166,7 +166,7 @@ class Lognormal(SamplingMixin):
     def quantile(self, u: float) -> float:
         return self.median_s * math.exp(self.log_sd * _NORMAL.inv_cdf(u))
 
-    def mean_residual_s(self, age_s: float) -> float:
+    def mean_left_s(self, age_s: float) -> float:
         if age_s <= 0:
             return self.mean_s
         z = (math.log(age_s) - math.log(self.median_s)) / self.log_sd
@@ -227,7 +227,7 @@ class Gamma(SamplingMixin):
 
         return float(gammaincinv(self.shape, u)) * (self.mean_s / self.shape)
 
-    def mean_residual_s(self, age_s: float) -> float:
+    def mean_left_s(self, age_s: float) -> float:
         from scipy.special import gammaincc
 
         x = age_s * (self.shape / self.mean_s)

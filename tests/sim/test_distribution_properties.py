@@ -120,7 +120,7 @@ def test_the_mean_residual_is_right_at_every_age(distribution: Distribution, age
     above = (1.0 - distribution.cdf(age_s)) * below**3
     longer_s = np.array([distribution.quantile(1.0 - float(tail)) for tail in above])
     residual_s = float(np.mean((longer_s - age_s) * 3 * below**2))
-    assert distribution.mean_residual_s(age_s) == pytest.approx(residual_s, rel=1e-2)
+    assert distribution.mean_left_s(age_s) == pytest.approx(residual_s, rel=1e-2)
 
 
 @given(DISTRIBUTIONS)

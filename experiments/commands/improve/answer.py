@@ -137,11 +137,11 @@ class Improvements(Rows):
     """
 
     def __init__(
-        self, design: Design, profile: Profile, found: SearchResult, prices: Prices
+        self, chosen: Design, profile: Profile, found: SearchResult, prices: Prices
     ) -> None:
-        self.design, self.profile, self.found, self._prices = design, profile, found, prices
-        designs = [changed(design, variant.settings) for variant in found.helpful]
-        names = (f"{design.name}-{number}" for number in range(1, len(designs) + 1))
+        self.design, self.profile, self.found, self._prices = chosen, profile, found, prices
+        designs = [changed(chosen, variant.settings) for variant in found.helpful]
+        names = (f"{chosen.name}-{number}" for number in range(1, len(designs) + 1))
         self.designs = tuple(
             result.named(name) for result, name in zip(designs, names, strict=True) if result
         )

@@ -272,6 +272,8 @@ class Plan(Rows):
         """The user impact as a verb phrase; without a data store nobody writes."""
         return "cannot write" if self.design.spec.stores else "are not served"
 
+    foretold, suffer = prediction, impact_phrase  # their names in 0.5.0
+
     def _summarise(self) -> Iterable[str]:
         yield self.prediction
         if self.note:

@@ -139,7 +139,7 @@ def run_review(
     return Review(
         plan=plan,
         stored=stored,
-        results=Results(stored, slo=plan.slo),
+        results=Results(stored, asked=plan.slo),
         years=years,
         designs=designs,
         annual=annual,

@@ -99,10 +99,10 @@ class Results(Answer):
         self,
         stored: StudyResult,
         notes: Sequence[str] = (),
-        slo: SloRequest | None = None,
-        site_losses: Sequence[str] = (),
+        asked: SloRequest | None = None,
+        lost: Sequence[str] = (),
     ) -> None:
-        self._stored, self._slo, self._site_losses = stored, slo, tuple(site_losses)
+        self._stored, self._slo, self._site_losses = stored, asked, tuple(lost)
         self.notes = tuple(notes)
         self.directory = stored.directory
         self.failed = stored.failed
@@ -459,14 +459,14 @@ def resume_results(
         ignored = ", so --max-time has no effect" if more_time and not ran_out else ""
         stored = StudyResult(directory, failed)
         stored.long_split_brain_s = long_split_brain_s
-        results = Results(stored, slo=slo)
+        results = Results(stored, asked=slo)
         # The stopping outcome was reported when the study finished.
         message = f"{directory}: is already complete{ignored}"
         results.ending = ExitStatus(slo_exit_code(results.promised), (message,))
         return results
     stored = end_study(directory) if as_is else continue_study(directory, execution)
     stored.long_split_brain_s = long_split_brain_s
-    return Results(stored, slo=slo)
+    return Results(stored, asked=slo)
 
 
 class Summary(Renderable):

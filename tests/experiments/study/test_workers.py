@@ -39,7 +39,7 @@ def manual_gc() -> Iterator[None]:
     gc.set_threshold(*before)
 
 
-@pytest.mark.usefixtures("collected_by_hand")
+@pytest.mark.usefixtures("manual_gc")
 def test_a_worker_collects_after_each_run() -> None:
     """A worker's worlds would accumulate, or a notebook's heap would be scanned after each run."""
     left_alone = weakref.ref(Cycle())
@@ -50,7 +50,7 @@ def test_a_worker_collects_after_each_run() -> None:
     assert left_alone() is None
 
 
-@pytest.mark.usefixtures("collected_by_hand")
+@pytest.mark.usefixtures("manual_gc")
 def test_survivors_of_a_run_are_frozen() -> None:
     """Each run would pay for the modules that the first one imported."""
     collect_between_runs()

@@ -55,8 +55,8 @@ class Hastened(SamplingMixin):
     def quantile(self, u: float) -> float:
         return self.distribution.quantile(u) / self.factor
 
-    def mean_residual_s(self, age_s: float) -> float:
-        return self.distribution.mean_residual_s(age_s * self.factor) / self.factor
+    def mean_left_s(self, age_s: float) -> float:
+        return self.distribution.mean_left_s(age_s * self.factor) / self.factor
 
     def residual_at(self, u: float, v: float) -> float:
         return self.distribution.residual_at(u, v) / self.factor

@@ -65,7 +65,7 @@ class AwaitedDuration(NamedTuple):
         return passed_s + residual_s - self._residual_s(from_ns)
 
     def _residual_s(self, at_ns: int) -> float:
-        return self.distribution.mean_residual_s(to_seconds(at_ns - self.start_ns))
+        return self.distribution.mean_left_s(to_seconds(at_ns - self.start_ns))
 
 
 class AwaitedDurations:
