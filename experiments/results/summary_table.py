@@ -134,10 +134,10 @@ def _table_rows(summaries: Sequence[DesignSummary]) -> Iterator[list[str]]:
     if classes:
         yield ["time a year by class", *("" for _ in summaries)]
     for name in classes:
-        means = [summary.seconds_by_class.get(name) for summary in summaries]
+        times = [summary.seconds_by_class.get(name) for summary in summaries]
         if name == "good":  # nearly the whole year, whatever rare causes add to the others
-            means = [mean and replace(mean, needed=None) for mean in means]
-        yield [f"  {name}", *(number_cell(mean, number=format_seconds) for mean in means)]
+            times = [mean and replace(mean, needed=None) for mean in times]
+        yield [f"  {name}", *(number_cell(mean, number=format_seconds) for mean in times)]
 
 
 def by_store(
