@@ -19,7 +19,6 @@ from sengu.models.base.system import Lane
 from sengu.models.cloudnative_pg.instance import Instance
 from sengu.models.cloudnative_pg.pod import Pod
 from sengu.models.cloudnative_pg.spec import (
-    HAS_DATA_DURABILITY,
     HAS_FAILOVER_QUORUM,
     CloudNativePgSpec,
 )
@@ -284,9 +283,7 @@ class Cluster(ManagerOf[PostgresqlStore]):
         number = synchronous.number
         if synchronous.min_sync_replicas is not None:
             number = number if len(ready) >= number else synchronous.min_sync_replicas
-        elif synchronous.data_durability == "required" or not HAS_DATA_DURABILITY.holds(
-            self.spec.version
-        ):
+        elif synchronous.data_durability == "required" or not self.spec.has_data_durability:
             return StandbyNames(tuple(server.address for server in others.values()), number)
         return StandbyNames(ready if number else (), min(number, len(ready)))
 

@@ -127,6 +127,11 @@ class CloudNativePgSpec(StrictModel):
     )
     runs_beside: ClassVar[tuple[str, ...]] = ("postgresql",)
 
+    @property
+    def has_data_durability(self) -> bool:
+        """Whether this version knows ``dataDurability``."""
+        return HAS_DATA_DURABILITY.holds(self.version)
+
     def programs(self, name: str, hosts: Iterable[str]) -> Iterator[PlacedProgram]:
         """Yield the operator's pods, and the instance manager of each server."""
         for number, host in enumerate(self.operator):

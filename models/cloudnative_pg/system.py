@@ -16,10 +16,8 @@ if TYPE_CHECKING:
 
 def propose_synchronous_commit(design: DesignSpec, system: System) -> Iterator[ProposedChange]:
     """Propose synchronous commit; ``preferred`` durability if no replica can be spared."""
-    from sengu.models.cloudnative_pg.spec import HAS_DATA_DURABILITY
-
     for name, cluster in design.cloudnative_pg.items():
-        if not HAS_DATA_DURABILITY.holds(cluster.version):
+        if not cluster.has_data_durability:
             continue
         servers, current = design.postgresql[name], cluster.synchronous
         path = f"cloudnative-pg.{name}.synchronous"
