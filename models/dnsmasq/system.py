@@ -18,7 +18,7 @@ DNSMASQ: Final = System(
         "Answers and forwarding of 2.90 in Consul's trials. Restarts by an init system are not "
         "measured.",
     ),
-    omits="AAAA queries and the cloud's own name servers are left out.",
+    omits="AAAA queries and the cloud's name servers are left out.",
     process="dnsmasq",
     selector="dnsmasqs",
 )

@@ -51,8 +51,8 @@ GALERA: Final = System(
         "The lengths of merges and state transfers are fitted.",
     ),
     omits=(
-        "Conflicts between writes of several nodes, flow control, full copies (SST), load and "
-        "locks are left out; a write that a client abandoned may still be committed."
+        "Conflicts between writes of several nodes, flow control, full state transfers (SST), load "
+        "and locks are left out; a write that a client abandoned may still be committed."
     ),
     process="mysql",
     selector="mysql",

@@ -19,7 +19,7 @@ MYSQL_ROUTER: Final = System(
         Level.SOURCE_ONLY,
         "Never run; the trials of groups had a client that imitates it.",
     ),
-    omits="Ports for readers and ClusterSet are left out.",
+    omits="Read-only ports and ClusterSet are left out.",
     process="mysqlrouter",
     selector="mysql-router",
     host_selector="mysql-router-hosts",

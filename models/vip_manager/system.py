@@ -27,7 +27,7 @@ VIP_MANAGER: Final = System(
     evidence=Evidence(
         "vip-manager", Level.FITTED, "Timers from the source; compared with failovers under 5.0.0."
     ),
-    omits="Hetzner's interface, IPv6 and Windows are left out.",
+    omits="Hetzner's API, IPv6 and Windows are left out.",
     process="vip-manager",
     selector="vip-manager",
     host_selector="vip-manager-hosts",

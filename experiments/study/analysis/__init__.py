@@ -2,6 +2,7 @@
 
 paired_comparison.py   designs ranked by their paired differences
 comparison_table.py    rankings for the terminal and as JSON
+metric_table.py        the compact table of `compare` and `sweep`
 pareto.py              the designs that no other design dominates
 sweep.py               one design with some values varied, every combination
 sweep_metrics.py       the metrics of a sweep, with detection time and load
