@@ -35,8 +35,11 @@ def files(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     Path("cured.py").write_text(fixed_promoter(), encoding="utf-8")
 
 
-def test_the_failure_is_as_shown(capsys: pytest.CaptureFixture[str]) -> None:
+def test_the_failure_is_as_shown(
+    capsys: pytest.CaptureFixture[str], monkeypatch: pytest.MonkeyPatch
+) -> None:
     """The page would show events that do not occur."""
+    monkeypatch.setenv("COLUMNS", "100")
     (index,) = (number for number, (info, _) in enumerate(BLOCKS) if info == "sh")
     assert main(shlex.split(BLOCKS[index][1])[1:]) == 0
     printed = capsys.readouterr().out.splitlines()

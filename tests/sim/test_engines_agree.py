@@ -68,7 +68,7 @@ def test_stress_multiplies_rates_and_leaves_durations() -> None:
             continue
         assert hastened.mean_s == pytest.approx(fault.every.mean_s / 500)
         assert stormy.faults[cause].lasts == fault.lasts
-    with pytest.raises(ValueError, match="positive factor"):
+    with pytest.raises(ValueError, match="factor must be positive"):
         stress(calm, 0)
 
 

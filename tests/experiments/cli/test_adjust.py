@@ -66,7 +66,7 @@ def test_the_tables_are_readable(
     assert main(["adjust", str(study)]) == 0
     printed = capsys.readouterr().out
     assert f"deck-redis-never-moved minus deck-redis, under cloud-2015, {years} years" in printed
-    assert "1 means no gain" in printed
+    assert "1 means no gain" in " ".join(printed.split())
     assert max(map(len, printed.splitlines())) <= 100
 
 
@@ -92,4 +92,4 @@ def test_a_study_in_which_nothing_happened(
     assert main(["run", "sentinel-3-hosts", *arguments, "--out", str(out)]) == 0
     capsys.readouterr()
     assert main(["adjust", str(out)]) == 0
-    assert "nothing happened" in capsys.readouterr().out
+    assert "no events occurred" in capsys.readouterr().out

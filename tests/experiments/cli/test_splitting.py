@@ -20,7 +20,7 @@ def test_the_table_is_readable(capsys: pytest.CaptureFixture[str]) -> None:
     assert main([*COMMAND, *SMALL, "--metric", "split-brain"]) == 0
     printed = capsys.readouterr().out
     assert "split brain, s/run, under clean-lab, split 2 x 3" in printed
-    assert "95 % interval" in printed and "(rough, " in printed
+    assert "95 % CI" in printed and "(rough, " in printed
     assert max(map(len, printed.splitlines())) <= 100
 
 
