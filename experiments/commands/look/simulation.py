@@ -60,13 +60,11 @@ class FirstLook:
         if everything:
             emit(*faults.table_parts(), CAPACITY)
         search = self._print_chain(everything)
-        emit("", *self._describe_year(everything), describe_evidence(self._design.spec), "")
+        emit("", *self._describe_year(everything), describe_evidence(self._design.spec))
         review = f"sengu review {join([*self._called, '--profile', self._profile.word])}"
         emit(Verbatim(f"Next: {review}"))
         if everything:
             emit(*(Verbatim(f"  or: {command}") for command in self._other_steps(faults, search)))
-        else:
-            emit("      writes a page for a design review. --all prints every fault and number.")
 
     def _print_findings(self, faults: Faults, everything: bool) -> None:
         """Print the verdict, and then each finding as soon as its fix has been simulated."""

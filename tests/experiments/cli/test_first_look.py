@@ -94,7 +94,7 @@ def test_a_design_is_simulated_as_it_is(capsys: pytest.CaptureFixture[str]) -> N
     assert out.index("The design ") < out.index("Cause: ") < out.index("Fix: ")
     assert out.count("Cause: ") == 3
     assert "Next: sengu review sentinel-2-hosts" in out
-    assert len(out.splitlines()) <= 42  # at 80 columns
+    assert len(out.splitlines()) <= 40
     assert [path.name for path in Path().iterdir()] == ["sentinel.conf"]
 
 
