@@ -230,6 +230,7 @@ def count_failed_runs(directory: Path) -> int | None:
         raise StudyRefused(f"{path}: is damaged: unexpected contents")
     try:
         if record.get("spec") != digest((directory / SPEC).read_bytes()):
+            read_json_object(directory / SPEC)  # Damage is the more specific cause.
             raise StudyRefused(f"{directory / SPEC}: was changed after the study was run")
         stored_runs = count_rows(directory, "runs")
     except OSError as error:

@@ -102,8 +102,7 @@ def test_mixed_files_of_two_studies_are_reported(
     spec.write_text(original.replace('"seed": 0', '"seed": 1'))
     assert "spec.json: was changed after the study was run" in error_output()
     spec.write_text(original[:100])
-    message = error_output()
-    assert "spec.json: is damaged" in message or "spec.json: was changed" in message
+    assert "spec.json: is damaged" in error_output()
 
 
 def test_a_damaged_sensitivity_table_is_reported(
