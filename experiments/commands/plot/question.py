@@ -62,7 +62,8 @@ def plot(
     * `waterfall`: downtime by stage or by cause
     * `timeline`: one incident, second by second; by default the worst
     * `tornado`: the effect of each parameter; needs a sensitivity study
-    * `curve`, `heat`: a metric against one or two parameters of a sweep
+    * `curve`: a metric against a parameter of a sweep, with intervals
+    * `heat`: a metric over two parameters of a sweep
     * `pareto`: downtime against split brain, with the number of hosts
     * `paired`: one design against another, year by year
     * `convergence`: the running mean as years are added

@@ -163,8 +163,8 @@ def test_the_help_lists_every_kind_and_metric(capsys: pytest.CaptureFixture[str]
     """If this fails, a figure exists but is not documented."""
     assert main(["plot", "--help"]) == 0
     text = " ".join(capsys.readouterr().out.replace("│", " ").split())
-    for name in KINDS:
-        assert f" {name}: " in text or f"• {name}, " in text
+    for name, kind in KINDS.items():
+        assert f"{name}: {kind.line}" in text
     for words in METRICS.values():
         for word in words:
             assert word in text or "-".join(reversed(word.split("-"))) in text
