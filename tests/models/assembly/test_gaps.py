@@ -157,6 +157,13 @@ def test_example_values_are_a_guess(tmp_path: Path) -> None:
     assert (down_ms, "example values" in uncertain) == (7000, True)
 
 
+def test_the_command_for_compose_file_names_no_file(tmp_path: Path) -> None:
+    """``-f`` overrides ``COMPOSE_FILE``, so the command would render another project."""
+    write(tmp_path, {"compose.yaml": compose_file(down="7000"), ".env": "COMPOSE_FILE=other.yaml"})
+    draft = " ".join(sengu.draft(tmp_path).split())
+    assert "&& docker compose config) | sengu check -" in draft
+
+
 def test_a_file_outside_is_named(tmp_path: Path) -> None:
     """The result would depend on a file of this machine that the output never mentions."""
     write(tmp_path, {"local.env": f"{DOWN}=7000"})
