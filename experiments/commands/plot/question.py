@@ -7,6 +7,7 @@ from pathlib import Path
 from typing import TYPE_CHECKING
 
 from sengu.experiments.api.argument_types import Output
+from sengu.experiments.api.arguments import read_integer, read_long_split_brain
 from sengu.experiments.api.question import question
 
 if TYPE_CHECKING:
@@ -56,7 +57,6 @@ def plot(
     """Draw a figure of a study.
 
     KIND is one of:
-
     * `nines`: availability, downtime and harm of each design
     * `ccdf`: the distribution of yearly downtime
     * `waterfall`: downtime by stage or by cause
@@ -87,9 +87,9 @@ def plot(
             detection-time, busiest-share, peak-load, overload, or a JSON number; A,B draws two.
         rows: for timeline, the maximum number of rows. Default: 8.
         title: replace the generated title.
-        xlabel, ylabel: replace the label of the x-axis; that of the y-axis, once for each panel.
+        xlabel: replace the label of the x-axis.
+        ylabel: replace the label of the y-axis, once for each panel.
     """
-    from sengu.experiments.api.arguments import read_integer, read_long_split_brain
     from sengu.experiments.commands.plot.answer import plot_study
     from sengu.experiments.figures.stored_study import Choice
 
