@@ -66,14 +66,18 @@ class SentinelMover(Entity):
         return [sentinel for sentinel in self.group.members if sentinel.process.running]
 
     def _overloaded_host(self) -> str:
-        """Return the master's host if the Sentinels agree on it and most of them run there."""
+        """Return the master's host if the Sentinels agree on it and most of them are placed there.
+
+        A Sentinel that is down still counts, since it returns with its host.
+        """
         running = self._running()
         masters = {sentinel.answer for sentinel in running}
         if len(masters) != 1:
             return ""
         host = masters.pop().partition("@")[2]
-        colocated = sum(sentinel.process.host.name == host for sentinel in running)
-        return host if colocated > len(running) - colocated else ""
+        hosts = [sentinel.process.host.name for sentinel in self.group.members]
+        can_move = any(sentinel.process.host.name == host for sentinel in running)
+        return host if can_move and 2 * hosts.count(host) > len(hosts) else ""
 
     def _schedule_move(self, host: str) -> None:
         if host:

@@ -319,6 +319,17 @@ def test_each_group_has_its_sentinels_moved() -> None:
         }
 
 
+def test_sentinels_that_are_down_count_for_their_host() -> None:
+    """If this fails, the operator moves every Sentinel to a host whose own are restarting."""
+    world = PeopleWorld(
+        "deck-redis",
+        "operator.move-sentinels.after=10min",
+        faults=("down s2@a02 at 100s for 1h", "down s3@a02 at 100s for 1h"),
+    )
+    world.run_until(3 * 3600.0)
+    assert world.log("sentinel-moved") == []
+
+
 # ------------------------------------------------------------------ recovery debt
 
 
