@@ -23,6 +23,8 @@ HERE: Final = Path(__file__).parent
 DESIGNS: Final = {file.stem: str(file) for file in sorted(HERE.glob("designs/*.yaml"))}
 PROFILES: Final = {"two-regions": "two-regions", "frequent": str(HERE / "frequent-faults.yaml")}
 REFERENCE_SEED: Final = 1000
+PILOT_YEARS: Final = 10
+MIN_YEARS: Final = 100
 
 HEAD: Final = (
     "| design | profile | downtime, s a year, by seed | spread | covered | CPU s "
@@ -30,8 +32,8 @@ HEAD: Final = (
 )
 
 
-def compare(design_name: str, profile_name: str, seeds: int, years: int) -> str:
-    """Return the row of one design under one profile."""
+def compare(design_name: str, profile_name: str, seeds: int, reference_s: float) -> str:
+    """Return the row of one design under one profile; ``reference_s`` is a budget of CPU time."""
     design = sengu.design(DESIGNS.get(design_name, design_name))
     profile = sengu.profile(PROFILES.get(profile_name, profile_name))
     started_s = time.process_time()
@@ -43,7 +45,8 @@ def compare(design_name: str, profile_name: str, seeds: int, years: int) -> str:
     fallback = " (whole years)" * any(result.fallback for result in results)
     cells = [design_name, profile_name, ", ".join(f"{mean:.0f}" for mean in means) + fallback]
     cells += [f"{100 * spread:.0f} %", f"{_count_covered(intervals)}/{seeds}", f"{each_s:.1f}"]
-    if years:
+    if reference_s:
+        years = _affordable_years(design, profile, reference_s)
         reference, error_share, study_s = _simulate_years(design, profile, years)
         own_share = fmean(_half_width(interval) / 1.96 for interval in intervals) / fmean(means)
         # Both methods get no credit for an error below 10 %, unless they can do less work.
@@ -51,6 +54,15 @@ def compare(design_name: str, profile_name: str, seeds: int, years: int) -> str:
         cells += [reference.text(lambda value: f"{value:.0f}", brief=True), str(years)]
         cells.append(f"{speed_up:.2g}")
     return f"| {' | '.join(cells)} |"
+
+
+def _affordable_years(design: sengu.Design, profile: sengu.Profile, budget_s: float) -> int:
+    """Return the years, in hundreds, that can be simulated in some CPU time."""
+    sengu.run(design, profile, years=1, workers=1)  # Imports are not part of the pace.
+    started_s = time.process_time()
+    sengu.run(design, profile, years=PILOT_YEARS, workers=1)
+    years = PILOT_YEARS * budget_s / (time.process_time() - started_s)
+    return MIN_YEARS * max(1, round(years / MIN_YEARS))
 
 
 def _simulate_years(
@@ -86,13 +98,13 @@ def main() -> None:
     parser.add_argument("designs", nargs="*", default=[*DESIGNS, *sengu.designs()])
     parser.add_argument("--profile", action="append", help=f"default: {', '.join(PROFILES)}")
     parser.add_argument("--seeds", type=int, default=5)
-    parser.add_argument("--years", type=int, default=1000, help="of the reference; 0: none")
+    parser.add_argument("--reference-s", type=float, default=20, help="its CPU time; 0: none")
     options = parser.parse_args()
     warnings.simplefilter("ignore")
     print(HEAD)
     for design in options.designs:
         for profile in options.profile or PROFILES:
-            print(compare(design, profile, options.seeds, options.years), flush=True)
+            print(compare(design, profile, options.seeds, options.reference_s), flush=True)
 
 
 if __name__ == "__main__":
