@@ -5,13 +5,13 @@ question.py, answer.py  `sengu.explain` and its result; incident_report.py: one 
 Reading
   log_files.py          opening files; line_parser.py, timestamps.py: parsing a line
   log_scanner.py        the events in one file (log_events.py); host_names.py: its host
-  log_merge.py          all files on one clock, by time_zones.py and clock_skew.py
+  log_merge.py          merging all files onto one clock, with time_zones.py and clock_skew.py
   log_activity.py       when each program logged anything
 
 Observed
   client_errors.py      periods of errors in application logs
-  peers.py              who reported whom as unreachable
-  primaries.py          which server was primary when
+  peers.py              reports of unreachable peers
+  primaries.py          the periods in which each server was primary
   interruptions.py      periods in which no write could commit; stages.py: failover steps
 
 Inferred

@@ -13,9 +13,9 @@ from typing import Any, Final, NamedTuple
 
 from sengu.experiments.api.designs import Design
 from sengu.experiments.commands.explain.causes import LIKELY
-from sengu.experiments.commands.explain.hypotheses import BEGINS_S
+from sengu.experiments.commands.explain.hypotheses import FAULT_START_S
 from sengu.experiments.commands.explain.hypothesis_runner import (
-    NOTHING,
+    NO_OUTAGE,
     HypothesisRunner,
     SimulatedOutcome,
 )
@@ -31,23 +31,23 @@ _TRIALS: Final = 2
 
 _MIN_GAIN_SHARE: Final = 0.05
 _MIN_GAIN_S: Final = 1.0
-"""Chosen: the smallest saving, as a share of the outage and in seconds, worth recommending."""
+"""Chosen: the smallest saving worth recommending, as a share of the outage and in seconds."""
 
 _SWITCHOVER_LEAD_S: Final = 30.0
-"""How long before planned work the recommended switchover is simulated."""
+"""The seconds by which the simulated switchover precedes planned work."""
 
 _MIN_WAIT_S: Final = 2.0
-"""Chosen: a line this close to the promotion did not delay it."""
+"""Chosen: a line that is logged less than this before the promotion did not delay it."""
 
 _WITH_SPECIFIC_ADVICE: Final = ("patroni", "sentinel", "haproxy", "keepalived")
-"""Systems with specific advice here; for the others, the timeouts of `tune` are tried."""
+"""Systems that have specific advice here; for the others, the timeouts of `tune` are tried."""
 
 _DURABILITY_SETTINGS: Final = {
     "synchronous_mode": "true",
     "appendonly": "yes",
     "min-replicas-to-write": "1",
 }
-"""Settings that save writes. Any time that they save in a trial is noise."""
+"""Settings that prevent lost writes. Any downtime that they save in a trial is noise."""
 
 _RUNBOOK: Final = "your runbook"
 
@@ -56,11 +56,11 @@ class Advice(NamedTuple):
     """A recommended change: the setting, its file, and its old and new value.
 
     Attributes:
-        changes: the same for a design, as for ``--set``.
-        orders: the fault script with the change, if that differs.
+        changes: the change as ``--set`` arguments.
+        orders: the ``--fault`` arguments to simulate instead, if the change affects them.
         down_s: the simulated outage with the change; None if it was not simulated.
         lost: the writes lost with the change, if it saves writes rather than time.
-        habit: it is a step of a procedure, not a setting.
+        habit: whether the change is a manual step rather than a setting.
         gain_s: the observed outage minus ``down_s``.
     """
 
@@ -83,15 +83,15 @@ class Advice(NamedTuple):
 
 
 def advice_for(incident: Incident, seed: int = 0) -> list[Advice]:
-    """Return the changes that help, the best first. Only a likely cause is simulated."""
-    logged = {advice.setting: advice for advice in _named_in_logs(incident)}
+    """Return the changes that help, best first. They are simulated only for a likely cause."""
+    logged = {advice.setting: advice for advice in _advice_from_logs(incident)}
     if incident.fit is None or incident.stood is None or incident.cause.sure < LIKELY:
         return [*logged.values()]
-    design, played = incident.stood, incident.fit.played
-    before = _simulate(design, played, Advice("", "", "", "", ""), seed)
+    design, outcome = incident.stood, incident.fit.played
+    before = _simulate(design, outcome, Advice("", "", "", "", ""), seed)
     helpful: list[tuple[float, Advice]] = []
-    for advice in (*_general_changes(design.spec), *_changes_for_cause(design.spec, played)):
-        after = _simulate(design, played, advice, seed)
+    for advice in (*_general_changes(design.spec), *_changes_for_cause(design.spec, outcome)):
+        after = _simulate(design, outcome, advice, seed)
         if not before or not after:
             continue
         saved_s = [old.down_s - new.down_s for old, new in zip(before, after, strict=True)]
@@ -114,26 +114,26 @@ def advice_for(incident: Incident, seed: int = 0) -> list[Advice]:
 
 
 def _simulate(
-    design: InferredDesign, played: SimulatedOutcome, advice: Advice, seed: int
+    design: InferredDesign, outcome: SimulatedOutcome, advice: Advice, seed: int
 ) -> list[SimulatedOutcome]:
-    """Replay a fault with a change; return nothing if the programs would refuse the change."""
+    """Replay a fault with a change; return an empty list if the change is invalid."""
     if advice.habit and not advice.orders:
-        return [NOTHING] * _TRIALS
-    hypothesis = played.suspect._replace(orders=advice.orders or played.suspect.orders)
+        return [NO_OUTAGE] * _TRIALS
+    hypothesis = outcome.suspect._replace(orders=advice.orders or outcome.suspect.orders)
     try:
         changed = replace(design, design=Design.of(design.design, advice.changes))
         runners = (HypothesisRunner(changed, seed + trial) for trial in range(_TRIALS))
-        return [runner.run(hypothesis, played.lasts_s) for runner in runners]
+        return [runner.run(hypothesis, outcome.lasts_s) for runner in runners]
     except (SpecError, ValueError):
         return []
 
 
-def _named_in_logs(incident: Incident) -> Iterator[Advice]:
-    """Yield the settings behind lines in which a program reports that it is blocked."""
+def _advice_from_logs(incident: Incident) -> Iterator[Advice]:
+    """Yield the settings that the logs show to have blocked a program."""
     until_s = incident.moments.get("promoted", incident.end_s) - _MIN_WAIT_S
     for event in incident.events:
         if event.line.setting and incident.start_s - 1.0 <= event.at_s <= until_s:
-            reason = f"it governs the line {event.position}"
+            reason = f"it controls the behaviour logged at {event.position}"
             yield Advice(event.line.setting, event.program, "", "", reason)
 
 
@@ -147,7 +147,7 @@ def _general_changes(design: DesignSpec) -> Iterator[Advice]:
         if not redis.appendonly:
             yield Advice(
                 "appendonly", "redis.conf", "no", "yes",
-                "a master that restarts empty is copied by its replicas",
+                "replicas copy the empty data set of a master that restarts without persistence",
                 (f"redis.{name}.appendonly=yes",),
             )  # fmt: skip
         if not redis.min_replicas_to_write and redis.replicas:
@@ -159,13 +159,13 @@ def _general_changes(design: DesignSpec) -> Iterator[Advice]:
         if 0 in (redis.replica_priority, *redis.replica_priorities.values()):
             yield Advice(
                 "replica-priority", "redis.conf", "0", "100",
-                "Sentinel promotes no replica with a priority of 0",
+                "Sentinel never promotes a replica with priority 0",
                 (f"redis.{name}.replica-priority=100", f"redis.{name}.replica-priorities={{}}"),
             )  # fmt: skip
         if redis.min_replicas_to_write:
             yield Advice(
                 "min-replicas-to-write", "redis.conf", str(redis.min_replicas_to_write), "0",
-                "the master accepts writes without a replica, though they can be lost",
+                "the master accepts writes without a replica, but they can be lost",
                 (f"redis.{name}.min-replicas-to-write=0",),
             )  # fmt: skip
     for name, haproxy in design.haproxy.items():
@@ -175,7 +175,7 @@ def _general_changes(design: DesignSpec) -> Iterator[Advice]:
         for proxy in design.haproxy if not address.track_script else ():
             yield Advice(
                 "track_script", "keepalived.conf", "not set", "for HAProxy",
-                "the address leaves a host whose HAProxy is down",
+                "the virtual IP moves away from a host whose HAProxy is down",
                 (f"keepalived.{name}.track-script={{haproxy: {{of: {proxy}}}}}",),
             )  # fmt: skip
     for system in SYSTEMS:
@@ -185,7 +185,7 @@ def _general_changes(design: DesignSpec) -> Iterator[Advice]:
             for name, (minimum, _) in block.tunable.items():
                 yield Advice(
                     name, system.singular, format_duration(getattr(block, name)), minimum,
-                    "a server is considered down only after that time",
+                    "a server is considered down only after this timeout",
                     (f"{path}.{name.replace('_', '-')}={minimum}",),
                 )  # fmt: skip
 
@@ -214,13 +214,13 @@ def _patroni_changes(path: str, patroni: Any) -> Iterator[Advice]:
     if patroni.pause:
         yield Advice(
             "pause", file, "true", "false",
-            "Patroni does not fail over in maintenance mode; patronictl resume ends that",
+            "Patroni does not fail over in maintenance mode; leave it with patronictl resume",
             (f"{path}.pause=no",),
         )  # fmt: skip
     if patroni.synchronous_mode_strict:
         yield Advice(
             "synchronous_mode_strict", file, "true", "false",
-            "commits wait for a replica; with false, a failover can lose them",
+            "commits wait for a replica; without strict mode, a failover can lose them",
             (f"{path}.synchronous-mode-strict=no",),
         )  # fmt: skip
     if not patroni.synchronous_mode:
@@ -266,7 +266,7 @@ def _haproxy_changes(path: str, haproxy: Any) -> Iterator[Advice]:
         if section.rise > 2:
             yield Advice(
                 "rise", "haproxy.cfg", str(section.rise), "2",
-                "HAProxy needs this many good checks of the new primary",
+                "HAProxy needs this many successful health checks of the new primary",
                 (f"{section_path}.rise=2",),
             )  # fmt: skip
 
@@ -275,41 +275,43 @@ def _keepalived_changes(path: str, address: Any) -> Iterator[Advice]:
     if address.nopreempt:
         yield Advice(
             "nopreempt", "keepalived.conf", "set", "not set",
-            "the address leaves a host whose priority has dropped",
+            "the virtual IP moves away from a host whose priority has dropped",
             (f"{path}.nopreempt=no",),
         )  # fmt: skip
     if address.advert_int > NS_PER_S:
         yield Advice(
             "advert_int", "keepalived.conf", format_duration(address.advert_int), "1s",
-            "the second host waits for three advertisements before it takes the address",
+            "the backup takes over the virtual IP after three missed advertisements",
             (f"{path}.advert-int=1s",),
         )  # fmt: skip
 
 
-def _changes_for_cause(design: DesignSpec, played: SimulatedOutcome) -> Iterator[Advice]:
-    """Yield the changes that help against one kind of cause."""
-    hypothesis = played.suspect
+def _changes_for_cause(design: DesignSpec, outcome: SimulatedOutcome) -> Iterator[Advice]:
+    """Yield the changes that are specific to the cause of a simulated outcome."""
+    hypothesis = outcome.suspect
     program = hypothesis.program.replace("_", "-")
     # A container has no systemd unit; the kubelet restarts it.
     is_container = any(design.hosts[host].pod for host in hypothesis.where)
     if hypothesis.kind == "program killed" and hypothesis.lasts and not is_container:
         blocks: Mapping[str, Any] | Any = getattr(design, hypothesis.program, {})
         names = [f".{name}" for name in blocks] if isinstance(blocks, Mapping) else [""]
-        killed = tuple(f"kill {order.split()[1]} at {BEGINS_S:.0f}s" for order in hypothesis.orders)
+        killed = tuple(
+            f"kill {order.split()[1]} at {FAULT_START_S:.0f}s" for order in hypothesis.orders
+        )
         yield Advice(
             "Restart", f"{program}.service", "no", "on-failure",
             "systemd restarts the program",
             tuple(f"{program}{name}.restart=100ms" for name in names), killed,
         )  # fmt: skip
     elif hypothesis.kind == "planned work" and hypothesis.program != "store":
-        copies = {
+        affected_groups = {
             placed_program.group
             for placed_program in design.programs()
             if placed_program.copies in hypothesis.where
         }
         for store in design.stores:
-            if store in copies:
-                switchover = f"switchover {store} at {BEGINS_S - _SWITCHOVER_LEAD_S:.0f}s"
+            if store in affected_groups:
+                switchover = f"switchover {store} at {FAULT_START_S - _SWITCHOVER_LEAD_S:.0f}s"
                 yield Advice(
                     "switchover", _RUNBOOK, "none", "before work on the primary",
                     "a replica takes over before the primary stops",
@@ -317,7 +319,7 @@ def _changes_for_cause(design: DesignSpec, played: SimulatedOutcome) -> Iterator
                 )  # fmt: skip
     elif hypothesis.kind == "bad change":
         check = {"haproxy": "haproxy -c", "keepalived": "keepalived --config-test"}
-        since = " (from keepalived 2.0.4 on)" * (hypothesis.program == "keepalived")
+        since = " (keepalived 2.0.4 or later)" * (hypothesis.program == "keepalived")
         yield Advice(
             check.get(hypothesis.program, "a trial start"), _RUNBOOK, "none", "before each restart",
             f"an invalid file is detected while the old process still runs{since}", habit=True,

@@ -22,10 +22,10 @@ from sengu.experiments.commands.explain.causes import host_name
 from sengu.experiments.commands.explain.incident_report import IncidentReport, format_rows, utc
 from sengu.experiments.commands.explain.incidents import Incident, IncidentFinder
 from sengu.experiments.commands.explain.inferred_design import adapt_design, missing_managers
-from sengu.experiments.commands.explain.local_time import HERE, LocalTime, local_time
+from sengu.experiments.commands.explain.local_time import LOCAL_TIME, LocalTime, local_time
 from sengu.experiments.commands.explain.log_files import is_log
 from sengu.experiments.commands.explain.log_merge import Logs, read_logs
-from sengu.experiments.commands.explain.observed import NOT_EVIDENCE, notable_rows
+from sengu.experiments.commands.explain.observed import NO_ERRORS_CAVEAT, notable_rows
 from sengu.experiments.commands.explain.primaries import primary_at
 from sengu.experiments.commands.explain.simulation_check import check_by_simulation
 from sengu.experiments.commands.learn.outage import Outage
@@ -46,7 +46,7 @@ _MAX_INCIDENTS: Final = 20
 """The number of incidents that are reported, longest first."""
 
 _LARGE_BYTES: Final = 200_000_000
-"""Chosen: reading a larger log takes long enough to announce it."""
+"""Chosen: the size above which a status line is printed while a log is read."""
 
 
 def explain_files(
@@ -61,7 +61,7 @@ def explain_files(
     trials, seed = read_integer("trials", trials, 1, _MAX_TRIALS), read_integer("seed", seed)
     paths, configs = _separate_logs(files)
     if not paths:
-        raise ArgumentError("", "there is no log among these files")
+        raise ArgumentError("", "none of these files is a log")
 
     def announce(path: Path) -> None:
         if path.stat().st_size > _LARGE_BYTES:
@@ -69,13 +69,13 @@ def explain_files(
         reading(path)
 
     logs = read_logs(paths, announce)
-    chosen, why_not = None if design is None else Design.of(design), ""
-    if chosen is None and configs:
-        chosen, why_not = _draft_design(configs)
-        if chosen is not None and (missing := missing_managers(chosen, logs)):
-            chosen, why_not = None, f"those of {join_words(missing)} are missing"
-    why_not = why_not and f"the configuration files were not used: {why_not}"
-    return Explanation(logs, chosen, why_not, trials=trials, seed=seed, clock=local_time(zone))
+    loaded, design_note = None if design is None else Design.of(design), ""
+    if loaded is None and configs:
+        loaded, design_note = _draft_design(configs)
+        if loaded is not None and (missing := missing_managers(loaded, logs)):
+            loaded, design_note = None, f"those of {join_words(missing)} are missing"
+    design_note = design_note and f"the configuration files were not used: {design_note}"
+    return Explanation(logs, loaded, design_note, trials=trials, seed=seed, clock=local_time(zone))
 
 
 def _separate_logs(files: Iterable[str | Path]) -> tuple[list[Path], list[Path]]:
@@ -94,7 +94,7 @@ def _separate_logs(files: Iterable[str | Path]) -> tuple[list[Path], list[Path]]
 
 
 def _draft_design(configs: Sequence[Path]) -> tuple[Design | None, str]:
-    """Return the design that the files describe, or the reason why they describe none."""
+    """Return the design that the files describe, or None and an error message."""
     from sengu.experiments.api.designs import design, parse_design
 
     if len(configs) == 1:
@@ -120,7 +120,7 @@ class Explanation(Rows):
         incidents: the incidents that affected writes or may have, in order.
         other_faults: the incidents that hit only servers that writes do not depend on.
         design: the design that hypotheses were simulated on; None without configuration.
-        notes: remarks on clocks, and on files and lines that were left out.
+        notes: notes on clock skew, and on files and lines that were ignored.
         logs: the merged logs.
     """
 
@@ -132,7 +132,7 @@ class Explanation(Rows):
         *,
         trials: int,
         seed: int,
-        clock: LocalTime = HERE,
+        clock: LocalTime = LOCAL_TIME,
     ) -> None:
         self.logs, self.design = logs, design
         self._clock = clock = LocalTime(UTC, named=False) if logs.zoneless else clock
@@ -162,7 +162,7 @@ class Explanation(Rows):
         finder, clock = self._finder, self._clock
         for periods, reason in (
             (finder.start_up_errors, "the cluster was starting"),
-            (finder.unrelated_errors, "nothing ties them to a data store"),
+            (finder.unrelated_errors, "nothing links them to a data store"),
         ):
             if lasting := [period for period in periods if period.end_s > period.start_s]:
                 start_s, end_s, runs = max(
@@ -187,7 +187,7 @@ class Explanation(Rows):
 
     @property
     def outages(self) -> list[Outage]:
-        """The incidents as `sengu learn` takes them."""
+        """The incidents as input for `sengu learn`."""
         return [report.outage for report in self.incidents]
 
     def csv(self) -> str:
@@ -203,7 +203,7 @@ class Explanation(Rows):
 
     @property
     def has_files(self) -> bool:
-        """Whether there is an incident to write about."""
+        """Whether there is an incident to write to the output files."""
         return bool(self.incidents)
 
     @property
@@ -236,25 +236,25 @@ class Explanation(Rows):
         ax: Axes | None = None,
         size: str | tuple[float, float] = "slide",
     ) -> Picture:
-        """Draw the timeline of an incident, by its number from 0, or of the worst.
+        """Draw the timeline of the incident with this index; by default, of the worst.
 
-        ``ax`` and ``size`` are those of :meth:`sengu.Results.figure`.
+        ``ax`` and ``size`` are as in :meth:`sengu.Results.figure`.
         """
         from sengu.experiments.commands.explain.timeline import draw_incident
 
-        report = self._choose(incident)
+        report = self._select_report(incident)
         return draw_incident(
             report.incident, report.impact().partition(" (")[0], self._clock, ax, size
         )
 
     def post_mortem(self, incident: int | None = None) -> str:
-        """Return the post-mortem of an incident, by its number from 0, or of the worst."""
+        """Return the post-mortem of the incident with this index; by default, of the worst."""
         from sengu.experiments.commands.explain.post_mortem import write_post_mortem
 
-        report = self._choose(incident)
+        report = self._select_report(incident)
         return write_post_mortem(report, self._clock.day(report.incident.start_s), self.notes)
 
-    def _choose(self, incident: int | None) -> IncidentReport:
+    def _select_report(self, incident: int | None) -> IncidentReport:
         if (worst := self.worst) is None:
             raise ArgumentError("", "these logs show no outage")
         if incident is None:
@@ -262,16 +262,16 @@ class Explanation(Rows):
         return self.incidents[read_integer("incident", incident, 0, len(self.incidents) - 1)]
 
     def parts(self) -> Iterable[str]:
-        """Yield each incident, the worst first."""
+        """Yield the paragraphs of the report, with the worst incident first."""
         for report in sorted(self.incidents, key=lambda report: -report.incident.down_s):
             yield from (*report.parts(), "")
         for report in self.other_faults:
             yield from (report.headline(),) if self.incidents else (*report.parts(), "")
         if not self.incidents and not self.other_faults:
-            yield f"These logs show no outage. {NOT_EVIDENCE}"
+            yield f"These logs show no outage. {NO_ERRORS_CAVEAT}"
             yield from format_rows(notable_rows(self.logs.events, self._finder.peers, self._clock))
             if not self.logs.events:
-                yield "No line of a server was recognised. For a list of outages: sengu learn FILE"
+                yield "No server log line was recognised. For a list of outages: sengu learn FILE"
         yield from format_notes(self.notes)
 
     def __repr__(self) -> str:
@@ -297,4 +297,4 @@ def _clock_notes(logs: Logs) -> Iterator[str]:
     )
     if len(hosts) > 1 and unchecked:
         names = join_words(sorted(map(host_name, unchecked)))
-        yield f"no shared event confirms the clock of {names}; times are taken as written"
+        yield f"no shared event confirms the clock of {names}; its timestamps are not corrected"

@@ -25,8 +25,10 @@ LOGGED: Final = 1.0
 LIKELY: Final = 0.75
 POSSIBLE: Final = 0.4
 UNLIKELY: Final = 0.1
-"""The heuristic scores, in order: a line states the fault; the evidence favours it; several causes
-fit equally; another fits better. They rank hypotheses, and are not probabilities.
+"""The heuristic scores of a hypothesis. They rank hypotheses, and are not probabilities.
+
+LOGGED: a log line states the fault. LIKELY: the evidence favours it. POSSIBLE: several causes fit
+equally well. UNLIKELY: another cause fits better.
 """
 
 _WORDING: Final[dict[Kind, str]] = {
@@ -36,9 +38,9 @@ _WORDING: Final[dict[Kind, str]] = {
     "program hung": "{program} hung",
     "slow storage": "disk writes took seconds on {where}",
     "disk full": "a disk was full on {where}",
-    "no connections": "{program} had no free connection",
+    "no connections": "{program} ran out of connections",
     "memory full": "{program} reached its maxmemory",
-    "bad change": "{program} did not work with its configuration",
+    "bad change": "{program} failed because of its configuration",
     "planned work": "{program} was stopped on purpose",
     "unknown": "unknown",
 }
@@ -52,11 +54,11 @@ class Cause(NamedTuple):
     """A fault that may have caused an outage.
 
     Attributes:
-        kind: what happened.
+        kind: the kind of fault.
         where: the hosts that it affected.
-        at_s: its first sign, in seconds since 1970; None if unknown.
+        at_s: the time of its first symptom, in seconds since 1970; None if unknown.
         program: the affected program, ``host`` for all of them, ``store`` for a switchover.
-        lasted_s: the time until the last sign of it; None if the logs do not show its end.
+        lasted_s: the time until its last symptom; None if the logs do not show its end.
         sure: a heuristic score from 0 to 1, not a probability.
     """
 

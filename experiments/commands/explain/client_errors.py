@@ -18,16 +18,16 @@ CONTINUOUS_S: Final = 1.0
 
 _MAX_RETRY_S: Final = 10.0
 _MAX_TIMEOUT_S: Final = 45.0
-"""Chosen: the longest pause between retries, and the same for clients that time out."""
+"""Chosen: the longest pause between retries, without and with client timeouts."""
 
 _JITTER: Final = 1.25
 """Chosen: the factor by which the pauses of one retry loop may differ."""
 
 _NEAR_S: Final = 65.0
-"""Chosen: clients and servers notice a fault at most this far apart."""
+"""Chosen: the longest time between a client's and a server's report of the same fault."""
 
-_ROUTINE: Final = 3
-"""Chosen: an error that occurs this often in bursts of fewer lines is background noise."""
+_NOISE_THRESHOLD: Final = 3
+"""Chosen: an error is background noise if it has this many bursts of fewer than this many lines."""
 
 _VALUES: Final = re.compile(r"0x[0-9a-f]+|\d+|'[^']*'|\"[^\"]*\"")
 _TIMEOUT: Final = re.compile(r"(?i)time.?out|timed out|lost connection|link failure")
@@ -45,10 +45,12 @@ _SENTINEL_PORT: Final = ":26379"
 
 
 class ErrorKind(NamedTuple):
-    """A kind of error of one application.
+    """A kind of error that one application logs.
 
-    ``template``: the message without its values. ``words``: the part that the driver table has.
-    ``generic``: any broken connection causes it, and the line names no data store.
+    Attributes:
+        template: the message without its variable parts.
+        words: the part of the message that matches the table of driver errors.
+        generic: whether any broken connection could cause it, and the line names no data store.
     """
 
     host: str
@@ -60,7 +62,7 @@ class ErrorKind(NamedTuple):
 
 
 class ErrorRun(NamedTuple):
-    """Errors of one kind without a break; ``waited_s``: how long the first says it had waited."""
+    """Consecutive errors of one kind; ``waited_s`` is the wait that the first one reports."""
 
     start_s: float
     end_s: float
@@ -80,7 +82,7 @@ class ErrorPeriod(NamedTuple):
 
 
 def classify_error(host: str, tag: str, text: str, words: str) -> ErrorKind | None:
-    """Classify a line that contains a driver's ``words``; None if no request has failed."""
+    """Classify a line that contains the driver error ``words``; None if no request failed."""
     if words in ANY_PROGRAM and _SENTINEL_PORT in text:
         return None
     if words in ANY_DRIVER and _HARMLESS.search(text, 0, 100):
@@ -99,10 +101,10 @@ def stated_wait_s(text: str) -> float:
 def find_error_periods(
     runs: Sequence[ErrorRun], fault_times: Sequence[float] | None
 ) -> tuple[list[ErrorPeriod], list[ErrorPeriod]]:
-    """Return the periods that concern a data store, and those that nothing ties to one.
+    """Return the error periods that are related to a data store, and the unrelated ones.
 
-    Generic errors count only near specific ones, or near ``fault_times``: the faults in
-    server logs, None without such logs.
+    Generic errors count only if they occur near specific errors or near ``fault_times``, the times
+    of the faults in server logs. ``fault_times`` is None if there are no server logs.
     """
     bursts = [*_unusual_bursts(runs)]
     specific = [
@@ -115,11 +117,11 @@ def find_error_periods(
         is_own_log = fault_times is None and not burst[0].kind.tag
         is_near = any(start - _NEAR_S <= burst[0].start_s <= end + _NEAR_S for start, end in near)
         (related if is_own_log or is_near else unrelated).extend(burst)
-    return sorted(_join(related)), sorted(_join(unrelated))
+    return sorted(_group_into_periods(related)), sorted(_group_into_periods(unrelated))
 
 
-def _split(runs: Sequence[ErrorRun], gap_s: float) -> Iterator[list[ErrorRun]]:
-    """Split runs, in order of time, wherever more than ``gap_s`` passes without an error."""
+def _split_at_gaps(runs: Sequence[ErrorRun], gap_s: float) -> Iterator[list[ErrorRun]]:
+    """Split sorted runs into bursts wherever more than ``gap_s`` passes without an error."""
     burst, end_s = list[ErrorRun](), float("-inf")
     for run in runs:
         if burst and run.start_s - end_s > gap_s:
@@ -137,25 +139,26 @@ def _unusual_bursts(runs: Sequence[ErrorRun]) -> Iterator[list[ErrorRun]]:
     for run in sorted(runs):
         by_kind[run.kind].append(run)
     for kind, kind_runs in by_kind.items():
-        bursts = [*_split(kind_runs, _MAX_TIMEOUT_S if kind.timeout else _MAX_RETRY_S)]
-        large = [burst for burst in bursts if sum(run.errors for run in burst) >= _ROUTINE]
-        yield from large if len(bursts) - len(large) >= _ROUTINE else bursts
+        bursts = [*_split_at_gaps(kind_runs, _MAX_TIMEOUT_S if kind.timeout else _MAX_RETRY_S)]
+        large = [burst for burst in bursts if sum(run.errors for run in burst) >= _NOISE_THRESHOLD]
+        yield from large if len(bursts) - len(large) >= _NOISE_THRESHOLD else bursts
 
 
-def _join(runs: Sequence[ErrorRun]) -> Iterator[ErrorPeriod]:
+def _group_into_periods(runs: Sequence[ErrorRun]) -> Iterator[ErrorPeriod]:
     by_application: dict[tuple[str, str], list[ErrorRun]] = defaultdict(list)
     for run in sorted(runs):
         by_application[run.kind.host, run.kind.tag].append(run)
     for application_runs in by_application.values():
-        for burst in _split(application_runs, _MAX_TIMEOUT_S):
-            for period in _split(burst, _retry_pause_s(burst)):
+        for burst in _split_at_gaps(application_runs, _MAX_TIMEOUT_S):
+            for period in _split_at_gaps(burst, _retry_pause_s(burst)):
                 yield ErrorPeriod(period[0].start_s, max(run.end_s for run in period), period)
 
 
 def _retry_pause_s(burst: Sequence[ErrorRun]) -> float:
-    """Return the longest pause that is a retry loop: it precedes and follows one attempt.
+    """Return the longest pause between errors that a retry loop explains.
 
-    In any other pause, requests may have succeeded.
+    A retry loop has similar pauses before and after an attempt. In any other pause, requests may
+    have succeeded.
     """
     spans = merge_spans(((run.start_s, run.end_s) for run in burst), CONTINUOUS_S / 2)
     pauses = [

@@ -15,40 +15,43 @@ from typing import Final, NamedTuple
 from zlib import crc32
 
 TOLERANCE_S: Final = 2.0
-"""Chosen: two hosts may log one event this far apart, so smaller skew goes unnoticed."""
+"""Chosen: the largest delay between two hosts' lines for one event; less skew is undetectable."""
 
 _MAX_NAMES: Final = 2_000
 _MAX_PAIRS: Final = 20
-"""An event that recurs more often matches at too many offsets."""
+"""The most pairs of occurrences per event name; more would match at too many offsets."""
 
 
 class SharedEvents:
-    """Event times by name. Beyond a limit, all hosts keep the same sample of names."""
+    """Timestamps of the events that several hosts log, by event name.
+
+    Above `_MAX_NAMES`, names are sampled by their hash, so that all hosts retain the same ones.
+    """
 
     def __init__(self) -> None:
         self.times: dict[str, list[float]] = defaultdict(list)
-        self._one_in = 1
+        self._sampling_modulus = 1
 
     def add(self, name: str, at_s: float) -> None:
         """Record one event."""
         if self._is_sampled(name):
             self.times[name].append(at_s)
         while len(self.times) > _MAX_NAMES:
-            self._one_in *= 2
+            self._sampling_modulus *= 2
             for dropped in [key for key in self.times if not self._is_sampled(key)]:
                 del self.times[dropped]
 
     def _is_sampled(self, name: str) -> bool:
-        return not crc32(name.encode()) % self._one_in
+        return not crc32(name.encode()) % self._sampling_modulus
 
 
 class Clocks(NamedTuple):
     """The result of comparing clocks.
 
     Attributes:
-        ahead_s: the corrected hosts, and how far each was ahead.
+        ahead_s: the seconds by which the clock of each corrected host was ahead.
         verified: groups of hosts whose clocks agree, after correction.
-        uncertain: hosts that log a shared event at different times, on too little evidence.
+        uncertain: hosts that appear to be skewed, with too little evidence to correct them.
     """
 
     ahead_s: Mapping[str, float] = {}
@@ -60,8 +63,8 @@ class Clocks(NamedTuple):
         return host == other or any({host, other} <= group for group in self.verified)
 
 
-class _Pair(NamedTuple):
-    """An event on two hosts: its time on the first, and its offset from the second."""
+class _EventPair(NamedTuple):
+    """An event that two hosts log: its time on the first, and how far that is ahead."""
 
     name: str
     at_s: float
@@ -71,12 +74,12 @@ class _Pair(NamedTuple):
 def compare_clocks(events: Mapping[str, SharedEvents]) -> Clocks:
     """Compare the clocks of hosts, given the shared events of each."""
     pairs = {
-        (host, other): _match(events[host], events[other])
+        (host, other): _match_events(events[host], events[other])
         for host, other in permutations(events, 2)
     }
     groups = {host: frozenset({host}) for host in events}
     for (host, other), matches in pairs.items():
-        if _near(matches, 0.0) and _confirmed_offset(matches) is None:
+        if _pairs_near_offset(matches, 0.0) and _confirmed_offset(matches) is None:
             groups |= dict.fromkeys(joined := groups[host] | groups[other], joined)
     majority = max(groups.values(), key=len, default=frozenset())
     ahead_s, uncertain = dict[str, float](), set[str]()
@@ -93,21 +96,21 @@ def compare_clocks(events: Mapping[str, SharedEvents]) -> Clocks:
     return Clocks(ahead_s, [frozenset(verified), *others], frozenset(uncertain))
 
 
-def _match(events: SharedEvents, other: SharedEvents) -> list[_Pair]:
+def _match_events(events: SharedEvents, other: SharedEvents) -> list[_EventPair]:
     pairs = []
     for name in sorted(events.times.keys() & other.times.keys()):
         times, other_times = events.times[name], other.times[name]
         if len(times) * len(other_times) <= _MAX_PAIRS:
-            pairs += [_Pair(name, a_s, a_s - b_s) for a_s in times for b_s in other_times]
+            pairs += [_EventPair(name, a_s, a_s - b_s) for a_s in times for b_s in other_times]
     return pairs
 
 
-def _near(pairs: Iterable[_Pair], ahead_s: float) -> list[_Pair]:
+def _pairs_near_offset(pairs: Iterable[_EventPair], ahead_s: float) -> list[_EventPair]:
     return [pair for pair in pairs if abs(pair.ahead_s - ahead_s) < TOLERANCE_S]
 
 
-def _independent(pairs: Sequence[_Pair]) -> int:
-    """Count pairs of different names and moments.
+def _count_independent(pairs: Sequence[_EventPair]) -> int:
+    """Count the independent event pairs: those with distinct names and timestamps.
 
     A host that was partitioned learns of many events at once, and all of them equally late.
     """
@@ -119,10 +122,17 @@ def _independent(pairs: Sequence[_Pair]) -> int:
     return len(names)
 
 
-def _confirmed_offset(pairs: Sequence[_Pair]) -> float | None:
-    """Return the offset that two independent pairs confirm, if more support it than zero."""
+def _confirmed_offset(pairs: Sequence[_EventPair]) -> float | None:
+    """Return the clock offset that most independent pairs support, or None.
+
+    It needs at least two pairs, and more than support an offset of zero.
+    """
     offsets = {round(pair.ahead_s) for pair in pairs if abs(pair.ahead_s) >= TOLERANCE_S}
-    best = max((_near(pairs, offset) for offset in sorted(offsets)), key=_independent, default=[])
-    if _independent(best) <= max(1, _independent(_near(pairs, 0.0))):
+    best = max(
+        (_pairs_near_offset(pairs, offset) for offset in sorted(offsets)),
+        key=_count_independent,
+        default=[],
+    )
+    if _count_independent(best) <= max(1, _count_independent(_pairs_near_offset(pairs, 0.0))):
         return None
     return median(pair.ahead_s for pair in best)

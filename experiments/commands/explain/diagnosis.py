@@ -27,25 +27,25 @@ from sengu.experiments.commands.explain.faults import (
     LAG_S,
     PAUSE,
     SAME_FAULT_S,
-    TOGETHER_S,
+    SIMULTANEOUS_S,
+    CandidateCause,
     Clue,
     Fault,
-    Option,
+    clues_from_reports,
     find_refusal,
     make_fault,
     merge_hosts,
-    reported,
 )
 from sengu.experiments.commands.explain.log_events import Event, LogSource, program_of
 from sengu.experiments.commands.explain.log_merge import Logs
 from sengu.experiments.commands.explain.peers import Report
 from sengu.experiments.commands.explain.primaries import is_crash_recovery
-from sengu.experiments.commands.explain.restarts import is_start, judge_restart, unclean_restarts
+from sengu.experiments.commands.explain.restarts import diagnose_restart, is_start, unclean_restarts
 from sengu.experiments.commands.explain.stated_faults import stated_faults
 from sengu.experiments.spec.phrases import join_words
 
 _MISSED_LOOPS: Final = 3
-"""Chosen: Patroni logs in every loop, so a pause of this many loops is a fault."""
+"""Chosen: Patroni logs in every loop, so a silence of this many loops indicates a fault."""
 
 
 def diagnose(logs: Logs, reports: Sequence[Report]) -> list[Fault]:
@@ -54,12 +54,14 @@ def diagnose(logs: Logs, reports: Sequence[Report]) -> list[Fault]:
     reports = [
         report
         for report in reports
-        if not _is_joining(logs, report) and not _is_waking(logs, report)
+        if not _is_joining(logs, report) and not _is_reporter_resuming(logs, report)
     ]
-    faults += _partitions(logs, [report for report in reports if _shows_link(report, faults)])
+    faults += _find_partitions(
+        logs, [report for report in reports if _indicates_link_failure(report, faults)]
+    )
     reports = sorted([*reports, *_patroni_pauses(logs)], key=lambda report: report.at_s)
-    cuts = [fault for fault in faults if fault.cause.kind == "network cut"]
-    reports = [report for report in reports if not any(cut.explains(report) for cut in cuts)]
+    partitions = [fault for fault in faults if fault.cause.kind == "network cut"]
+    reports = [report for report in reports if not any(cut.explains(report) for cut in partitions)]
     faults += merge_hosts(unclean_restarts(logs, reports, faults))
     for report in reports:
         # With an uncertain clock, a known fault of that host may be the same one at another time.
@@ -67,28 +69,28 @@ def diagnose(logs: Logs, reports: Sequence[Report]) -> list[Fault]:
         is_known = is_skewed and any(report.subject in fault.cause.where for fault in faults)
         is_new = not is_known and not any(fault.explains(report) for fault in faults)
         if is_new and report.subject in logs.by_host:
-            faults.append(_judge_report(logs, report, reports))
+            faults.append(_diagnose_report(logs, report, reports))
     for report in reports:  # last, as a name without a log may be another name of a known host
         ongoing = any(fault.at_s - LAG_S < report.at_s < fault.until_s + LAG_S for fault in faults)
         if report.subject not in logs.by_host and not ongoing:
-            faults.append(_judge_without_log(report))
-    faults += _dcs_outages(logs, faults[:])
+            faults.append(_diagnose_without_log(report))
+    faults += _find_dcs_outages(logs, faults[:])
     return sorted((_allow_for_skew(logs, fault) for fault in faults), key=lambda fault: fault.at_s)
 
 
 def _allow_for_skew(logs: Logs, fault: Fault) -> Fault:
-    """Lower the score of a fault that rests on a host with an uncertain clock."""
+    """Lower the score of a fault whose evidence involves a host with an uncertain clock."""
     witnesses = {clue.event.host for clue in fault.hypotheses[0].support if clue.event}
     hosts = logs.clocks.uncertain & {*fault.cause.where, *witnesses}
     if not hosts or fault.cause.sure == LOGGED:
         return fault
-    return fault.with_doubt(f"the clock of {join_words(sorted(hosts))} is uncertain")
+    return fault.with_counterevidence(f"the clock of {join_words(sorted(hosts))} is uncertain")
 
 
 def _is_joining(logs: Logs, report: Report) -> bool:
-    """Return whether a report is from before its subject first started and joined the cluster.
+    """Return whether a host was reported as unreachable before it had joined the cluster.
 
-    A Galera node that restarts quickly is also rejected again and again, until it is synced.
+    A Galera node that restarts quickly is also rejected repeatedly, until it is synced.
     """
     for host in (report.event.host, report.subject) if report.program == "galera" else ():
         earlier = (
@@ -102,17 +104,17 @@ def _is_joining(logs: Logs, report: Report) -> bool:
         event.line.means == "boots" or (event.program != "postgresql" and is_crash_recovery(event))
         for event in early
     )
-    return is_first_start and report.at_s < first_s + TOGETHER_S
+    return is_first_start and report.at_s < first_s + SIMULTANEOUS_S
 
 
-def _shows_link(report: Report, stated: Sequence[Fault]) -> bool:
+def _indicates_link_failure(report: Report, stated: Sequence[Fault]) -> bool:
     """Return whether a report is evidence of a broken link.
 
     A stopping program reports the peers that it leaves, and Patroni polls them only rarely.
     """
     stops = (fault for fault in stated if fault.cause.kind == "planned work")
     reporter_stops = (stop for stop in stops if report.event.host in stop.cause.where)
-    is_stopping = any(0 <= report.at_s - stop.at_s < TOGETHER_S for stop in reporter_stops)
+    is_stopping = any(0 <= report.at_s - stop.at_s < SIMULTANEOUS_S for stop in reporter_stops)
     return not is_stopping and report.event.program != "patroni"
 
 
@@ -122,16 +124,21 @@ def _find_pause(logs: Logs, host: str, from_s: float, until_s: float) -> Event |
     return next((event for event in lines if from_s <= event.at_s <= until_s), None)
 
 
-def _is_waking(logs: Logs, report: Report) -> bool:
+def _is_reporter_resuming(logs: Logs, report: Report) -> bool:
     """Return whether the reporter has just resumed after a hang, with all its timeouts expired."""
-    return bool(_find_pause(logs, report.event.host, report.at_s - TOGETHER_S, report.at_s + 1.0))
+    return bool(
+        _find_pause(logs, report.event.host, report.at_s - SIMULTANEOUS_S, report.at_s + 1.0)
+    )
 
 
-def _partitions(logs: Logs, reports: Sequence[Report]) -> Iterator[Fault]:
+def _find_partitions(logs: Logs, reports: Sequence[Report]) -> Iterator[Fault]:
     """Yield partitions: two hosts report each other as unreachable at the same time."""
     groups: list[list[tuple[Report, Report]]] = []
     for report in reports:
-        reporter, window = report.event.host, (report.at_s - TOGETHER_S, report.at_s + TOGETHER_S)
+        reporter, window = (
+            report.event.host,
+            (report.at_s - SIMULTANEOUS_S, report.at_s + SIMULTANEOUS_S),
+        )
         mutual_reports = (
             other
             for other in reports
@@ -141,7 +148,7 @@ def _partitions(logs: Logs, reports: Sequence[Report]) -> Iterator[Fault]:
         )
         if (mutual := next(mutual_reports, None)) is None:
             continue
-        if not groups or report.at_s - groups[-1][0][0].at_s > 2 * TOGETHER_S:
+        if not groups or report.at_s - groups[-1][0][0].at_s > 2 * SIMULTANEOUS_S:
             groups.append([])
         groups[-1].append((report, mutual))
     for group in groups:
@@ -151,16 +158,19 @@ def _partitions(logs: Logs, reports: Sequence[Report]) -> Iterator[Fault]:
         until_s = max((line.until_s for line in lines if line.until_s < inf), default=inf)
         first, mutual = group[0]
         clues = [
-            *reported([first]),
-            Clue(f"{first.subject} was running, and lost a peer at the same time", mutual.event),
+            *clues_from_reports([first]),
+            Clue(
+                f"{first.subject} was running, and reported an unreachable peer at the same time",
+                mutual.event,
+            ),
         ]
         yield make_fault(
-            hosts, first.at_s, until_s, clues, Option("network cut", "network", LIKELY)
+            hosts, first.at_s, until_s, clues, CandidateCause("network cut", "network", LIKELY)
         )
 
 
 def _patroni_pauses(logs: Logs) -> Iterator[Report]:
-    """Yield the gaps in Patroni's regular lines, as reports about itself."""
+    """Yield each gap in Patroni's periodic log lines as a report that it was unreachable."""
     for host in logs.hosts_with("patroni"):
         times = logs.activity.times(LogSource(host, "patroni"))
         loops = [later - earlier for earlier, later in pairwise(times) if later - earlier > 1.0]
@@ -174,85 +184,98 @@ def _patroni_pauses(logs: Logs) -> Iterator[Report]:
                 yield Report(event, host, "patroni", next_s)
 
 
-def _judge_report(logs: Logs, report: Report, reports: Sequence[Report]) -> Fault:
-    """Diagnose a host that was reported unreachable, did not restart, and missed no peer."""
+def _diagnose_report(logs: Logs, report: Report, reports: Sequence[Report]) -> Fault:
+    """Diagnose a host that its peers reported as unreachable, and that no known fault explains."""
     host, at_s = report.subject, report.at_s
     last_s = min(report.until_s, at_s + 2 * LAG_S)
     related = [other for other in reports if other.subject == host and at_s <= other.at_s < last_s]
-    clues = reported(related)
+    clues = clues_from_reports(related)
     if all(other.event.fields.get("layer") == "Layer4" for other in related):
-        option = Option("network cut", "network", POSSIBLE)
+        option = CandidateCause("network cut", "network", POSSIBLE)
         return make_fault({host, report.event.host}, at_s, report.until_s, clues, option)
     resumed_s = logs.activity.around(LogSource(host), at_s + 1.0)[1]
     next_events = (event for event in logs.by_host[host] if 0 <= event.at_s - resumed_s < LAG_S)
     steps = [event for event in next_events if is_start(event) or event.line.event == "stops"]
     if steps and is_start(steps[0]):  # its earlier lines were rotated away
-        return judge_restart(logs, [*filter(is_start, steps)], related)
+        return diagnose_restart(logs, [*filter(is_start, steps)], related)
     until_s = max([resumed_s, *(other.until_s for other in related if other.until_s < inf)])
     clue, options = (
-        _judge_permanent_loss(logs, related)
+        _diagnose_permanent_loss(logs, related)
         if resumed_s == inf
-        else _judge_temporary_loss(logs, related, until_s)
+        else _diagnose_temporary_loss(logs, related, until_s)
     )
     return make_fault([host], at_s, until_s, [*clues, clue], *options)
 
 
-def _judge_permanent_loss(logs: Logs, reports: Sequence[Report]) -> tuple[Clue, list[Option]]:
+def _diagnose_permanent_loss(
+    logs: Logs, reports: Sequence[Report]
+) -> tuple[Clue, list[CandidateCause]]:
     host, programs = reports[0].subject, {report.program for report in reports} - {""}
-    killed = Option("program killed", min(programs, default=""), POSSIBLE)
-    lost, hung = Option("host lost", "host", POSSIBLE), Option("program hung", "", POSSIBLE)
+    killed = CandidateCause("program killed", min(programs, default=""), POSSIBLE)
+    lost, hung = (
+        CandidateCause("host lost", "host", POSSIBLE),
+        CandidateCause("program hung", "", POSSIBLE),
+    )
     if refusal := find_refusal(logs, host, reports[0].at_s):
         return refusal, [killed._replace(score=LIKELY)]
-    clue = Clue("no program on it logged again")
+    clue = Clue("no program on that host logged anything afterwards")
     if len(programs) > 1 or host in logs.hosts_with("patroni"):
         hung = hung._replace(score=UNLIKELY, against="it never resumed")
         return clue, [lost._replace(score=LIKELY), hung]
     return clue, [lost, killed, hung]
 
 
-def _judge_temporary_loss(
+def _diagnose_temporary_loss(
     logs: Logs, reports: Sequence[Report], until_s: float
-) -> tuple[Clue, list[Option]]:
+) -> tuple[Clue, list[CandidateCause]]:
     host, at_s = reports[0].subject, reports[0].at_s
     reporters = {report.event.host for report in reports}
     programs = {report.program for report in reports} - {""}
     # Patroni also stalls while its PostgreSQL does.
     program = "host" if len(programs) > 1 else min(programs - {"patroni"}, default="")
-    hung = Option("program hung", program, LIKELY)
-    if pause := _find_pause(logs, host, at_s - TOGETHER_S, until_s + TOGETHER_S):
-        return Clue("it then logged that it had not run for a while", pause), [hung]
+    hung = CandidateCause("program hung", program, LIKELY)
+    if pause := _find_pause(logs, host, at_s - SIMULTANEOUS_S, until_s + SIMULTANEOUS_S):
+        return Clue("it later logged that it had been paused", pause), [hung]
     nearby_events = (event for event in logs.by_host[host] if abs(event.at_s - until_s) < LAG_S)
     if start := next((event for event in nearby_events if event.line.means == "starts"), None):
-        killed = Option("program killed", program_of(start), POSSIBLE)
-        return Clue("a program on it then started", start), [killed, hung._replace(score=POSSIBLE)]
+        killed = CandidateCause("program killed", program_of(start), POSSIBLE)
+        return Clue("a program on that host started afterwards", start), [
+            killed,
+            hung._replace(score=POSSIBLE),
+        ]
     resumed = all(logs.activity.around(LogSource(host, name), at_s)[1] < inf for name in programs)
     if not resumed and all(report.until_s == inf for report in reports):
-        options = [hung._replace(score=POSSIBLE), Option("program killed", program, POSSIBLE)]
-        return Clue("other programs on it continued to log"), options
+        options = [
+            hung._replace(score=POSSIBLE),
+            CandidateCause("program killed", program, POSSIBLE),
+        ]
+        return Clue("other programs on that host continued to log"), options
     clue = Clue("it resumed later without a restart")
     if host in reporters:
         return clue, [hung]
-    cut = Option("network cut", "network", UNLIKELY, "it reported no unreachable peer itself")
+    cut = CandidateCause(
+        "network cut", "network", UNLIKELY, "it reported no unreachable peer itself"
+    )
     if len(reporters) > 1 and all(logs.clocks.agree(host, other) for other in reporters):
         return clue, [hung, cut]
     return clue, [hung._replace(score=POSSIBLE), cut._replace(score=POSSIBLE)]
 
 
-def _judge_without_log(report: Report) -> Fault:
-    """Diagnose a host without a log; to its peers, down, hung and partitioned look alike."""
-    clues = [*reported([report]), Clue(f"no log could be matched to {report.subject}")]
+def _diagnose_without_log(report: Report) -> Fault:
+    """Diagnose a host that has no log; its peers cannot distinguish crash, hang and partition."""
+    clues = [*clues_from_reports([report]), Clue(f"no log could be matched to {report.subject}")]
     options = [
-        Option("host lost", "host", POSSIBLE),
-        Option("program killed", report.program, POSSIBLE),
-        Option("program hung", "", POSSIBLE),
-        Option("network cut", "network", POSSIBLE),
+        CandidateCause("host lost", "host", POSSIBLE),
+        CandidateCause("program killed", report.program, POSSIBLE),
+        CandidateCause("program hung", "", POSSIBLE),
+        CandidateCause("network cut", "network", POSSIBLE),
     ]
     until_s = min(report.until_s, report.at_s + 10 * SAME_FAULT_S)
     return make_fault([report.subject], report.at_s, until_s, clues, *options)
 
 
-def _dcs_outages(logs: Logs, known_faults: Sequence[Fault]) -> Iterator[Fault]:
-    """Yield the times when Patroni could not reach its DCS, and no other fault explains it."""
+def _find_dcs_outages(logs: Logs, known_faults: Sequence[Fault]) -> Iterator[Fault]:
+    """Yield the otherwise unexplained periods in which Patroni could not reach its DCS."""
     series: list[list[Event]] = []
     for event in logs.events:
         if event.line.event in ("no-DCS", "no-API") and not any(
@@ -265,12 +288,20 @@ def _dcs_outages(logs: Logs, known_faults: Sequence[Fault]) -> Iterator[Fault]:
     for lines in series:
         hosts = sorted({host_name(event.host) for event in lines})
         clues = [Clue(f"Patroni on {join_words(hosts)} could not reach the DCS", lines[0])]
-        at_s, until_s, option = lines[0].at_s, lines[-1].at_s, Option("unknown", "dcs", LIKELY)
+        at_s, until_s, option = (
+            lines[0].at_s,
+            lines[-1].at_s,
+            CandidateCause("unknown", "dcs", LIKELY),
+        )
         late = (
             _find_pause(logs, host, at_s, until_s + LAG_S)
             for host in sorted(logs.hosts_with("etcd"))
         )
         if heartbeat := next(filter(None, late), None):
-            clues.append(Clue("etcd sent heartbeats late, which it blames on its disk", heartbeat))
-            option = Option("slow storage", "etcd", LIKELY, "an overloaded CPU has the same effect")
+            clues.append(
+                Clue("etcd reported late heartbeats, probably due to a slow disk", heartbeat)
+            )
+            option = CandidateCause(
+                "slow storage", "etcd", LIKELY, "an overloaded CPU has the same effect"
+            )
         yield make_fault((), at_s, until_s, clues, option)

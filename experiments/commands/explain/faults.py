@@ -18,19 +18,19 @@ from sengu.experiments.commands.explain.peers import Report
 from sengu.experiments.spec.phrases import join_words
 from sengu.models.base.log_lines import LogLine
 
-TOGETHER_S: Final = 3.0
+SIMULTANEOUS_S: Final = 3.0
 """Chosen: hosts with the same timeout notice one fault within this time of each other."""
 
 LAG_S: Final = 10.0
 """Chosen: peers may report a fault this long after its end."""
 
 SAME_FAULT_S: Final = 30.0
-"""Chosen: signs of one kind on one host within this time are one fault."""
+"""Chosen: symptoms of the same kind on one host within this time count as one fault."""
 
 _REFUSALS: Final = ("closed", "peer-refuses", "master-refuses", "refused")
 
 PAUSE: Final = LogLine("pause", "")
-"""A synthetic event for a gap in Patroni's regular lines."""
+"""A synthetic event for a gap in Patroni's periodic log lines."""
 
 
 class Clue(NamedTuple):
@@ -49,7 +49,7 @@ class Hypothesis(NamedTuple):
 
 
 class Fault(NamedTuple):
-    """A fault from its first sign to its last, or to infinity; the best hypothesis is first."""
+    """A fault with its hypotheses, best first; ``until_s`` is infinite if its end is not logged."""
 
     at_s: float
     until_s: float
@@ -69,7 +69,7 @@ class Fault(NamedTuple):
         ]
         return self._replace(hypotheses=moved)
 
-    def with_doubt(self, reason: str) -> Fault:
+    def with_counterevidence(self, reason: str) -> Fault:
         """Return the fault with evidence against all its hypotheses, so that none is likely."""
         hypotheses = [
             Hypothesis(
@@ -84,11 +84,11 @@ class Fault(NamedTuple):
         involved = not {report.subject, report.event.host}.isdisjoint(self.cause.where)
         if self.cause.kind == "network cut" and report.subject == report.event.host:
             return False
-        return involved and self.at_s - TOGETHER_S <= report.at_s <= self.until_s + LAG_S
+        return involved and self.at_s - SIMULTANEOUS_S <= report.at_s <= self.until_s + LAG_S
 
 
-class Option(NamedTuple):
-    """A hypothesis without hosts and time; ``against`` is the evidence against it."""
+class CandidateCause(NamedTuple):
+    """A candidate cause without hosts or time; ``against`` is the evidence against it."""
 
     kind: Kind
     program: str
@@ -97,9 +97,13 @@ class Option(NamedTuple):
 
 
 def make_fault(
-    where: Iterable[str], at_s: float, until_s: float, clues: Sequence[Clue], *options: Option
+    where: Iterable[str],
+    at_s: float,
+    until_s: float,
+    clues: Sequence[Clue],
+    *options: CandidateCause,
 ) -> Fault:
-    """Build a fault whose hypotheses, the best first, all have the same supporting clues."""
+    """Build a fault from candidate causes, best first, that share the same supporting evidence."""
     hosts, lasted_s = tuple(sorted(where)), until_s - at_s if until_s < inf else None
     hypotheses = [
         Hypothesis(
@@ -117,7 +121,7 @@ def merge_hosts(faults: Iterable[Fault]) -> list[Fault]:
     merged: list[Fault] = []
     for fault in sorted(faults, key=lambda fault: fault.at_s):
         last, cause = merged[-1] if merged else None, fault.cause
-        within_s = SAME_FAULT_S if cause.kind == "slow storage" else TOGETHER_S
+        within_s = SAME_FAULT_S if cause.kind == "slow storage" else SIMULTANEOUS_S
         is_alike = last and (last.cause.kind, last.cause.program) == (cause.kind, cause.program)
         if last is None or not is_alike or fault.at_s - last.at_s > within_s:
             merged.append(fault)
@@ -127,10 +131,10 @@ def merge_hosts(faults: Iterable[Fault]) -> list[Fault]:
     return merged
 
 
-def reported(reports: Sequence[Report]) -> list[Clue]:
+def clues_from_reports(reports: Sequence[Report]) -> list[Clue]:
     """Return the evidence that peers reported a host as unreachable."""
     lines = [report for report in reports if report.event.line is not PAUSE]
-    clues = [Clue("its Patroni paused its regular lines")] * (len(lines) < len(reports))
+    clues = [Clue("Patroni on that host stopped logging for a while")] * (len(lines) < len(reports))
     if lines:
         reporters = join_words(sorted({host_name(report.event.host) for report in lines}))
         clues.insert(
@@ -140,7 +144,7 @@ def reported(reports: Sequence[Report]) -> list[Clue]:
 
 
 def find_refusal(logs: Logs, host: str, at_s: float) -> Clue | None:
-    """Return evidence that a host was up and refused connections for a dead program."""
+    """Return evidence that a host was up, and refused connections because a program was dead."""
     lines = (event for event in logs.events if event.line.event in _REFUSALS and event.host != host)
-    line = next((event for event in lines if -LAG_S < event.at_s - at_s < TOGETHER_S), None)
+    line = next((event for event in lines if -LAG_S < event.at_s - at_s < SIMULTANEOUS_S), None)
     return line and Clue("a peer's connection was closed or refused, so the host was up", line)

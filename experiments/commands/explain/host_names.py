@@ -16,12 +16,12 @@ _PROGRAM: Final = (
     rf"|{'|'.join(system.name.replace('_', '[_-]') for system in SYSTEMS)}"
     r"|docker|container|syslog|messages|journal|daemon|kern|system|logs?|error|output|export"
 )
-_WORDS: Final = re.compile(rf"(?i)(?:^|(?<=[\W_]))(?:{_PROGRAM})(?=[\W_]|$)")
-_ENDINGS: Final = re.compile(
+_PROGRAM_WORDS: Final = re.compile(rf"(?i)(?:^|(?<=[\W_]))(?:{_PROGRAM})(?=[\W_]|$)")
+_SUFFIXES: Final = re.compile(
     r"(?i)(?:[.-](?:log|txt|export|json|jsonl|csv|out|gz|xz|bz2|zst|\d{1,3}|\d{4}-?\d\d-?\d\d))+$"
 )
-_IN_BRACKETS: Final = re.compile(r"\((?:host )?([\w.-]+)\)")
-"""A host in brackets, as in the name of a copied file."""
+_IN_PARENTHESES: Final = re.compile(r"\((?:host )?([\w.-]+)\)")
+"""A host name in parentheses, as in the name of a copied file."""
 _NUMBER: Final = re.compile(r"[-_]\d+$")
 _POD_PATH: Final = re.compile(
     r"(?:^|/)[a-z\d-]+_(?P<pod>[a-z\d.-]+)_[\da-f-]{32,36}/(?P<container>[^/]+)/\d+\.log"
@@ -30,22 +30,22 @@ _POD_PATH: Final = re.compile(
 """The kubelet's paths: ``pods/NAMESPACE_POD_UID/CONTAINER/0.log``, and as links
 ``containers/POD_NAMESPACE_CONTAINER-ID.log``."""
 
-_GENERAL: Final = re.compile(
+_GENERIC_DIRECTORY: Final = re.compile(
     rf"(?i)(?:{_PROGRAM}|var|tmp|home|root|mnt|srv|opt|config|conf|etc|hosts|servers|nodes|files"
     r"|incident|outage|containers|pods|[\d_.-]*)"
 )
 """Directory names that are not host names."""
 
 
-def host_in(name: str) -> str:
-    """Return the host in the name of a file or container, without the program's name."""
-    if noted := _IN_BRACKETS.search(name):
-        return noted[1]
-    remainder = _WORDS.sub("", name).strip("-_. ")
+def extract_host(name: str) -> str:
+    """Extract the host from the name of a file or container by removing the program's name."""
+    if match := _IN_PARENTHESES.search(name):
+        return match[1]
+    remainder = _PROGRAM_WORDS.sub("", name).strip("-_. ")
     return "" if remainder.isdecimal() else remainder
 
 
-def host_of(container: str, containers: Collection[str]) -> str:
+def host_of_container(container: str, containers: Collection[str]) -> str:
     """Return the host of a container: its pod, or its Compose service.
 
     ``redis-db1`` and ``sentinel-db1`` are both on ``db1``.
@@ -56,42 +56,48 @@ def host_of(container: str, containers: Collection[str]) -> str:
     others = [_NUMBER.sub("", other) for other in containers if other != container]
     if service in others:
         return container
-    host = host_in(service)
-    return host if host and (host[-1].isdigit() or host in map(host_in, others)) else service
+    host = extract_host(service)
+    return host if host and (host[-1].isdigit() or host in map(extract_host, others)) else service
 
 
-def hosts_by_place(paths: Sequence[Path]) -> dict[Path, str]:
-    """Return the host of each file by its path, for logs whose lines name none.
+def infer_hosts_from_paths(paths: Sequence[Path]) -> dict[Path, str]:
+    """Infer the host of each file from its path, for logs whose lines contain no host name.
 
     Host directories are all equally deep: next to ``db1/syslog``, ``web1/shop/x.log`` is from
     ``web1``. For files in one directory, the host is the file's name without the program's.
     """
     absolute_paths = {path: path.absolute() for path in paths}
-    parents = (
+    common_root = (
         Path(os.path.commonpath([absolute.parent for absolute in absolute_paths.values()]))
         if absolute_paths
         else Path()
     )
-    named = {
-        path: [*filterfalse(_GENERAL.fullmatch, absolute.parent.relative_to(parents).parts)]
+    host_directories = {
+        path: [
+            *filterfalse(
+                _GENERIC_DIRECTORY.fullmatch, absolute.parent.relative_to(common_root).parts
+            )
+        ]
         for path, absolute in absolute_paths.items()
     }
-    depth = min((len(parts) for parts in named.values() if parts), default=0)
+    depth = min((len(parts) for parts in host_directories.values() if parts), default=0)
     hosts = {}
     for path, absolute in absolute_paths.items():
         if pod := _POD_PATH.search(absolute.as_posix()):
             hosts[path] = pod["pod"] or pod["linked"]
         else:
             hosts[path] = (
-                named[path][depth - 1] if named[path] else host_in(_ENDINGS.sub("", absolute.name))
+                host_directories[path][depth - 1]
+                if host_directories[path]
+                else extract_host(_SUFFIXES.sub("", absolute.name))
             )
     return hosts
 
 
-def container_of(path: Path) -> str:
-    """Return the container name of a file: the kubelet's, or the file's own name."""
+def container_name(path: Path) -> str:
+    """Return a log's container name, from its kubelet path or else from its file name."""
     pod = _POD_PATH.search(path.absolute().as_posix())
-    return pod["container"] or pod["called"] if pod else _ENDINGS.sub("", path.name)
+    return pod["container"] or pod["called"] if pod else _SUFFIXES.sub("", path.name)
 
 
 def short_host(host: str) -> str:

@@ -1,4 +1,4 @@
-"""Translate a diagnosed cause into the faults that `sengu inject` would take."""
+"""Translate a diagnosed cause into faults in the syntax of `sengu inject`."""
 
 from __future__ import annotations
 
@@ -10,7 +10,7 @@ from sengu.experiments.commands.explain.causes import Cause, Kind
 from sengu.experiments.commands.explain.inferred_design import InferredDesign
 from sengu.experiments.simulation.logs.entries import Stories
 
-BEGINS_S: Final = 60.0
+FAULT_START_S: Final = 60.0
 """The time of the main fault, from the start of the script."""
 
 _HOST_FAULTS: Final[dict[Kind, str]] = {
@@ -31,7 +31,7 @@ _PROCESS_FAULTS: Final[dict[Kind, str]] = {
 
 
 class FaultHypothesis(NamedTuple):
-    """A cause as a script for the simulator.
+    """A candidate root cause, expressed as faults to inject.
 
     Attributes:
         kind: the kind of cause.
@@ -40,7 +40,7 @@ class FaultHypothesis(NamedTuple):
         orders: arguments of `sengu inject --fault`, with ``{lasts}`` for the duration.
         stories: the processes that fail to start or wait for a disk, which changes their log.
         rare: 1 minus the cause's heuristic score.
-        earlier: the orders of the incident's other faults.
+        earlier: the ``--fault`` arguments for the incident's other faults.
     """
 
     kind: Kind
@@ -52,7 +52,7 @@ class FaultHypothesis(NamedTuple):
     earlier: tuple[str, ...] = ()
 
     def script(self, lasts: str) -> list[str]:
-        """Return all orders, given the duration of the main fault."""
+        """Return all ``--fault`` arguments, given the duration of the main fault."""
         return [*self.earlier, *(order.format(lasts=lasts) for order in self.orders)]
 
     @property
@@ -61,22 +61,22 @@ class FaultHypothesis(NamedTuple):
         return any("{lasts}" in order for order in self.orders)
 
 
-def scripts_for(
-    cause: Cause, design: InferredDesign, at_s: float = BEGINS_S
+def build_fault_hypotheses(
+    cause: Cause, design: InferredDesign, at_s: float = FAULT_START_S
 ) -> list[FaultHypothesis]:
-    """Return the ways to simulate a cause at a time of the script; none if the design lacks it."""
+    """Return the ways to simulate a cause at ``at_s``; empty if the design lacks its hosts."""
     hosts = tuple(host for host, name in design.called.items() if name in cause.where)
     if len(hosts) != len(cause.where):
         return []
     when = f"at {at_s:.1f}s"
     return [
         FaultHypothesis(cause.kind, hosts, cause.program, orders, rare=1 - cause.sure)
-        for variant in _variants(cause, design, hosts)
+        for variant in _fault_variants(cause, design, hosts)
         if (orders := tuple(order.replace("{when}", when) for order in variant))
     ]
 
 
-def _variants(cause: Cause, design: InferredDesign, hosts: Sequence[str]) -> list[list[str]]:
+def _fault_variants(cause: Cause, design: InferredDesign, hosts: Sequence[str]) -> list[list[str]]:
     programs = [program for program in design.spec.programs() if program.system.log]
     if cause.program == "store":
         return [[f"switchover {store} {{when}}" for store in design.spec.stores]]

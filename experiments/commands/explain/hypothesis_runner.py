@@ -6,7 +6,7 @@ from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from typing import Final, NamedTuple
 
-from sengu.experiments.commands.explain.hypotheses import BEGINS_S, FaultHypothesis
+from sengu.experiments.commands.explain.hypotheses import FAULT_START_S, FaultHypothesis
 from sengu.experiments.commands.explain.inferred_design import InferredDesign
 from sengu.experiments.commands.explain.log_events import LogSource, Span, merge_spans
 from sengu.experiments.simulation.logs.entries import Entry, entries_of, silences
@@ -20,12 +20,12 @@ from sengu.models.base.log_lines import LogLine
 from sengu.models.base.stores.stages import Stage
 from sengu.sim.clock import format_duration, from_seconds, to_seconds
 
-AFTER_S: Final = 90.0
-"""The length of a trial after the end of the fault."""
+COOL_DOWN_S: Final = 90.0
+"""The seconds for which a trial continues after the fault has ended."""
 
 
 class EventKey(NamedTuple):
-    """The identity of a log event, by its source and its name."""
+    """The host, program and name that identify a log event."""
 
     host: str
     program: str
@@ -38,12 +38,12 @@ class SimulatedOutcome:
 
     Attributes:
         suspect, lasts_s: the simulated fault, and its duration.
-        signs: the first time and the pattern of each log line.
+        signs: the time of the first occurrence of each log event, and its pattern.
         silent: the periods in which a host or program logs nothing.
         down: the periods in which writes failed.
-        masterless: the same without the time that clients needed to come back.
+        masterless: the same periods, excluding the time that clients needed to reconnect.
         stages: the seconds spent in each stage of the outage.
-        two_masters_s: how long two servers took writes.
+        two_masters_s: the time in which two servers accepted writes.
         writes_lost: acknowledged writes that were lost.
     """
 
@@ -65,10 +65,10 @@ class SimulatedOutcome:
     @property
     def is_endless(self) -> bool:
         """Whether writes still fail long after the fault has ended."""
-        return bool(self.down) and self.down[-1][1] >= self.lasts_s + AFTER_S - 1.0
+        return bool(self.down) and self.down[-1][1] >= self.lasts_s + COOL_DOWN_S - 1.0
 
 
-NOTHING: Final = SimulatedOutcome(FaultHypothesis("unknown", (), "", ()), 0.0, {}, (), (), (), {})
+NO_OUTAGE: Final = SimulatedOutcome(FaultHypothesis("unknown", (), "", ()), 0.0, {}, (), (), (), {})
 """The outcome without a fault."""
 
 
@@ -89,7 +89,7 @@ class _StageListener(Listener):
 
 
 class HypothesisRunner:
-    """Simulates hypotheses on a design, each at the same phase of every timer."""
+    """A runner that simulates hypotheses on a design, all with the same timer phases."""
 
     def __init__(self, design: InferredDesign, seed: int) -> None:
         self.design = design
@@ -103,9 +103,11 @@ class HypothesisRunner:
         lasts = format_duration(from_seconds(max(lasts_s, 0.1)))
         names = self._trial_runner.names
         script = tuple(parse_fault(order, names) for order in hypothesis.script(lasts))
-        end_of_trial_s = BEGINS_S + (lasts_s if hypothesis.lasts else 0.0) + AFTER_S
+        end_of_trial_s = FAULT_START_S + (lasts_s if hypothesis.lasts else 0.0) + COOL_DOWN_S
         trial = self._trial_runner.run(script, from_seconds(end_of_trial_s))
-        fault_ns = trial.start_ns + from_seconds(BEGINS_S) if hypothesis.earlier else trial.fault_ns
+        fault_ns = (
+            trial.start_ns + from_seconds(FAULT_START_S) if hypothesis.earlier else trial.fault_ns
+        )
         entries = entries_of(trial, self._listener, hypothesis.stories)
         down = [
             (to_seconds(start - fault_ns), to_seconds(end - fault_ns))
@@ -126,8 +128,8 @@ class HypothesisRunner:
         return SimulatedOutcome(
             hypothesis,
             lasts_s if hypothesis.lasts else 0.0,
-            dict(self._signs(entries)),
-            [*self._silent(trial, entries, end_of_trial_s)],
+            dict(self._first_log_events(entries)),
+            [*self._silent_periods(trial, entries, end_of_trial_s)],
             merge_spans(down, 0.5),
             masterless,
             stages,
@@ -135,13 +137,15 @@ class HypothesisRunner:
             sum(store.lost for store in harm),
         )
 
-    def _signs(self, entries: Sequence[Entry]) -> Iterator[tuple[EventKey, tuple[float, LogLine]]]:
+    def _first_log_events(
+        self, entries: Sequence[Entry]
+    ) -> Iterator[tuple[EventKey, tuple[float, LogLine]]]:
         for entry in reversed(entries):
-            if entry.at_s >= BEGINS_S - 0.01:
+            if entry.at_s >= FAULT_START_S - 0.01:
                 key = EventKey(self.design.name(entry.host), entry.program.name, entry.line.event)
-                yield key, (entry.at_s - BEGINS_S, entry.line)
+                yield key, (entry.at_s - FAULT_START_S, entry.line)
 
-    def _silent(
+    def _silent_periods(
         self, trial: Trial, entries: Sequence[Entry], end_of_trial_s: float
     ) -> Iterator[tuple[LogSource, Span]]:
         programs = programs_of(trial)
@@ -152,4 +156,4 @@ class HypothesisRunner:
             source = LogSource(host, log.name if log else "") if program else LogSource(host)
             if program is None or log is not None:
                 for start_s, end_s in spans:
-                    yield source, (max(start_s - BEGINS_S, 0.0), end_s - BEGINS_S)
+                    yield source, (max(start_s - FAULT_START_S, 0.0), end_s - FAULT_START_S)

@@ -10,7 +10,7 @@ from typing import TYPE_CHECKING, Any, Final
 from sengu.experiments.api.display import Verbatim
 from sengu.experiments.commands.explain.advice import Advice, advice_for
 from sengu.experiments.commands.explain.causes import LIKELY, Cause
-from sengu.experiments.commands.explain.incidents import SHORTEST_S, Incident, IncidentFinder
+from sengu.experiments.commands.explain.incidents import MIN_OUTAGE_S, Incident, IncidentFinder
 from sengu.experiments.commands.explain.inferred import (
     describe_advice,
     list_inferences,
@@ -33,14 +33,14 @@ if TYPE_CHECKING:
 _MAX_ADVICE: Final = 3
 _FIRST_ROWS: Final = 20
 _LAST_ROWS: Final = 12
-"""The terminal shows this many lines of the timeline; the post-mortem and JSON have all."""
+"""The number of first and last timeline rows in the terminal; the post-mortem and JSON have all."""
 
 
 class IncidentReport:
     """The report on one incident.
 
     Attributes:
-        incident: its observations and hypotheses, as data.
+        incident: the underlying observations and hypotheses.
     """
 
     def __init__(
@@ -51,7 +51,7 @@ class IncidentReport:
 
     @property
     def outage(self) -> Outage:
-        """The incident as `sengu learn` takes it; a doubtful cause is left unknown."""
+        """The incident as input for `sengu learn`; an uncertain cause is given as unknown."""
         incident, cause = self.incident, self.incident.cause
         kind = cause.kind if cause.sure >= LIKELY else "unknown"
         return Outage(utc(incident.start_s), utc(incident.end_s), kind, ", ".join(cause.where))
@@ -77,11 +77,11 @@ class IncidentReport:
         )
 
     def impact(self) -> str:
-        """Return in one sentence what happened to writes."""
+        """Return one sentence that describes the impact on writes."""
         return summarise_impact(self.incident, self._finder.logs, self._clock)
 
     def headline(self) -> str:
-        """Return the observed impact and the inferred cause, a sentence each."""
+        """Return one sentence on the observed impact, and one on the inferred cause."""
         return f"{self.impact()} {summarise_cause(self.incident)}"
 
     def observations(self) -> list[str]:
@@ -93,15 +93,15 @@ class IncidentReport:
         return timeline_rows(self.incident, self._finder.peers, self._clock)
 
     def sentences(self) -> list[str]:
-        """Return the advice, a sentence each."""
+        """Return one sentence for each recommended change."""
         return [*map(describe_advice, self.advice)]
 
     def inferences(self) -> Iterator[tuple[str, list[str]]]:
         """Yield each inference as a sentence, with its evidence."""
         yield from list_inferences(self.incident, self._clock)
-        if (usual := self.usual) is not None and max(usual.down_s) >= SHORTEST_S:
+        if (usual := self.usual) is not None and max(usual.down_s) >= MIN_OUTAGE_S:
             length = f"of {format_range(*usual.range_s, format_elapsed)}"
-            length = "until an operator acts" if usual.endless else length
+            length = "that lasts until an operator acts" if usual.endless else length
             faults = "these faults cause" if len(self.incident.faults) > 1 else "this causes"
             yield f"Simulated with your settings, {faults} an outage {length}.", []
         yield from ((sentence, []) for sentence in self.sentences())
@@ -126,7 +126,7 @@ class IncidentReport:
             "from": _iso(incident.start_s),
             "until": None if incident.goes_on else _iso(incident.end_s),
             "down_s": round(incident.down_s, 3),
-            "length": "at least" if incident.down_s >= SHORTEST_S else "unknown",
+            "length": "at least" if incident.down_s >= MIN_OUTAGE_S else "unknown",
             **_cause_row(incident.cause),
             "second": second and _cause_row(second),
             "before": [*map(_fault_row, incident.before)],
@@ -155,7 +155,7 @@ class IncidentReport:
 
 
 def format_rows(rows: Sequence[TimelineRow]) -> Iterator[str]:
-    """Yield the lines of a timeline for the terminal, after a blank one."""
+    """Yield a blank line, followed by the rows of a timeline formatted for the terminal."""
     width = max((len(row.host) for row in rows), default=0)
     yield from [""] * bool(rows)
     lines = [

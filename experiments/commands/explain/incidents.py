@@ -34,10 +34,10 @@ from sengu.experiments.commands.explain.peers import PRIMARY, Peers
 from sengu.experiments.commands.explain.primaries import (
     PrimaryTenure,
     find_tenures,
-    only_unlocks,
+    is_unlock_without_promotion,
     primary_at,
 )
-from sengu.experiments.commands.explain.stages import find_moments, stage_lengths
+from sengu.experiments.commands.explain.stages import find_failover_steps, stage_lengths
 from sengu.models.application.log_lines import NAMES_CAUSE
 from sengu.models.base.stores.stages import Stage
 
@@ -45,17 +45,17 @@ if TYPE_CHECKING:
     from sengu.experiments.commands.explain.inferred_design import InferredDesign
     from sengu.experiments.commands.explain.simulation_check import Fit
 
-SHORTEST_S: Final = 0.5
+MIN_OUTAGE_S: Final = 0.5
 """Chosen: a shorter period is not reported as the length of an outage."""
 
 MARGIN_S: Final = 60.0
-"""The lines this long before and after an incident belong to it."""
+"""The time before and after an incident whose log lines are included in it."""
 
 _INCIDENT_GAP_S: Final = 120.0
-"""Chosen: signs of trouble with less time between them are one incident."""
+"""Chosen: symptoms that are less than this apart belong to the same incident."""
 
 _SKEWED_INCIDENT_GAP_S: Final = 600.0
-"""Chosen: the same if a clock is uncertain, which can split one incident into two."""
+"""Chosen: the longer gap that is used if a clock is uncertain, as skew can split an incident."""
 
 _DETECTION_S: Final = 35.0
 """Chosen: servers may log a fault this long after clients do."""
@@ -78,22 +78,22 @@ class Incident:
     """One incident; times are seconds since 1970.
 
     Observed:
-        window: from its first sign to its last.
+        window: the time from its first symptom to its last.
         errors: the periods in which clients logged errors.
         stalls: the periods in which server logs show that no write could commit.
-        reigns: the tenures of the primaries, cut to the incident.
-        overlaps: each primary that was demoted while another one had the role, with that one.
+        reigns: the tenures of the primaries, clipped to the incident.
+        overlaps: (demoted, surviving) pairs of tenures in which two servers were primary at once.
         events: the lines from a minute before to a minute after.
         moments: when each step of the first failover was logged.
 
     Inferred:
         faults: all faults in order, with their hypotheses.
-        main: the one that best explains the outage.
-        affects_writes: False for a fault that hit no server that writes depend on.
+        main: the fault that best explains the outage.
+        affects_writes: False if the fault affected no server that writes depend on.
         stood: the design at that time; None without configuration.
         fit: the simulation of the best hypothesis, if it reproduces the logs.
         rejected: the hypotheses whose simulation contradicts the logs.
-        unseen: the suspected hosts of which there is no log.
+        unseen: the suspected hosts that have no log.
     """
 
     window: Span
@@ -117,7 +117,7 @@ class Incident:
     @property
     def _client_spans(self) -> list[Span]:
         spans = merge_spans(((period.start_s, period.end_s) for period in self.errors), 0.0)
-        return [span for span in spans if span[1] - span[0] >= SHORTEST_S] or spans
+        return [span for span in spans if span[1] - span[0] >= MIN_OUTAGE_S] or spans
 
     @property
     def _server_spans(self) -> list[Span]:
@@ -125,7 +125,7 @@ class Incident:
 
     @property
     def inferred(self) -> bool:
-        """Whether the length comes from the logs of servers, not from those of clients."""
+        """Whether the outage length comes from server logs rather than client logs."""
         return not self.errors or _total_s(self._server_spans) > _total_s(self._client_spans)
 
     @property
@@ -153,12 +153,12 @@ class Incident:
 
     @property
     def start_s(self) -> float:
-        """The start of the first interruption; without one, the first sign of the incident."""
+        """The start of the first interruption, or else the first symptom of the incident."""
         return (self.interruptions or [self.window])[0][0]
 
     @property
     def end_s(self) -> float:
-        """The end of the last interruption; without one, the last sign of the incident."""
+        """The end of the last interruption, or else the last symptom of the incident."""
         return (self.interruptions or [self.window])[-1][1]
 
     @property
@@ -168,7 +168,7 @@ class Incident:
 
     @property
     def began_earlier(self) -> bool:
-        """Whether the first line of the outage leaves open how long clients had waited."""
+        """Whether the outage may have begun before its first error, which reports no wait time."""
         first = (period for period in self.errors if period.start_s == self.start_s)
         return not any(period.runs[0].waited_s for period in first)
 
@@ -267,10 +267,10 @@ def _errors_around(errors: Sequence[ErrorPeriod], moments: dict[str, float]) -> 
 
 
 class IncidentFinder:
-    """Finds the incidents in merged logs.
+    """A detector of incidents in merged logs.
 
     Attributes:
-        unrelated_errors: client errors that nothing ties to a data store.
+        unrelated_errors: client errors that nothing links to a data store.
         start_up_errors: client errors from the first start of the cluster.
     """
 
@@ -285,9 +285,9 @@ class IncidentFinder:
         ]
         self._faults = [*map(self._locate_switchover, diagnose(logs, reports))]
         self._stalls = find_interruptions(logs, self.peers, self.tenures, reports)
-        self._signs = [*self._server_signs()]
+        self._symptoms = [*self._server_symptoms()]
         has_servers = logs.hosts_with(*(program.name for program in PROGRAMS[:-1]))
-        fault_times = [at_s for span in self._signs for at_s in span] if has_servers else None
+        fault_times = [at_s for span in self._symptoms for at_s in span] if has_servers else None
         errors, self.unrelated_errors = find_error_periods(logs.errors, fault_times)
         self.start_up_errors = [*filter(self._is_start_up, errors)]
         self._errors = [period for period in errors if not self._is_start_up(period)]
@@ -303,13 +303,13 @@ class IncidentFinder:
         """Return whether errors began while a new cluster started, and ended before any fault."""
         if not self.tenures or (formed_s := self.tenures[0].start_s) == -inf:
             return False
-        if any(start_s < period.end_s + _SETTLING_S for start_s, _ in self._signs):
+        if any(start_s < period.end_s + _SETTLING_S for start_s, _ in self._symptoms):
             return False
         first_lines_s = (self.logs.activity.times(source)[0] for source in self.logs.activity)
         started_s = max(at_s for at_s in first_lines_s if at_s < formed_s + _INCIDENT_GAP_S)
         return period.start_s < started_s + _SETTLING_S
 
-    def _server_signs(self) -> Iterator[Span]:
+    def _server_symptoms(self) -> Iterator[Span]:
         yield from ((fault.at_s, fault.at_s) for fault in self._faults)
         yield from ((stall.start_s, stall.end_s) for stall in self._stalls)
         for tenure in self.tenures[1:]:
@@ -331,16 +331,16 @@ class IncidentFinder:
         """Return the incidents in order, also those that affected no writes."""
         errors = [(period.start_s, period.end_s) for period in self._errors]
         gap_s = _SKEWED_INCIDENT_GAP_S if self.logs.clocks.uncertain else _INCIDENT_GAP_S
-        windows = merge_spans([*self._signs, *errors], gap_s)
-        # A single client error without any server-side sign is not an incident.
-        signs = [*self._signs, *(span for span in errors if span[1] - span[0] >= SHORTEST_S)]
+        windows = merge_spans([*self._symptoms, *errors], gap_s)
+        # A single client error without any symptom on a server is not an incident.
+        signs = [*self._symptoms, *(span for span in errors if span[1] - span[0] >= MIN_OUTAGE_S)]
         return [
-            self._incident((start_s, end_s))
+            self._build_incident((start_s, end_s))
             for start_s, end_s in windows
             if any(start_s <= at_s <= end_s for at_s, _ in signs)
         ]
 
-    def _incident(self, window: Span) -> Incident:
+    def _build_incident(self, window: Span) -> Incident:
         start_s, end_s = window
         errors = [period for period in self._errors if start_s <= period.start_s <= end_s]
         stalls = [stall for stall in self._stalls if start_s <= stall.start_s <= end_s]
@@ -351,7 +351,7 @@ class IncidentFinder:
         from_s = max(start_s - MARGIN_S, self.logs.activity.first_s)
         until_s = min(max([end_s, *ends_s]) + MARGIN_S, self.logs.activity.last_s)
         events = [event for event in self.logs.events if from_s <= event.at_s <= until_s]
-        reigns = [
+        tenures = [
             tenure._replace(
                 start_s=max(tenure.start_s, from_s), end_s=min(max(tenure.end_s, from_s), until_s)
             )
@@ -359,33 +359,37 @@ class IncidentFinder:
             if tenure.start_s <= until_s
             if tenure.end_s >= start_s or tenure.host == primary_at(self.tenures, start_s)
         ]
-        in_order = [
+        reliable_events = [
             event
             for event in events
             if event.at_s >= start_s - 1.0 and event.host not in self.logs.clocks.uncertain
-            if not only_unlocks(self.logs, event)
+            if not is_unlock_without_promotion(self.logs, event)
         ]
-        moments = find_moments(in_order, primary_at(self.tenures, start_s))
-        if (around := _errors_around(errors, moments)) and around[1] > max(moments.values()) - 1.0:
-            moments["reconnected"] = around[1]
+        moments = find_failover_steps(reliable_events, primary_at(self.tenures, start_s))
+        if (error_span := _errors_around(errors, moments)) and error_span[1] > max(
+            moments.values()
+        ) - 1.0:
+            moments["reconnected"] = error_span[1]
         faults = faults or [*_faults_from_client_errors(errors)]
         overlaps = [
             (demoted, survivor)
-            for demoted, survivor in permutations(reigns, 2)
+            for demoted, survivor in permutations(tenures, 2)
             if demoted.gave_up
             and demoted.ended
             and demoted.ended.program in ("redis", "postgresql")
             if max(demoted.start_s, survivor.start_s) + 1.0 < demoted.end_s <= survivor.end_s
             if self.logs.clocks.uncertain.isdisjoint((demoted.host, survivor.host))
         ]
-        incident = Incident(window, errors, stalls, reigns, overlaps, events, moments, faults)
+        incident = Incident(window, errors, stalls, tenures, overlaps, events, moments, faults)
         return self._with_main_fault(incident)
 
     def _with_main_fault(self, incident: Incident) -> Incident:
-        """Pick a critical fault that lasted into the longest outage, else the nearest one."""
+        """Select the main fault: a critical one that lasted into the longest outage, or the
+        nearest.
+        """
         spans, steps = incident.interruptions, [*incident.moments.values()]
         longest = sorted(spans, key=lambda span: span[0] - span[1])[:1]
-        signs = [start_s for start_s, end_s in longest if end_s - start_s >= SHORTEST_S]
+        signs = [start_s for start_s, end_s in longest if end_s - start_s >= MIN_OUTAGE_S]
         signs = signs or steps or [start_s for start_s, _ in spans]
         impact_s = min(signs, default=incident.window[1])
         faults = [*incident.faults]
@@ -400,19 +404,19 @@ class IncidentFinder:
             primary = primary_at(self.tenures, impact_s - 1.0)
             main = next((fault for fault in ongoing if primary in fault.cause.where), ongoing[0])
         elif len(faults) == 1:
-            reason = "nothing connects it to the outage, so another fault may be the cause"
-            main = faults[0] = faults[0].with_doubt(reason)
+            reason = "nothing links it to the outage, so another fault may be the cause"
+            main = faults[0] = faults[0].with_counterevidence(reason)
         else:
             main = min(earlier, key=lambda fault: abs(fault.at_s - impact_s))
         unseen = [host for host in main.cause.where if host not in self.logs.by_host]
-        # Faults of several replicas can cost a quorum, or the replicas that a commit needs.
+        # Faults of several replicas can break a quorum, or leave too few replicas for a commit.
         affects_writes = bool(signs or critical) or len({fault.cause.where for fault in faults}) > 1
         return replace(
             incident, faults=faults, main=main, affects_writes=affects_writes, unseen=unseen
         )
 
     def _is_critical(self, fault: Fault, impact_s: float) -> bool:
-        """Return whether a fault hit a server that writes depend on, or may have."""
+        """Return whether a fault may have affected a server that writes depend on."""
         cause, at_s = fault.cause, min(fault.at_s, impact_s) - 1.0
         if not cause.where or cause.program in ("store", "haproxy", "keepalived"):
             return True
@@ -436,7 +440,7 @@ class IncidentFinder:
 
 
 def _faults_from_client_errors(errors: Sequence[ErrorPeriod]) -> Iterator[Fault]:
-    """Yield the fault that a server named in its error; Redis does not log ``maxmemory`` itself."""
+    """Yield the fault that a client error names; Redis does not log ``maxmemory`` itself."""
     for period in errors:
         for run in period.runs:
             if kind := _KIND_BY_CLIENT_ERROR.get(NAMES_CAUSE.get(run.kind.words, "")):

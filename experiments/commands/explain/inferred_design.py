@@ -17,7 +17,7 @@ from sengu.models.base.changes import groups_of
 from sengu.models.base.files.errors import SpecError
 
 _PAUSED_S: Final = 30.0
-"""Chosen: Patroni logs in every loop that it is in maintenance mode."""
+"""Chosen: the window in which to look for the line that a paused Patroni logs in every loop."""
 
 
 @dataclass(frozen=True)
@@ -43,13 +43,15 @@ class InferredDesign:
         return self.design.spec
 
     def name(self, host: str) -> str:
-        """Return the name in the logs of a host of the design."""
+        """Return the name that the logs use for a host of the design."""
         return self.called.get(host, host)
 
     def led_by(self, logs: Logs, at_s: float) -> InferredDesign:
-        """Return the design with ``leader`` as its primary, and paused if Patroni was then."""
+        """Return the design with ``leader`` as its primary, and Patroni paused if it was at
+        ``at_s``.
+        """
         primary = next((host for host, name in self.called.items() if name == self.leader), "")
-        promotions = [*_promotions(self.spec, primary)]
+        promotions = [*_promotion_settings(self.spec, primary)]
         # The logged silence of a host includes its boot.
         settings = [*promotions, *(f"hosts.{name}.boot=0s" for name in self.spec.hosts)]
         paused = (event for event in logs.events if event.line.event == "paused")
@@ -62,7 +64,7 @@ class InferredDesign:
         return replace(self, design=design, leader=self.leader if promotions else None)
 
 
-def _promotions(design: DesignSpec, primary: str) -> Iterator[str]:
+def _promotion_settings(design: DesignSpec, primary: str) -> Iterator[str]:
     """Yield the settings that make a host the primary of its store."""
     for system in SYSTEMS:
         has_primary = system.log and system.log.name in STORES and system.name != "galera"
@@ -83,7 +85,7 @@ def _promotions(design: DesignSpec, primary: str) -> Iterator[str]:
 def adapt_design(
     design: Design, logs: Logs, peers: Peers, primary: str, at_s: float
 ) -> InferredDesign:
-    """Return the design as it was at a time, when ``primary`` was the primary."""
+    """Return the design as it was at ``at_s``, with the given primary."""
     return InferredDesign(design, _names_in_logs(design.spec, logs, peers), primary).led_by(
         logs, at_s
     )
@@ -99,7 +101,7 @@ def missing_managers(design: Design, logs: Logs) -> list[str]:
 
 
 def _names_in_logs(design: DesignSpec, logs: Logs, peers: Peers) -> dict[str, str]:
-    """Match hosts by name, alias or address, and the rest by the programs that they run."""
+    """Map the design's hosts to those in the logs: by name, alias or address, else by programs."""
     logged: dict[str, set[str]] = defaultdict(set)
     for source in logs.activity:
         logged[source.host].add(source.program)
@@ -110,11 +112,13 @@ def _names_in_logs(design: DesignSpec, logs: Logs, peers: Peers) -> dict[str, st
         for alias in (*spec.also, str(spec.address).partition("/")[0], host)
         if (name := peers.resolve(alias).lower()) in by_name
     }
-    runs: dict[str, set[str]] = defaultdict(set)
+    programs_by_host: dict[str, set[str]] = defaultdict(set)
     for program in design.programs():
-        runs[program.host] |= {program.system.log.name} if program.system.log else set()
-    for host in sorted(design.hosts.keys() - names, key=lambda host: (-len(runs[host]), host)):
-        shared = {name: len(logged[name] & runs[host]) for name in sorted(logged)}
+        programs_by_host[program.host] |= {program.system.log.name} if program.system.log else set()
+    for host in sorted(
+        design.hosts.keys() - names, key=lambda host: (-len(programs_by_host[host]), host)
+    ):
+        shared = {name: len(logged[name] & programs_by_host[host]) for name in sorted(logged)}
         free = [name for name in shared if shared[name] and name not in names.values()]
         names[host] = max(free, key=shared.__getitem__, default=host)
     return names

@@ -14,13 +14,13 @@ from sengu.experiments.commands.explain.primaries import PrimaryTenure, primary_
 from sengu.models.haproxy.rules import READS
 
 _GALERA_RESOLUTION_S: Final = 1.0
-"""MariaDB logs whole seconds, so two lines may be this much closer than their timestamps."""
+"""The resolution of MariaDB's timestamps; two lines may be this much closer than they appear."""
 
 _GROUP_AGREES_S: Final = 3.0
 """Chosen: members of a group suspect a lost member within this time of each other."""
 
 _STARTING_S: Final = 5.0
-"""Chosen: a host that comes back logs a start within this time of its first line."""
+"""Chosen: a restarting host logs a start within this time of its first line."""
 
 _SIGNS_OF_LOSS: Final = ("noticed", "agreed", "elected")
 
@@ -41,10 +41,10 @@ def find_interruptions(
     """Return the interruptions in order; they may overlap."""
     stalls = [[*_galera_stalls(logs, host)] for host in sorted(logs.hosts_with("galera"))]
     periods = [
-        *_without_primary(logs, peers, tenures, reports),
-        *_waiting_for_replica(logs, peers, tenures, reports),
-        *_group_without_primary(logs, tenures, reports),
-        *_proxy_without_server(logs, peers),
+        *_periods_without_primary(logs, peers, tenures, reports),
+        *_synchronous_replica_stalls(logs, peers, tenures, reports),
+        *_group_replication_stalls(logs, tenures, reports),
+        *_empty_backend_periods(logs, peers),
         # Each node logs each stall; one node's lines are on one clock.
         *max(
             stalls,
@@ -58,15 +58,19 @@ def find_interruptions(
         else period
         for period in periods
     )
-    return sorted((period for period in shortened if period.end_s > period.start_s), key=_times)
+    return sorted(
+        (period for period in shortened if period.end_s > period.start_s), key=_start_and_end
+    )
 
 
-def _times(period: Interruption) -> tuple[float, float]:
+def _start_and_end(period: Interruption) -> tuple[float, float]:
     return period.start_s, period.end_s
 
 
-def _down_by(logs: Logs, tenure: PrimaryTenure, reports: Sequence[Report]) -> Event | None:
-    """Return a line by whose time a primary certainly accepted no more writes.
+def _find_proof_of_loss(
+    logs: Logs, tenure: PrimaryTenure, reports: Sequence[Report]
+) -> Event | None:
+    """Return the first event that proves that a primary no longer accepted writes.
 
     A report that it is unreachable is not enough: across a partition, clients may keep writing to
     it. It counts only if the host logged nothing from then until it restarted.
@@ -91,13 +95,13 @@ def _down_by(logs: Logs, tenure: PrimaryTenure, reports: Sequence[Report]) -> Ev
         for report in reports
         if report.subject == tenure.host and tenure.end_s < report.at_s < tenure.ended.at_s
         if report.program in (*STORES, "etcd")  # a failover manager can hang on its own
-        if _silent_until_restart(logs, report)
+        if _is_silent_until_restart(logs, report)
     )
     return next(missed, tenure.ended)
 
 
-def _silent_until_restart(logs: Logs, report: Report) -> bool:
-    """Return whether the first thing that an unreachable host logs again is a start."""
+def _is_silent_until_restart(logs: Logs, report: Report) -> bool:
+    """Return whether an unreachable host logged nothing until it restarted."""
     next_s = logs.activity.around(LogSource(report.subject), report.at_s)[1]
     host_events = logs.by_host.get(report.subject, ())
     first = {event.line.means for event in host_events if 0 <= event.at_s - next_s < _STARTING_S}
@@ -105,16 +109,16 @@ def _silent_until_restart(logs: Logs, report: Report) -> bool:
     return bool(first & {"starts", "boots"}) and not is_running and report.until_s >= next_s
 
 
-def _without_primary(
+def _periods_without_primary(
     logs: Logs, peers: Peers, tenures: Sequence[PrimaryTenure], reports: Sequence[Report]
 ) -> Iterator[Interruption]:
-    """Yield the periods from the end of the last primary to the next sign of one."""
+    """Yield the periods between the loss of a primary and the first evidence of the next."""
     is_galera = bool(logs.hosts_with("galera"))
     if is_galera and (logs.clocks.uncertain or not _has_all_galera_nodes(logs)):
         return
     named = {report.subject for report in reports}
     has_all_logs = is_galera or (len(logs.hosts_with(*STORES)) > 1 and named <= {*logs.by_host})
-    ends = [_down_by(logs, tenure, reports) for tenure in tenures]
+    ends = [_find_proof_of_loss(logs, tenure, reports) for tenure in tenures]
     ends_s = [end.at_s if end else tenure.end_s for tenure, end in zip(tenures, ends, strict=True)]
     for index, (tenure, began) in enumerate(zip(tenures, ends, strict=True)):
         if began is None or began.line.means == "follows":  # it follows another primary
@@ -130,7 +134,7 @@ def _without_primary(
         hints = (
             event
             for event in logs.events
-            if event.at_s > began.at_s and _shows_primary(event, tenure.host, peers)
+            if event.at_s > began.at_s and _indicates_new_primary(event, tenure.host, peers)
         )
         ended, hint = next(successors, None), next(hints, None)
         if hint and (ended is None or hint.at_s < ended.at_s - 1.0):
@@ -144,7 +148,7 @@ def _without_primary(
         ):
             continue
         if ended is not None and not logs.clocks.agree(began.host, ended.host):
-            began = _own_sign(logs, began, ended) or ended  # noqa: PLW2901
+            began = _first_symptom_on_same_host(logs, began, ended) or ended  # noqa: PLW2901
         servers = logs.hosts_with(*STORES) - {began.host} or {began.host}
         last_s = min(logs.activity.around(LogSource(host), inf)[0] for host in servers)
         reason = "no node was in a primary component" if is_galera else "no server was primary"
@@ -152,7 +156,7 @@ def _without_primary(
 
 
 def _is_conclusive(logs: Logs, began: Event, ended: Event | None) -> bool:
-    """Return whether no server without a log can have been primary between two lines."""
+    """Return whether no server without a log can have been primary between two events."""
     if ended is None or ended.host != began.host:
         return ended is not None
     # These programs restart as primaries even if they have been replaced.
@@ -164,13 +168,13 @@ def _is_conclusive(logs: Logs, began: Event, ended: Event | None) -> bool:
 
 
 def _has_all_galera_nodes(logs: Logs) -> bool:
-    """Return whether every node has a log; any other may have been a primary component."""
+    """Return whether every node has a log; one without may have formed a primary component."""
     sizes = (event.fields["members"] for event in logs.events if event.line.event == "view")
     largest = max((int(size) for size in sizes if size.isdecimal()), default=3)
     return len(logs.hosts_with("galera")) >= max(largest, 2)
 
 
-def _shows_primary(event: Event, old: str, peers: Peers) -> bool:
+def _indicates_new_primary(event: Event, old: str, peers: Peers) -> bool:
     """Return whether a line shows that there is a new primary, whose own log may be missing."""
     if event.line.means == "follows" and event.host != old:
         return peers.named_primary(event) not in ("", old) or event.line.event in (
@@ -180,8 +184,8 @@ def _shows_primary(event: Event, old: str, peers: Peers) -> bool:
     return event.line.event in ("+switch-master", "primary-elected")
 
 
-def _own_sign(logs: Logs, began: Event, ended: Event) -> Event | None:
-    """Return the first sign of the loss on the host of ``ended``, so that one clock has both."""
+def _first_symptom_on_same_host(logs: Logs, began: Event, ended: Event) -> Event | None:
+    """Return the first symptom on the host of ``ended``, so that both times come from one clock."""
     signs = (
         event
         for event in logs.by_host.get(ended.host, ())
@@ -190,7 +194,7 @@ def _own_sign(logs: Logs, began: Event, ended: Event) -> Event | None:
     return next((event for event in signs if began.at_s <= event.at_s <= ended.at_s), None)
 
 
-def _waiting_for_replica(
+def _synchronous_replica_stalls(
     logs: Logs, peers: Peers, tenures: Sequence[PrimaryTenure], reports: Sequence[Report]
 ) -> Iterator[Interruption]:
     """Yield the periods in which PostgreSQL had no synchronous replica. Clients log no error."""
@@ -225,10 +229,10 @@ def synchronous_replica(logs: Logs, peers: Peers, primary: str, at_s: float) -> 
     return peers.resolve(names[-1]) if names else ""
 
 
-def _group_without_primary(
+def _group_replication_stalls(
     logs: Logs, tenures: Sequence[PrimaryTenure], reports: Sequence[Report]
 ) -> Iterator[Interruption]:
-    """Yield the periods in which all other members of a MySQL group missed its primary.
+    """Yield the periods in which no other member of a MySQL group could reach its primary.
 
     A commit needs a majority, so this holds even if the primary was running.
     """
@@ -257,7 +261,7 @@ def _group_without_primary(
             yield Interruption(report.at_s, end_s, reason, report.event, end)
 
 
-def _proxy_without_server(logs: Logs, peers: Peers) -> Iterator[Interruption]:
+def _empty_backend_periods(logs: Logs, peers: Peers) -> Iterator[Interruption]:
     """Yield the periods from HAProxy's "no server available" to the next UP in that backend.
 
     Backends for readers do not count, nor do those of hosts that are known to run no data store.

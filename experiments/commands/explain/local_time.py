@@ -10,7 +10,7 @@ from sengu.experiments.api.arguments import ArgumentError
 
 
 class LocalTime(NamedTuple):
-    """Formats times in a zone; None is that of this computer.
+    """A formatter for times in a time zone; None means the local zone.
 
     ``named`` is false if the logs have no zone, and times are printed as written.
     """
@@ -18,31 +18,31 @@ class LocalTime(NamedTuple):
     zone: tzinfo | None = None
     named: bool = True
 
-    def _at(self, at_s: float) -> datetime:
+    def _to_datetime(self, at_s: float) -> datetime:
         return datetime.fromtimestamp(at_s, UTC).astimezone(self.zone)
 
     def time(self, at_s: float) -> str:
         """Return the time of day."""
-        return self._at(round(at_s)).strftime("%H:%M:%S")
+        return self._to_datetime(round(at_s)).strftime("%H:%M:%S")
 
     def day(self, at_s: float) -> str:
         """Return the date."""
-        return self._at(at_s).strftime("%Y-%m-%d")
+        return self._to_datetime(at_s).strftime("%Y-%m-%d")
 
     def name(self, at_s: float) -> str:
-        """Return the zone's abbreviation at that time, such as CET, after a space."""
-        return self._at(at_s).strftime(" %Z") if self.named else ""
+        """Return a space and the zone's abbreviation at that time, such as CET; "" if unnamed."""
+        return self._to_datetime(at_s).strftime(" %Z") if self.named else ""
 
 
-HERE: Final = LocalTime()
+LOCAL_TIME: Final = LocalTime()
 
 
 def local_time(zone: str | None) -> LocalTime:
-    """Return the formatter for a zone by its name, such as ``Europe/Berlin``."""
+    """Return the formatter for a zone name, such as ``Europe/Berlin``."""
     if zone is None:
         return LocalTime()
     try:
         return LocalTime(ZoneInfo(zone))
     except (ZoneInfoNotFoundError, ValueError, OSError):
-        message = f"there is no time zone {zone!r}; write it as Europe/Berlin, or UTC"
+        message = f"unknown time zone {zone!r}; use a name such as Europe/Berlin or UTC"
         raise ArgumentError("zone", message) from None

@@ -15,13 +15,13 @@ SAMPLE_S: Final = 10.0
 """The scanner records the first and last line of each such period; longer gaps are exact."""
 
 _START_UP_GAP_S: Final = 5.0
-"""Chosen: a program that is starting logs more often than this."""
+"""Chosen: the longest gap between the lines of a program that is starting up."""
 
 
 class ActivityIndex:
     """Sampled line times of every log source, in seconds since 1970.
 
-    ``first_s`` and ``last_s`` are those of the first and last line of all.
+    ``first_s`` and ``last_s`` are the times of the first and last line of all logs.
     """
 
     def __init__(self, lines: Iterable[tuple[LogSource, float]] = ()) -> None:
@@ -40,17 +40,17 @@ class ActivityIndex:
         return iter(self._times)
 
     def times(self, source: LogSource) -> list[float]:
-        """Return the sampled times of a source, in order; empty without its log."""
+        """Return the sampled times of a source, in order; empty if it has no log."""
         return self._times.get(source, [])
 
     def around(self, source: LogSource, at_s: float) -> Span:
-        """Return the last line before a time and the next one; infinite where there is none."""
+        """Return the times of the lines just before and after ``at_s``; infinite if none."""
         times = self.times(source)
         index = bisect_left(times, at_s)
         return times[index - 1] if index else -inf, times[index] if index < len(times) else inf
 
-    def before_restart(self, source: LogSource, start_s: float) -> float:
-        """Return the time of a line from before the start-up that was logged at ``start_s``."""
+    def last_line_before_restart(self, source: LogSource, start_s: float) -> float:
+        """Return the time of the last line before the start-up that was logged at ``start_s``."""
         times = self.times(source)
         backwards = (times[index] for index in reversed(range(bisect_right(times, start_s))))
         gaps = pairwise(chain([start_s], backwards))

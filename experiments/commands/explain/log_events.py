@@ -16,7 +16,7 @@ PROGRAMS: Final[tuple[ProgramLog, ...]] = (
     *(system.log for system in SYSTEMS if system.log and system.log is not APPLICATION_LOG),
     HOST_LOG,
 )
-"""The message tables of all programs but applications."""
+"""The message tables of all programs except applications."""
 
 STORES: Final = ("postgresql", "redis", "mysql", "galera")
 """The programs that accept writes."""
@@ -36,7 +36,7 @@ _UNIT_INSTANCE: Final = re.compile(r"(?:@.*|-\d+(?:-main)?)$")
 
 
 class Position(NamedTuple):
-    """A line of a file, counted from 1; in a journal export, an entry."""
+    """A file and a line number, counted from 1; in a journal export, an entry number."""
 
     file: str = ""
     number: int = 0
@@ -48,7 +48,7 @@ class Position(NamedTuple):
 class Event(NamedTuple):
     """A log line that matches a pattern of its program's table.
 
-    ``known_zone``: its timestamp has a time zone. ``fields``: the values in the pattern.
+    ``known_zone`` is true if its timestamp has a time zone. ``fields`` are the captured values.
     """
 
     at_s: float
@@ -68,7 +68,7 @@ class LogSource(NamedTuple):
 
 
 @cache
-def program_in(unit: str) -> str:
+def program_of_unit(unit: str) -> str:
     """Return the program of a systemd unit; empty if unknown, as for ``redis_exporter``."""
     name, _, description = unit.strip(" .").partition(" - ")
     for text in (name.removesuffix(".service"), description, name):
@@ -80,7 +80,7 @@ def program_in(unit: str) -> str:
 def program_of(event: Event) -> str:
     """Return the program that a line is about, even if systemd or the kernel wrote it."""
     unit = event.fields.get("unit") or event.fields.get("program")
-    return program_in(unit) if unit and event.program == "host" else event.program
+    return program_of_unit(unit) if unit and event.program == "host" else event.program
 
 
 def merge_spans(spans: Iterable[Span], gap_s: float) -> list[Span]:

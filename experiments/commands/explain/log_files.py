@@ -16,17 +16,17 @@ from typing import IO, Final
 from sengu.experiments.commands.explain.line_parser import parse_line
 
 CHUNK_BYTES: Final = 1 << 20
-"""The size of one read; a line that continues can double the memory needed."""
+"""The size of one read. A line that spans two chunks can double the memory needed."""
 
 LONGEST_LINE_BYTES: Final = 1 << 20
-"""A longer line is truncated; no pattern matches that far into a line."""
+"""The length at which a line is truncated; no pattern matches that far into a line."""
 
 HEAD_BYTES: Final = 20_000
 HEAD_LINES: Final = 50
-"""The part of a file by which a log is distinguished from configuration."""
+"""The amount that is read to distinguish a log from a configuration file."""
 
 _MIN_TIMESTAMPS: Final = 3
-"""Chosen: no configuration file starts with a timestamp and has this many."""
+"""Chosen: a file that starts with a timestamp and contains this many is a log."""
 
 _COMPRESSED: Final = (
     (b"\x1f\x8b", gzip.open),
@@ -36,7 +36,7 @@ _COMPRESSED: Final = (
 _LOG_NAME: Final = re.compile(
     r"(?:\.log|^(?:[bw]tmp|lastlog|faillog|dmesg))(?:[.-][\d-]+)?(?:\.[gx]z)?$"
 )
-_EXPORTED: Final = (b"__CURSOR=", b"__REALTIME_TIMESTAMP=")
+_JOURNAL_EXPORT_PREFIXES: Final = (b"__CURSOR=", b"__REALTIME_TIMESTAMP=")
 
 
 class UnreadableLog(Exception):
@@ -66,7 +66,7 @@ def is_log(path: Path) -> bool:
             head = file.read(HEAD_BYTES)
     except (UnreadableLog, EOFError, lzma.LZMAError):
         return True  # read_logs reports the reason
-    if head.lstrip().startswith(_EXPORTED):
+    if head.lstrip().startswith(_JOURNAL_EXPORT_PREFIXES):
         return True
     lines = [line for line in head.decode(errors="replace").splitlines() if line.strip()][
         :HEAD_LINES
@@ -77,10 +77,10 @@ def is_log(path: Path) -> bool:
 
 
 def read_chunks(file: IO[bytes]) -> Iterator[bytes]:
-    """Yield whole lines, about a megabyte at a time; a damaged archive ends at the damage."""
+    """Yield whole lines, about a megabyte at a time; stop where an archive is damaged."""
     start = _read(file, CHUNK_BYTES)
-    if start.lstrip().startswith(_EXPORTED):
-        yield from _exported(start, file)
+    if start.lstrip().startswith(_JOURNAL_EXPORT_PREFIXES):
+        yield from _convert_journal_export(start, file)
         return
     if start.startswith((b"\xff\xfe", b"\xfe\xff")):
         text = io.TextIOWrapper(io.BytesIO(start + file.read()), "utf-16", errors="replace")
@@ -100,7 +100,7 @@ def read_chunks(file: IO[bytes]) -> Iterator[bytes]:
 
 
 def _read(file: IO[bytes], size: int) -> bytes:
-    """Read the next bytes; from a truncated archive, as many as there are."""
+    """Read ``size`` bytes, or as many as a truncated archive has left."""
     parts, missing = [], size
     try:
         while missing > 0 and (part := file.read1(missing)):  # type: ignore[attr-defined]
@@ -111,7 +111,7 @@ def _read(file: IO[bytes], size: int) -> bytes:
     return b"".join(parts)
 
 
-def _exported(start: bytes, file: IO[bytes]) -> Iterator[bytes]:
+def _convert_journal_export(start: bytes, file: IO[bytes]) -> Iterator[bytes]:
     """Convert each entry of `journalctl -o export` to one line of syslog.
 
     The format is https://systemd.io/JOURNAL_EXPORT_FORMATS/; a binary value follows its length.

@@ -12,7 +12,7 @@ from typing import Final
 
 from sengu.experiments.commands.explain.client_errors import ErrorRun
 from sengu.experiments.commands.explain.clock_skew import Clocks, SharedEvents, compare_clocks
-from sengu.experiments.commands.explain.host_names import hosts_by_place
+from sengu.experiments.commands.explain.host_names import infer_hosts_from_paths
 from sengu.experiments.commands.explain.log_activity import ActivityIndex
 from sengu.experiments.commands.explain.log_events import Event, LogSource
 from sengu.experiments.commands.explain.log_files import UnreadableLog
@@ -30,11 +30,11 @@ class Logs:
         events: the recognised lines of servers, in order.
         errors: the errors of applications.
         activity: when each program logged anything.
-        clocks: which clocks agree, were corrected, or are in doubt.
+        clocks: which clocks agree, were corrected, or are uncertain.
         zones: the files whose time zone was inferred, with its offset from UTC in seconds.
-        left_out: the files that were not read, by the reason.
-        zoneless: no timestamp has a zone, so times are as written.
-        size_bytes: how much was read, uncompressed.
+        left_out: the files that were skipped, by reason.
+        zoneless: whether no timestamp has a zone, so that times are used as written.
+        size_bytes: the uncompressed size of the logs.
     """
 
     events: list[Event] = field(default_factory=list)
@@ -65,7 +65,7 @@ def read_logs(paths: Sequence[Path], reading: Callable[[Path], object] = lambda 
     Raises OSError for a file that cannot be opened.
     """
     logs, files = Logs(), list[ScanResult]()
-    hosts = hosts_by_place(paths)
+    hosts = infer_hosts_from_paths(paths)
     root = os.path.commonpath([path.absolute().parent for path in paths]) if paths else ""
     for path in paths:
         reading(path)
@@ -96,8 +96,8 @@ def _correct_years(files: Sequence[ScanResult]) -> list[ScanResult]:
     ]
 
 
-def _own_names(files: Sequence[ScanResult]) -> dict[str, str]:
-    """Map the name of a directory to the one host name that its lines use."""
+def _logged_host_names(files: Sequence[ScanResult]) -> dict[str, str]:
+    """Map each host name that was inferred from a path to the one that its log lines use."""
     named: dict[str, set[str]] = defaultdict(set)
     for file in files:
         named[file.host] |= file.named_hosts
@@ -105,7 +105,7 @@ def _own_names(files: Sequence[ScanResult]) -> dict[str, str]:
 
 
 def _merge(logs: Logs, files: Sequence[ScanResult]) -> None:
-    names, zones = _own_names(files), infer_zones(files)
+    names, zones = _logged_host_names(files), infer_zones(files)
     logs.zones = {file.label: zone_s for file, zone_s in zones.items() if zone_s}
 
     def correct(file: ScanResult, host: str, known_zone: bool) -> tuple[str, float]:

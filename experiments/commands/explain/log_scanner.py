@@ -22,7 +22,11 @@ from sengu.experiments.commands.explain.client_errors import (
     stated_wait_s,
 )
 from sengu.experiments.commands.explain.clock_skew import SharedEvents
-from sengu.experiments.commands.explain.host_names import container_of, host_of, short_host
+from sengu.experiments.commands.explain.host_names import (
+    container_name,
+    host_of_container,
+    short_host,
+)
 from sengu.experiments.commands.explain.line_parser import Line, parse_line, split_service
 from sengu.experiments.commands.explain.log_events import PROGRAMS, Event, LogSource, Position
 from sengu.experiments.commands.explain.log_files import open_log, read_chunks
@@ -32,10 +36,10 @@ from sengu.models.base.log_lines import LogLine, ProgramLog
 
 _BY_TAG: Final = {tag: program for program in PROGRAMS for tag in program.tags}
 _SYSLOG_ONLY: Final = {log.name: log for log in PROGRAMS if not log.begins and log is not HOST_LOG}
-"""Programs whose lines have no prefix by which to recognise them."""
+"""Programs whose lines have no recognisable prefix."""
 
 _SHARED_TAGS: Final = {"redis": ("redis", "sentinel")}
-"""The default ``syslog-ident`` is the same for a Sentinel."""
+"""Syslog tags that several programs use: Sentinel has the same ``syslog-ident`` as Redis."""
 
 _NOT_CLIENTS: Final = re.compile(
     r"(?i)sshd|sudo|su|cron|rsyslogd|systemd.*|dbus.*|ntpd|chronyd|dhclient|networkmanager|snapd"
@@ -45,20 +49,20 @@ _NOT_CLIENTS: Final = re.compile(
 """System programs, whose connection errors say nothing about a data store."""
 
 _QUOTED: Final = re.compile(r"\b(?:ERROR|WARN|WARNING|INFO)[ \]].*:  $")
-"""An application's level before PostgreSQL's: it quotes the server's error."""
+"""An application's log level before PostgreSQL's, which shows that it quotes a server error."""
 
 _REPEAT_S: Final = 60.0
 """An event that repeats within this time is stored only at its first and last occurrence."""
 
 _FIRST_LINES: Final = 60
-"""The lines of a file or container by which its program is recognised."""
+"""The number of lines that are read to recognise the program of a file or container."""
 
 _LOOK_BACK_BYTES: Final = 60_000
-"""How far a continuation line may be from the line with its timestamp."""
+"""The maximum distance from a continuation line to the line that has its timestamp."""
 
 _MAX_ERROR_KINDS: Final = 10_000
 
-_TROUBLES: Final = frozenset({
+_PROBLEM_MEANINGS: Final = frozenset({
     "noticed", "agreed", "elected", "promoted", "steps down", "withdrawn", "cut off", "killed",
     "crashed", "refused", "slow disk", "full disk", "overloaded", "shuts down", "hung",
 })  # fmt: skip
@@ -67,7 +71,7 @@ _CLIENT_ERRORS: Final = {
     "not-served": ("<NOSRV>", False),
     "refuses-write": ("in a read-only transaction", True),
 }
-"""Failed requests that a proxy or server logs: the words, and whether they are generic."""
+"""Failed requests that a proxy or server logs: the error text, and whether it is generic."""
 
 _REDIS_ROLES: Final = {
     "M": LogLine("leads", "logs as a master (role M)", "leads"),
@@ -80,14 +84,14 @@ class ScanResult:
 
     Attributes:
         label: the file's name in reports.
-        host: the host of lines that name none.
+        host: the default host, for lines without a host name.
         named_hosts: the hosts that its lines name.
         activity: sampled line times, by source and by whether they have a zone.
         shared: events that other hosts log too, by host and by whether they have a zone.
         syslog_zones: each host's offset from UTC in seconds, if syslog has it.
         zone_s: the offset in this file's timestamps, or 0.
-        known_zone: all of its timestamps have a zone.
-        yearless: some of them have no year.
+        known_zone: whether all of its timestamps have a zone.
+        yearless: whether some of them have no year.
     """
 
     def __init__(self, path: Path, label: str, host: str) -> None:
@@ -108,13 +112,16 @@ class ScanResult:
         return max(map(max, self.activity.values()))
 
     @property
-    def troubles(self) -> list[float]:
-        """The times of lines that are not routine."""
+    def problem_times(self) -> list[float]:
+        """The times of the lines that indicate a problem."""
         failures = (run.start_s for runs in self.errors.values() for run in runs if run.errors > 1)
-        return [*failures, *(event.at_s for event in self.events if event.line.means in _TROUBLES)]
+        return [
+            *failures,
+            *(event.at_s for event in self.events if event.line.means in _PROBLEM_MEANINGS),
+        ]
 
     def add_event(self, event: Event) -> None:
-        """Store an event; the third of a series replaces the second."""
+        """Store an event; of a series of identical ones, only the first and last are stored."""
         indexes = self._last_two[event.host, event.program]
         previous = [self.events[index] for index in indexes]
         repeats = sum((old.line, old.fields) == (event.line, event.fields) for old in previous)
@@ -125,7 +132,7 @@ class ScanResult:
             self.events.append(event)
 
     def add_error(self, kind: ErrorKind, at_s: float, position: Position, waited_s: float) -> None:
-        """Store a client's error; consecutive ones are merged, to keep memory flat."""
+        """Store a client error; consecutive ones are merged to bound memory use."""
         if kind not in self.errors and len(self.errors) >= _MAX_ERROR_KINDS:
             kind = kind._replace(template="")
         runs, run = self.errors[kind], ErrorRun(at_s - waited_s, at_s, kind, 1, position, position)
@@ -142,7 +149,7 @@ class ScanResult:
 def scan_file(path: Path, label: str, host: str, until_s: float) -> ScanResult:
     """Scan a file; raises OSError, and UnreadableLog if it is not text.
 
-    ``host``: the host of lines that name none. ``until_s``: the latest time it can have.
+    ``host`` is used for lines without a host name. ``until_s`` is the latest possible timestamp.
     """
     result = ScanResult(path, label, host)
     scanner = _Scanner(result, until_s)
@@ -156,8 +163,8 @@ def scan_file(path: Path, label: str, host: str, until_s: float) -> ScanResult:
 class _Scanner:
     """Incremental scanner of one file.
 
-    ``writers``: the program behind the file, or behind each container in it; None if unknown.
-    ``has_containers``: each line starts with the name of a container.
+    ``writers``: the program that wrote the file, or each container's lines; None if unknown.
+    ``has_containers``: whether each line starts with the name of a container.
     """
 
     def __init__(self, result: ScanResult, until_s: float) -> None:
@@ -178,7 +185,7 @@ class _Scanner:
         for start, end in _candidate_lines(chunk, self._expected_programs(chunk)):
             number, counted = number + chunk.count(b"\n", counted, start), start
             raw = chunk[start:end].decode(errors="replace")
-            line = parse_line(raw, self.until_s) or self._continuation(chunk, start, raw)
+            line = parse_line(raw, self.until_s) or self._parse_continuation(chunk, start, raw)
             if line is not None:
                 self._match(line, Position(self.result.label, number))
         self._next_number = number + chunk.count(b"\n", counted) + 1
@@ -186,8 +193,8 @@ class _Scanner:
     def _identify_writers(self, chunk: bytes) -> None:
         if not self.has_containers:
             if not self.writers:
-                by_name = _SYSLOG_ONLY.get(container_of(self.result.path))
-                self.writers[""] = _recognise(chunk[:20_000].splitlines(), chunk) or by_name
+                by_name = _SYSLOG_ONLY.get(container_name(self.result.path))
+                self.writers[""] = _recognise_program(chunk[:20_000].splitlines(), chunk) or by_name
             return
         by_prefix: dict[bytes, list[bytes]] = defaultdict(list)
         for raw in chunk.splitlines():
@@ -199,24 +206,28 @@ class _Scanner:
         }
         for name, lines in containers.items():
             self.container_hosts.setdefault(
-                name, host_of(name, {*self.container_hosts, *containers})
+                name, host_of_container(name, {*self.container_hosts, *containers})
             )
             if self.writers.get(name) is None:
-                self.writers[name] = _recognise(lines, b"\n".join(lines)) or _program_named(name)
+                self.writers[name] = _recognise_program(lines, b"\n".join(lines)) or _program_named(
+                    name
+                )
 
     def _expected_programs(self, chunk: bytes) -> tuple[ProgramLog, ...]:
-        """Return the tables whose words are worth searching for."""
+        """Return the message tables of the programs that may occur in a chunk."""
         writers = [log for log in self.writers.values() if log]
         shares_syslog = not self.has_containers and any(log.name in _SYSLOG_ONLY for log in writers)
         if len(writers) < len(self.writers) or shares_syslog:
-            tagged = (log for tag in _BY_TAG if tag.encode() in chunk for log in _tagged(tag))
+            tagged = (
+                log for tag in _BY_TAG if tag.encode() in chunk for log in _tables_for_tag(tag)
+            )
             writers += [*tagged, APPLICATION_LOG]
         return tuple(dict.fromkeys(chain.from_iterable(map(_tables_of, writers))))
 
     def _sample_times(self, chunk: bytes) -> None:
         """Record the first and last line of each source in every ten seconds.
 
-        Without parsing, such a period is the text of a timestamp up to the tens of its seconds.
+        To avoid parsing, a period is identified by its timestamp text without the last digit.
         """
         periods: dict[bytes, bytes] = {}
         pending: dict[bytes, tuple[bytes, int]] = {}
@@ -248,7 +259,7 @@ class _Scanner:
         line = parse_line(prefix.decode(errors="replace"), self.until_s)
         if line is None:
             return
-        result, stamp, programs = self.result, line.stamp, self._programs(line)
+        result, stamp, programs = self.result, line.stamp, self._tables_for_line(line)
         source = LogSource(self._host(line), programs[0].name if programs else line.tag)
         times = result.activity[source, stamp.zone_s is not None]
         if not times or times[-1] != stamp.at_s:
@@ -269,8 +280,8 @@ class _Scanner:
             event = Event(at_s, known_zone, host, "redis", _REDIS_ROLES[role], {}, position)
             self.result.events.append(event)
 
-    def _continuation(self, chunk: bytes, start: int, raw: str) -> Line | None:
-        """Give a line without a timestamp, as in a traceback, that of the line it continues."""
+    def _parse_continuation(self, chunk: bytes, start: int, raw: str) -> Line | None:
+        """Parse a line without a timestamp, as in a traceback, using that of the preceding line."""
         (container, text), end = split_service(raw), start - 1
         while end > max(0, start - _LOOK_BACK_BYTES):
             begin = chunk.rfind(b"\n", 0, end) + 1
@@ -285,16 +296,18 @@ class _Scanner:
             self.result.named_hosts.add(short_host(line.host))
         return short_host(line.host) or self.container_hosts.get(line.service) or self.result.host
 
-    def _programs(self, line: Line) -> tuple[ProgramLog, ...]:
-        """Return the tables that may have a line; none for an application."""
+    def _tables_for_line(self, line: Line) -> tuple[ProgramLog, ...]:
+        """Return the message tables that may match a line; empty for an application's line."""
         writer = self.writers.get(line.service)
         if writer is not None and not line.tag:
             return _tables_of(writer)
-        return _tagged(line.tag.rpartition("/")[2])  # Docker may put an image before the name
+        return _tables_for_tag(
+            line.tag.rpartition("/")[2]
+        )  # Docker may put an image before the name
 
     def _match(self, line: Line, position: Position) -> None:
-        """Store a line if a table has it."""
-        programs = self._programs(line)
+        """Store a line if it matches a message table."""
+        programs = self._tables_for_line(line)
         if line.tag and line.stamp.zone_s:  # some programs write UTC wherever their host is
             self.result.syslog_zones[self._host(line)] = line.stamp.zone_s
         if not programs and not _NOT_CLIENTS.fullmatch(line.tag):
@@ -341,7 +354,7 @@ class _Scanner:
             self._record_redis_role(line, position, always=True)
 
 
-def _tagged(tag: str) -> tuple[ProgramLog, ...]:
+def _tables_for_tag(tag: str) -> tuple[ProgramLog, ...]:
     """Return the tables for the lines with a syslog tag."""
     if tag in _SHARED_TAGS:
         return tuple(log for log in PROGRAMS if log.name in _SHARED_TAGS[tag])
@@ -350,7 +363,10 @@ def _tagged(tag: str) -> tuple[ProgramLog, ...]:
 
 @cache
 def _tables_of(program: ProgramLog) -> tuple[ProgramLog, ...]:
-    """Return a program's tables (MySQL has a second one for groups) and that of its child."""
+    """Return a program's message tables, including those of its child process.
+
+    MySQL has a second table for Group Replication.
+    """
     tables = (
         program,
         *(log for log in PROGRAMS if log.name == program.name and log is not program),
@@ -378,7 +394,7 @@ def _program_named(container: str) -> ProgramLog | None:
     return _BY_TAG.get(max(tags, key=len, default=""))
 
 
-def _recognise(lines: Iterable[bytes], chunk: bytes) -> ProgramLog | None:
+def _recognise_program(lines: Iterable[bytes], chunk: bytes) -> ProgramLog | None:
     """Recognise a program's own log by the format of its first lines."""
     writer: ProgramLog | None = None
     for raw in [*lines][:_FIRST_LINES]:

@@ -9,7 +9,7 @@ from string import Formatter
 from typing import Final, NamedTuple
 
 from sengu.experiments.commands.explain.causes import host_name
-from sengu.experiments.commands.explain.incidents import SHORTEST_S, Incident
+from sengu.experiments.commands.explain.incidents import MIN_OUTAGE_S, Incident
 from sengu.experiments.commands.explain.local_time import LocalTime
 from sengu.experiments.commands.explain.log_activity import SAMPLE_S
 from sengu.experiments.commands.explain.log_events import Event, LogSource, program_of
@@ -19,7 +19,7 @@ from sengu.experiments.commands.explain.primaries import PrimaryTenure
 from sengu.experiments.results.formatting import format_elapsed
 from sengu.experiments.spec.phrases import join_words, pluralise
 
-NOT_EVIDENCE: Final = (
+NO_ERRORS_CAVEAT: Final = (
     "Clients that wait log nothing, so the absence of errors does not prove service."
 )
 
@@ -30,7 +30,7 @@ _REPEAT_S: Final = 15.0
 """Chosen: a line that a host repeats within this time is shown once."""
 
 _LEAD_S: Final = 5.0
-"""The timeline begins this long before the first sign of the incident."""
+"""The time by which the timeline precedes the first symptom of the incident."""
 
 _STEPS: Final = {
     "detect": "from the first client error to detection",
@@ -46,18 +46,18 @@ _NOTABLE: Final = frozenset({
     "-sdown", "finds", "misses-replica", "finds-replica", "peer-active", "replica", "no-server",
     "synchronous", "removed", "rival", "stands", "full-resync", "lost-master", "rewinds", "synced",
 })  # fmt: skip
-"""Events without a meaning of their own that a reader of the timeline needs."""
+"""Events that have no failover meaning but are shown in the timeline."""
 
 _PREFIX: Final = re.compile(r"^(?:Plugin group_replication reported: '|WSREP: (?:\.\.\. )?)")
 _LONG_ID: Final = re.compile(r"\b([0-9a-f]{8})[0-9a-f]{8,}\b")
 _SAFE_TEXT: Final = ("address", "unit", "reason", "members", "standbys")
-"""Fields of several words that are quoted. Others may contain SQL or passwords."""
+"""Multi-word fields that are safe to quote. Others may contain SQL or passwords."""
 
 _INITIALS: Final = {
     word[1:]: word
     for word in ("connection", "broken", "can't", "cannot", "could", "unable", "failed")
 }
-"""The driver table omits first letters, to match them in either case."""
+"""Full words for the entries of the driver table, which omit the first letter to ignore case."""
 
 
 class TimelineRow(NamedTuple):
@@ -70,7 +70,7 @@ class TimelineRow(NamedTuple):
 
 
 def format_at_least(seconds: float) -> str:
-    """Format a lower bound, which is rounded down."""
+    """Format a lower bound in seconds, rounding down."""
     return format_elapsed(int(seconds) if seconds >= 10 else int(10 * seconds) / 10)
 
 
@@ -80,9 +80,11 @@ def summarise_impact(incident: Incident, logs: Logs, clock: LocalTime) -> str:
     length += " in total" * (len(incident.interruptions) > 1)
     if not incident.affects_writes:
         impact = "A fault is logged; no line shows whether writes failed"
-    elif incident.down_s >= SHORTEST_S:
+    elif incident.down_s >= MIN_OUTAGE_S:
         # A proxy shows only what happened to its own clients.
-        is_total = incident.inferred and all(s.began.program != "haproxy" for s in incident.stalls)
+        is_total = incident.inferred and all(
+            stall.began.program != "haproxy" for stall in incident.stalls
+        )
         writes = "Writes could not commit" if is_total else "Some or all writes failed"
         impact = f"{writes} {length}"
     elif "promoted" in incident.moments:
@@ -99,74 +101,77 @@ def summarise_impact(incident: Incident, logs: Logs, clock: LocalTime) -> str:
 
 def list_observations(incident: Incident, logs: Logs, clock: LocalTime) -> Iterator[str]:
     """Yield sentences on client errors, interruptions, primaries, failover steps and silences."""
-    yield from _client_errors(incident, clock)
+    yield from _describe_client_errors(incident, clock)
     shown_s = -inf
     for stall in incident.stalls:
-        if stall.end_s - max(stall.start_s, shown_s) >= SHORTEST_S:
-            span = _span(stall.start_s, stall.end_s, clock)
+        if stall.end_s - max(stall.start_s, shown_s) >= MIN_OUTAGE_S:
+            span = _time_span(stall.start_s, stall.end_s, clock)
             end = stall.ended.position if stall.ended else "the end of the logs"
             yield f"{span}: {stall.reason} ({stall.began.position} to {end})."
             shown_s = stall.end_s
-    yield from _primaries(incident, logs, clock)
+    yield from _describe_primaries(incident, logs, clock)
     if stages := incident.stages:
         steps = (f"{format_elapsed(seconds)} {_STEPS[stage]}" for stage, seconds in stages.items())
         yield f"First failover, step by step: {', '.join(steps)}."
     if not logs.clocks.uncertain:
-        yield from _silences(incident, logs, clock)
+        yield from _describe_silences(incident, logs, clock)
 
 
-def _primaries(incident: Incident, logs: Logs, clock: LocalTime) -> Iterator[str]:
+def _describe_primaries(incident: Incident, logs: Logs, clock: LocalTime) -> Iterator[str]:
     if not incident.reigns or logs.hosts_with("galera"):
         return
     if any(reign.host in logs.clocks.uncertain for reign in incident.reigns):
         hosts = join_words(sorted({host_name(reign.host) for reign in incident.reigns}))
-        yield f"Primary at some time: {hosts}. The clocks do not show when."
+        yield f"Primary during the incident: {hosts}. Clock skew makes the times uncertain."
         return
-    tenures = [_tenure(reign, clock) for reign in incident.reigns]
+    tenures = [_describe_tenure(reign, clock) for reign in incident.reigns]
     if len(tenures) == 1 and not incident.reigns[0].ended:
         tenures.append("no later change is logged")
     yield f"Primary: {'; '.join(tenures)}."
     for demoted, survivor in incident.overlaps:
-        when = _span(max(demoted.start_s, survivor.start_s), demoted.end_s, clock)
+        when = _time_span(max(demoted.start_s, survivor.start_s), demoted.end_s, clock)
         if not logs.clocks.agree(demoted.host, survivor.host):
-            when = "If their clocks agree, which no shared event confirms"
+            when = "Assuming that their clocks agree"
         yield (
             f"{when}: {survivor.host} was primary, and {demoted.host} had not given up that role. "
             f"If {demoted.host} accepted writes meanwhile, they may be lost."
         )
 
 
-def _span(start_s: float, end_s: float, clock: LocalTime) -> str:
-    if end_s - start_s < SHORTEST_S:
+def _time_span(start_s: float, end_s: float, clock: LocalTime) -> str:
+    if end_s - start_s < MIN_OUTAGE_S:
         return clock.time(start_s)
     return f"{clock.time(start_s)} to {clock.time(end_s)} ({format_elapsed(end_s - start_s)})"
 
 
-def _client_errors(incident: Incident, clock: LocalTime) -> Iterator[str]:
+def _describe_client_errors(incident: Incident, clock: LocalTime) -> Iterator[str]:
     if not incident.errors:
-        yield f"No client error is logged. {NOT_EVIDENCE}"
+        yield f"No client error is logged. {NO_ERRORS_CAVEAT}"
         return
     longest = sorted(incident.errors, key=lambda period: period.start_s - period.end_s)
     for period in sorted(longest[:_MAX_PERIODS]):
         runs = period.runs
-        messages = [*dict.fromkeys(_driver_words(run.kind.words) for run in runs)][:_MAX_MESSAGES]
+        messages = [*dict.fromkeys(_quote_driver_error(run.kind.words) for run in runs)][
+            :_MAX_MESSAGES
+        ]
         last = max(runs, key=lambda run: run.end_s).last
         lines = f"{runs[0].first} to {last}" if last != runs[0].first else last
         yield (
-            f"{_span(period.start_s, period.end_s, clock)}: {host_name(runs[0].kind.host)} logged "
+            f"{_time_span(period.start_s, period.end_s, clock)}: "
+            f"{host_name(runs[0].kind.host)} logged "
             f"{pluralise(sum(run.errors for run in runs), 'client error')}, "
             f"with {join_words(messages)} ({lines})."
         )
     if hidden := len(longest[_MAX_PERIODS:]):
-        yield f"Clients logged errors in {pluralise(hidden, 'shorter period')}, too."
+        yield f"Clients also logged errors in {pluralise(hidden, 'shorter period')}."
 
 
-def _driver_words(words: str) -> str:
+def _quote_driver_error(words: str) -> str:
     first, space, rest = words.strip().partition(" ")
     return f'"{_INITIALS.get(first, first)}{space}{rest}{" ..." * words.endswith(" ")}"'
 
 
-def _tenure(tenure: PrimaryTenure, clock: LocalTime) -> str:
+def _describe_tenure(tenure: PrimaryTenure, clock: LocalTime) -> str:
     words = [host_name(tenure.host)]
     if tenure.began and tenure.began.at_s == tenure.start_s:
         words.append(f"from {clock.time(tenure.start_s)}")
@@ -175,8 +180,8 @@ def _tenure(tenure: PrimaryTenure, clock: LocalTime) -> str:
     return " ".join(words if len(words) > 1 else [*words, "at first"])
 
 
-def _silences(incident: Incident, logs: Logs, clock: LocalTime) -> Iterator[str]:
-    """Describe where the log of an affected host is silent while its peers miss it."""
+def _describe_silences(incident: Incident, logs: Logs, clock: LocalTime) -> Iterator[str]:
+    """Describe the gaps in the logs of affected hosts around each fault."""
     gaps = {
         (host, logs.activity.around(LogSource(host), fault.at_s))
         for fault in incident.faults
@@ -186,11 +191,11 @@ def _silences(incident: Incident, logs: Logs, clock: LocalTime) -> Iterator[str]
     }
     for host, (last_s, next_s) in sorted(gaps):
         # Only Patroni logs regularly; other programs are often quiet for hours.
-        remark = "" if host in logs.hosts_with("patroni") else ", as it may on any quiet day"
+        remark = "" if host in logs.hosts_with("patroni") else ", which is normal for an idle host"
         if next_s == inf:
             yield f"After {clock.time(last_s)}, {host_name(host)} logged nothing{remark}."
         elif SAMPLE_S < next_s - last_s < inf:
-            yield f"{_span(last_s, next_s, clock)}: {host_name(host)} logged nothing{remark}."
+            yield f"{_time_span(last_s, next_s, clock)}: {host_name(host)} logged nothing{remark}."
 
 
 def timeline_rows(incident: Incident, peers: Peers, clock: LocalTime) -> list[TimelineRow]:
@@ -207,8 +212,12 @@ def notable_rows(events: Sequence[Event], peers: Peers, clock: LocalTime) -> lis
             subject = peers.subject_of(event)
             key = event.host, f"{program_of(event)} {event.line.event}", subject
             if event.at_s - last_s.get(key, -inf) > _REPEAT_S or event.line.means == "promoted":
-                message = _message(event)
-                named = f" [{subject}]" if subject and subject[:8] not in _words(message) else ""
+                message = _format_message(event)
+                named = (
+                    f" [{subject}]"
+                    if subject and subject[:8] not in _word_prefixes(message)
+                    else ""
+                )
                 text = f"{event.program}: {message}{named}".removeprefix("host: ")
                 row = clock.time(event.at_s), host_name(event.host), text, str(event.position)
                 rows.append(TimelineRow(*row))
@@ -216,12 +225,12 @@ def notable_rows(events: Sequence[Event], peers: Peers, clock: LocalTime) -> lis
     return rows
 
 
-def _words(message: str) -> set[str]:
+def _word_prefixes(message: str) -> set[str]:
     return {word[:8] for word in re.findall(r"[\w.-]*\w", message)}
 
 
-def _message(event: Event) -> str:
-    """Return a line as far as its pattern goes, with free text left out."""
+def _format_message(event: Event) -> str:
+    """Rebuild a line's message from its pattern, omitting free text."""
     parts = []
     for literal, field, *_ in Formatter().parse(event.line.template):
         name = (field or "").removesuffix("...")

@@ -14,7 +14,7 @@ from sengu.experiments.commands.explain.log_events import STORES, Event
 from sengu.experiments.commands.explain.log_merge import Logs
 
 PRIMARY: Final = "the primary"
-"""The name of a primary that no line names."""
+"""The placeholder for a primary whose name is not logged."""
 
 _UNREACHABLE_EVENTS: Final = {
     ("sentinel", "+sdown"): ("address", "redis"),
@@ -35,7 +35,7 @@ _UNREACHABLE_EVENTS: Final = {
     ("mysqlfailover", "master-may-be-down"): ("", "mysql"),
     ("cloudnative_pg", "unhealthy"): ("", "postgresql"),
 }
-"""Lines that report a peer as unreachable: the field with its name, and the program missed."""
+"""Events that report a peer as unreachable: the field with its name, and the affected program."""
 
 _REACHABLE_EVENTS: Final = {
     ("sentinel", "-sdown"): ("address", "redis"),
@@ -47,7 +47,7 @@ _REACHABLE_EVENTS: Final = {
     ("mysql", "reachable"): ("member", "mysql"),
     ("mysqlfailover", "master-ok"): ("", "mysql"),
 }
-"""The lines that end such a report."""
+"""Events that report a peer as reachable again, in the same form."""
 
 _NAMES_PRIMARY: Final = {
     ("sentinel", "+monitor"): "address",
@@ -75,7 +75,7 @@ _NEVER_SELF: Final = (
 )
 
 _BRIEF_S: Final = 2.0
-"""Chosen: peers drop and rebuild connections for less than this whenever one of them joins."""
+"""Chosen: a shorter loss of contact is normal, as peers reconnect whenever one of them joins."""
 
 _PUBLISHED_S: Final = 5.0
 """Chosen: a new primary is announced within this time of its promotion."""
@@ -99,18 +99,18 @@ class Report(NamedTuple):
 
 
 class Peers:
-    """Resolves the addresses, IDs and member names in log lines to hosts."""
+    """A resolver from the addresses, IDs and member names in log lines to hosts."""
 
     def __init__(self, logs: Logs) -> None:
         self._logs = logs
-        self._events = [*chain.from_iterable(map(_for_each_address, logs.events))]
+        self._events = [*chain.from_iterable(map(_split_by_address, logs.events))]
         self._hosts: dict[str, str] = {}
         self._learn_own_names()
         self._learn_addresses()
 
     def resolve(self, name: str) -> str:
-        """Return the host that a name means; if unknown, the name without its port."""
-        return self._hosts.get(_key(name), host_of_address(name))
+        """Return the host that a name refers to; if it is unknown, the name without its port."""
+        return self._hosts.get(_lookup_key(name), host_of_address(name))
 
     def subject_of(self, event: Event) -> str:
         """Return the other host that a line is about; empty if it names none."""
@@ -123,7 +123,7 @@ class Peers:
         return ", ".join(map(self.resolve, name.split()))
 
     def named_primary(self, event: Event) -> str:
-        """Return the host that a line takes for the primary so far; empty if it names none."""
+        """Return the host that a line names as the current primary; empty if it names none."""
         name = event.fields.get(_NAMES_PRIMARY.get((event.program, event.line.event), ""))
         return self.resolve(name) if name else ""
 
@@ -140,31 +140,37 @@ class Peers:
                 fields = ("member",)
             for field in event.fields.keys() & fields:
                 name = event.fields[field]
-                self._hosts[_key(name.rpartition("(")[2])] = event.host
+                self._hosts[_lookup_key(name.rpartition("(")[2])] = event.host
 
     def _learn_addresses(self) -> None:
-        """Learn from lines with an ID and an address, from roles, and by elimination."""
+        """Map addresses to hosts by lines with both an ID and an address, by role, or by
+        elimination.
+        """
         reporters: dict[tuple[str, str], set[str]] = defaultdict(set)
         for event in self._events:
             fields = event.fields
             member, address = fields.get("id") or fields.get("member"), fields.get("address")
-            if member and address and _key(member) in self._hosts:
-                self._hosts.setdefault(_key(address), self._hosts[_key(member)])
+            if member and address and _lookup_key(member) in self._hosts:
+                self._hosts.setdefault(_lookup_key(address), self._hosts[_lookup_key(member)])
             name = address or member or fields.get("source") or fields.get("primary")
             if name and event.line.event in _NEVER_SELF:
-                reporters[event.program, _key(name)].add(event.host)
+                reporters[event.program, _lookup_key(name)].add(event.host)
         for (program, name), hosts in reporters.items():
             if len(hosts) > 1 and len(rest := self._logs.hosts_with(program) - hosts) == 1:
                 self._hosts.setdefault(name, *rest)
-        for name, host in self._primaries():
+        for name, host in self._primary_aliases():
             reports_it_down = any(
-                host in hosts for (_, missed), hosts in reporters.items() if missed == _key(name)
+                host in hosts
+                for (_, missed), hosts in reporters.items()
+                if missed == _lookup_key(name)
             )
-            if _key(name) not in self._logs.by_host and not reports_it_down:
-                self._hosts.setdefault(_key(name), host)
+            if _lookup_key(name) not in self._logs.by_host and not reports_it_down:
+                self._hosts.setdefault(_lookup_key(name), host)
 
-    def _primaries(self) -> Iterator[tuple[str, str]]:
-        """Yield names by which others call a primary, with the one host that has this role."""
+    def _primary_aliases(self) -> Iterator[tuple[str, str]]:
+        """Yield each name that other hosts use for a primary, with the only host that had this
+        role.
+        """
         events = [event for event in self._events if event.program in (*STORES, "sentinel")]
         promotions = [event for event in events if event.line.means == "promoted"]
         for event in events:
@@ -223,7 +229,7 @@ class Peers:
         return event.program == "etcd" and subject not in self._logs.hosts_with("etcd")
 
 
-def _for_each_address(event: Event) -> list[Event]:
+def _split_by_address(event: Event) -> list[Event]:
     """Split a line in which Galera lists several unreachable peers."""
     if event.line.event != "nonlive":
         return [event]
@@ -240,6 +246,6 @@ def _is_failure(event: Event) -> bool:
     return event.program != "patroni" or event.line.template.startswith("Request failed")
 
 
-def _key(name: str) -> str:
+def _lookup_key(name: str) -> str:
     """Return the host of an address, or the short form of an ID, which Galera also uses."""
     return name[:8] if _ID.match(name) else host_of_address(name)

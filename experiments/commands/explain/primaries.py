@@ -10,7 +10,7 @@ from sengu.experiments.commands.explain.log_events import STORES, Event, LogSour
 from sengu.experiments.commands.explain.log_merge import Logs
 from sengu.experiments.commands.explain.peers import PRIMARY, Peers
 
-_AT_ONCE_S: Final = 2.0
+_SAME_START_S: Final = 2.0
 """Chosen: lines within this time belong to one start or promotion."""
 
 _ELECTION_S: Final = 60.0
@@ -27,9 +27,9 @@ class PrimaryTenure(NamedTuple):
     """A period in which a server was primary; in Galera, part of the primary component.
 
     Attributes:
-        start_s: its promotion; infinite if that was before the logs begin.
+        start_s: the time of its promotion; minus infinity if that precedes the logs.
         end_s: its demotion if ``gave_up``; otherwise its last sign of life, or infinite.
-        gave_up: a line marks the end: a demotion, a stop or a kill.
+        gave_up: whether a line marks the end: a demotion, a stop or a kill.
         began, ended: the line of the promotion; that of the demotion or of the next start.
     """
 
@@ -64,13 +64,13 @@ def find_tenures(logs: Logs, peers: Peers) -> list[PrimaryTenure]:
             tenure = current[host]
             # MySQL is ready for connections only after it has got its role.
             is_ready = event.line.event == "ready" and event.program != "redis"
-            if event.at_s - tenure.start_s > _AT_ONCE_S and not is_ready:
+            if event.at_s - tenure.start_s > _SAME_START_S and not is_ready:
                 seen_s = max(tenure.start_s, _last_seen_s(logs, host, event.at_s))
                 tenures.append(current.pop(host)._replace(end_s=seen_s, ended=event))
     promotions = (event.at_s for event in events if event.line.means in ("promoted", "elected"))
     latest_s = max(promotions, default=-inf)
     for host, tenure in current.items():
-        if latest_s > tenure.start_s + _AT_ONCE_S and not logs.hosts_with("galera"):
+        if latest_s > tenure.start_s + _SAME_START_S and not logs.hosts_with("galera"):
             tenures.append(tenure._replace(end_s=_last_seen_s(logs, host, inf)))  # it was replaced
         else:
             tenures.append(tenure)
@@ -78,12 +78,12 @@ def find_tenures(logs: Logs, peers: Peers) -> list[PrimaryTenure]:
 
 
 def primary_at(tenures: Sequence[PrimaryTenure], at_s: float) -> str:
-    """Return the host that was promoted last before a time, or `PRIMARY`."""
+    """Return the host that was most recently promoted before ``at_s``, or `PRIMARY`."""
     return next((tenure.host for tenure in reversed(tenures) if tenure.start_s < at_s), PRIMARY)
 
 
 def _role_events(logs: Logs, peers: Peers) -> Iterator[Event]:
-    """Yield the lines about the role of a server; its manager's count only without its own."""
+    """Yield the events that show a server's role; its manager's count only if it has no log."""
     has_log = {event.host for event in logs.events if event.program in STORES}
     for event in logs.events:
         name, means = event.line.event, event.line.means
@@ -99,13 +99,15 @@ def _role_events(logs: Logs, peers: Peers) -> Iterator[Event]:
             # These three say nothing about the role: a group's election, a switchover's
             # announcement, and Galera dropping another node.
             is_role = means in _ROLES and name not in ("primary-elected", "switchover", "removed")
-            if (is_role or name in ("majority-restored", "view")) and not only_unlocks(logs, event):
+            if (
+                is_role or name in ("majority-restored", "view")
+            ) and not is_unlock_without_promotion(logs, event):
                 yield event
         elif event.program == "patroni" and event.host not in has_log and means in _PATRONI_ROLES:
             yield event
 
 
-def only_unlocks(logs: Logs, event: Event) -> bool:
+def is_unlock_without_promotion(logs: Logs, event: Event) -> bool:
     """Return whether MySQL clears ``super_read_only`` outside a group, which is no promotion."""
     leads = (other for other in logs.by_host.get(event.host, ()) if other.line.means == "leads")
     is_unlock = event.line.event == "takes-writes"
@@ -113,7 +115,7 @@ def only_unlocks(logs: Logs, event: Event) -> bool:
 
 
 def _initial_primaries(logs: Logs, peers: Peers, events: Sequence[Event]) -> set[str]:
-    """Return the primaries from before the logs begin."""
+    """Return the hosts that were already primary when the logs began."""
     if nodes := logs.hosts_with("galera"):
         first = {event.host: event.line.means for event in reversed(events)}
         crashed = {event.host for event in events if is_crash_recovery(event)}
@@ -122,10 +124,10 @@ def _initial_primaries(logs: Logs, peers: Peers, events: Sequence[Event]) -> set
     promotion = next(promotions, None)
     promoted, promoted_s = (promotion.host, promotion.at_s) if promotion else (None, inf)
     for event in logs.events:
-        is_earlier = event.at_s < promoted_s - _AT_ONCE_S
+        is_earlier = event.at_s < promoted_s - _SAME_START_S
         if event.line.means == "leads" and is_earlier:
             starts = (line.at_s for line in logs.by_host[event.host] if line.line.means == "starts")
-            is_first_start = any(abs(at_s - event.at_s) < _AT_ONCE_S for at_s in starts)
+            is_first_start = any(abs(at_s - event.at_s) < _SAME_START_S for at_s in starts)
             return set() if is_first_start else {event.host}
         names_old = event.at_s <= promoted_s or event.line.event in _NAME_OLD_PRIMARY
         is_reliable = event.host not in logs.clocks.uncertain
@@ -151,8 +153,8 @@ def is_crash_recovery(event: Event) -> bool:
 
 
 def _last_seen_s(logs: Logs, host: str, restart_s: float) -> float:
-    """Return the time of a line of the server or of its Patroni from before a restart."""
+    """Return when a server or its Patroni last logged a line before a restart."""
     sources = [LogSource(host, program) for program in (*STORES, "patroni")]
     if restart_s == inf:
         return max(logs.activity.around(source, inf)[0] for source in sources)
-    return max(logs.activity.before_restart(source, restart_s) for source in sources)
+    return max(logs.activity.last_line_before_restart(source, restart_s) for source in sources)

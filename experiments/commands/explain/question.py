@@ -50,10 +50,10 @@ def explain(
     configuration files it also simulates the hypotheses, and settings that would help.
 
     Args:
-        files: logs and configuration files, or their directories. They are recognised by content.
-        design: the design of the system, in place of configuration files.
-        zone: the time zone of the report, such as Europe/Berlin. Default: that of this computer.
-        trials: the number of simulated trials behind the typical length of the outage.
+        files: logs and configuration files, or their directories. Files are recognised by content.
+        design: the design of the system, instead of configuration files.
+        zone: the time zone of the report, such as Europe/Berlin. Default: the local time zone.
+        trials: the number of simulated trials for estimating the typical length of the outage.
         seed: the same seed gives the same numbers.
         reading: a callback that receives each log before it is read.
 

@@ -15,13 +15,13 @@ from sengu.experiments.commands.explain.causes import (
 from sengu.experiments.commands.explain.faults import (
     LAG_S,
     SAME_FAULT_S,
-    TOGETHER_S,
+    SIMULTANEOUS_S,
+    CandidateCause,
     Clue,
     Fault,
-    Option,
+    clues_from_reports,
     find_refusal,
     make_fault,
-    reported,
 )
 from sengu.experiments.commands.explain.log_events import STORES, Event, LogSource, program_of
 from sengu.experiments.commands.explain.log_merge import Logs
@@ -42,7 +42,7 @@ def is_start(event: Event) -> bool:
 
 
 def _starts_without_stop(logs: Logs, host: str) -> Iterator[tuple[Event, float]]:
-    """Yield each boot or start that follows no stop, with the last line from before it."""
+    """Yield each boot or start without a preceding stop, and the time of the line before it."""
     running, started_s = dict[str, bool](), dict[str, float]()
     for event in logs.by_host[host]:
         program, means = program_of(event), event.line.means
@@ -60,19 +60,19 @@ def _starts_without_stop(logs: Logs, host: str) -> Iterator[tuple[Event, float]]
             )
             # etcd logs for as long as it waits for a quorum, and only then that it is ready.
             had_run = running.get(program, recovers or (last_s > -inf and program != "etcd"))
-            if had_run and event.at_s - started_s.get(program, -inf) > TOGETHER_S:
+            if had_run and event.at_s - started_s.get(program, -inf) > SIMULTANEOUS_S:
                 yield event, last_s
             running[program], started_s[program] = program not in _START_IN_TWO_STEPS, event.at_s
 
 
 def _last_line_before(logs: Logs, start: Event) -> float:
-    """Return the last line before a start. A boot counts only if earlier system logs exist."""
+    """Return the time of the last line before a start; before a boot, only system logs count."""
     programs = [start.program]
     if start.program == "host":
         host_programs = (source.program for source in logs.activity if source.host == start.host)
         programs = [program for program in host_programs if program not in ("", *STORES)]
     sources = (LogSource(start.host, program) for program in programs)
-    return max(logs.activity.before_restart(source, start.at_s) for source in sources)
+    return max(logs.activity.last_line_before_restart(source, start.at_s) for source in sources)
 
 
 def unclean_restarts(
@@ -94,32 +94,32 @@ def unclean_restarts(
             missed = [
                 report
                 for report in reports
-                if report.subject == host and last_s < report.at_s < start.at_s + TOGETHER_S
+                if report.subject == host and last_s < report.at_s < start.at_s + SIMULTANEOUS_S
                 if report.until_s > start.at_s - LAG_S or report.program == "galera"
             ]
             if not any(from_s <= start.at_s <= until_s for from_s, until_s in stops):
-                yield judge_restart(logs, together, missed)
+                yield diagnose_restart(logs, together, missed)
 
 
-def judge_restart(logs: Logs, starts: Sequence[Event], missed: Sequence[Report]) -> Fault:
+def diagnose_restart(logs: Logs, starts: Sequence[Event], missed: Sequence[Report]) -> Fault:
     """Decide whether a program or its whole host went down."""
     start = next((event for event in starts if event.program == "host"), starts[0])
     host, at_s = start.host, min([start.at_s, *(report.at_s for report in missed)])
     programs = {event.program for event in starts} | {report.program for report in missed} - {""}
     action = "it booted" if start.program == "host" else f"{program_name(start.program)} started"
-    clues = [Clue(f"{action} without a logged shutdown", start), *reported(missed)]
-    killed = Option("program killed", start.program, LIKELY)
-    lost = Option("host lost", "host", LIKELY)
+    clues = [Clue(f"{action} without a logged shutdown", start), *clues_from_reports(missed)]
+    killed = CandidateCause("program killed", start.program, LIKELY)
+    lost = CandidateCause("host lost", "host", LIKELY)
     options = [killed]
     if "host" in programs or len(programs) > 1:
         clues += [Clue("several of its programs were affected")] * ("host" not in programs)
         options = [
             lost,
-            Option(
+            CandidateCause(
                 "program hung",
                 "host",
                 UNLIKELY,
-                "it would have booted only if somebody had reset it",
+                "a hung host boots only if someone resets it",
             ),
         ]
     elif missed and (refusal := find_refusal(logs, host, at_s)):

@@ -12,7 +12,11 @@ from typing import Final, NamedTuple
 
 from sengu.experiments.commands.explain.causes import LOGGED, Cause
 from sengu.experiments.commands.explain.faults import Clue, Fault, Hypothesis
-from sengu.experiments.commands.explain.hypotheses import BEGINS_S, FaultHypothesis, scripts_for
+from sengu.experiments.commands.explain.hypotheses import (
+    FAULT_START_S,
+    FaultHypothesis,
+    build_fault_hypotheses,
+)
 from sengu.experiments.commands.explain.hypothesis_runner import (
     EventKey,
     HypothesisRunner,
@@ -23,14 +27,14 @@ from sengu.experiments.commands.explain.inferred_design import InferredDesign
 from sengu.experiments.commands.explain.log_events import STORES
 
 _TRIALS: Final = 3
-"""The number of timer phases at which a hypothesis must fail to be rejected."""
+"""The number of trials, each with other timer phases, that must contradict a hypothesis."""
 
 _DETECTION_S: Final = 5.0
 """Chosen: a fault that only peers report began about this long before their first line."""
 
 _LONGEST_S: Final = 1800.0
 _SLACK_S: Final = 5.0
-"""Chosen: a simulated outage must last at least half the observed one, minus this."""
+"""Chosen: a simulated outage must last at least half of the observed one, minus this slack."""
 
 _STEPS: Final = ("noticed", "agreed", "elected", "promoted", "published")
 
@@ -44,7 +48,7 @@ class Fit(NamedTuple):
         points: 1 or -1 for each comparison: ``begin``, whether there is an outage if one was
             observed; ``end``, whether it is long enough; ``failover``, whether both have one.
         expected: the simulated steps of the failover, in seconds after the fault.
-        alone: the logs show which program on the host was affected.
+        alone: whether the logs show which program on the host was affected.
     """
 
     played: SimulatedOutcome
@@ -59,7 +63,7 @@ class Fit(NamedTuple):
         return sum(self.points.values())
 
     def matched(self, case: Incident) -> Iterator[tuple[float, float]]:
-        """Yield the simulated delay and the logged time of each step that both have."""
+        """Yield the simulated delay and the logged time of each simulated step in the logs."""
         for key, delay_s in sorted(self.expected.items(), key=lambda item: item[1]):
             lines = (
                 event for event in case.events if (event.program, event.line.event) == key[1:3]
@@ -68,7 +72,7 @@ class Fit(NamedTuple):
                 yield delay_s, line.at_s
 
     def first_told_s(self, case: Incident) -> float:
-        """Return the simulated delay of the first step that the logs have; infinite if none."""
+        """Return the simulated delay of the first logged step; infinite if none is logged."""
         return next(self.matched(case), (inf,))[0]
 
     def tells_begin(self, case: Incident) -> bool:
@@ -76,7 +80,7 @@ class Fit(NamedTuple):
         return self.first_told_s(case) < inf
 
     def refined(self, case: Incident) -> Fit:
-        """Return the fit with the start of the fault estimated from that step."""
+        """Return the fit with the start of the fault estimated from the first logged step."""
         if not self.tells_begin(case):
             return self
         delay_s, at_s = next(self.matched(case))
@@ -96,25 +100,25 @@ def check_by_simulation(incident: Incident, design: InferredDesign, seed: int) -
     if (main := incident.main) is None:
         return replace(incident, stood=design)
     runners = [HypothesisRunner(design, seed + trial) for trial in range(_TRIALS)]
-    offered: list[tuple[Hypothesis, Fit | None]] = []
+    accepted: list[tuple[Hypothesis, Fit | None]] = []
     rejected = []
     for hypothesis in main.hypotheses:
         fit = _best_fit(incident, hypothesis.cause, runners)
-        if fit is None or not (contradiction := _contradiction(incident, fit)):
+        if fit is None or not (contradiction := _describe_contradiction(incident, fit)):
             clues = [Clue("its simulation is consistent with the logs")] * (fit is not None)
-            offered.append((hypothesis._replace(support=[*hypothesis.support, *clues]), fit))
+            accepted.append((hypothesis._replace(support=[*hypothesis.support, *clues]), fit))
         elif hypothesis.cause.sure == LOGGED:  # it happened, but does not explain everything
-            offered.append((hypothesis._replace(against=[Clue(contradiction)]), None))
+            accepted.append((hypothesis._replace(against=[Clue(contradiction)]), None))
         else:
             rejected.append(hypothesis._replace(against=[Clue(contradiction)]))
-    checked = main._replace(hypotheses=[hypothesis for hypothesis, _ in offered])
+    checked = main._replace(hypotheses=[hypothesis for hypothesis, _ in accepted])
     faults = [checked if fault is main else fault for fault in incident.faults]
     faults = [fault for fault in faults if fault.hypotheses]
-    fit = offered[0][1] if offered else None
+    fit = accepted[0][1] if accepted else None
     return replace(
         incident,
         faults=faults,
-        main=checked if offered else None,
+        main=checked if accepted else None,
         stood=design,
         fit=fit and fit.refined(incident),
         rejected=rejected,
@@ -122,28 +126,28 @@ def check_by_simulation(incident: Incident, design: InferredDesign, seed: int) -
 
 
 def _duration_s(incident: Incident, fault: Fault) -> float:
-    """Return how long to simulate a fault; one without a logged end outlasts the incident."""
-    until_s = fault.until_s if fault.until_s < inf else incident.window[1] + BEGINS_S
+    """Return a fault's duration for simulation; without a logged end, it outlasts the incident."""
+    until_s = fault.until_s if fault.until_s < inf else incident.window[1] + FAULT_START_S
     unnoticed_s = 0.0 if fault.cause.sure == LOGGED or until_s == fault.at_s else _DETECTION_S
     return min(max(until_s - fault.at_s + unnoticed_s, 0.1), _LONGEST_S)
 
 
 def _best_fit(incident: Incident, cause: Cause, runners: list[HypothesisRunner]) -> Fit | None:
-    """Return the first trial that agrees with the logs, else the best; None if none can run."""
+    """Return the first trial that agrees with the logs, else the best; None if none applies."""
     assert incident.main is not None
     main, design = incident.main, runners[0].design
     others = tuple(
         order
         for fault in incident.faults
         if fault is not main and fault.at_s - main.at_s < _LONGEST_S
-        for script in scripts_for(fault.cause, design, max(BEGINS_S + fault.at_s - main.at_s, 1))[
-            :1
-        ]
+        for script in build_fault_hypotheses(
+            fault.cause, design, max(FAULT_START_S + fault.at_s - main.at_s, 1)
+        )[:1]
         for order in script.script(f"{_duration_s(incident, fault):.1f}s")
     )
     fits = []
     for runner in runners:
-        for script in scripts_for(cause, design):
+        for script in build_fault_hypotheses(cause, design):
             fit = _simulate(incident, runner, script._replace(earlier=others))
             if fit is not None and min(fit.points.values()) > 0:
                 return fit
@@ -154,13 +158,13 @@ def _best_fit(incident: Incident, cause: Cause, runners: list[HypothesisRunner])
 def _simulate(incident: Incident, runner: HypothesisRunner, script: FaultHypothesis) -> Fit | None:
     assert incident.main is not None
     try:
-        played = runner.run(script, _duration_s(incident, incident.main))
-    except ValueError:  # the design cannot have this fault
+        outcome = runner.run(script, _duration_s(incident, incident.main))
+    except ValueError:  # the fault does not apply to the design
         return None
-    steps = {key: delay_s for key, (delay_s, line) in played.signs.items() if line.means in _STEPS}
+    steps = {key: delay_s for key, (delay_s, line) in outcome.signs.items() if line.means in _STEPS}
     promoted = {
         key.host
-        for key, (_, line) in played.signs.items()
+        for key, (_, line) in outcome.signs.items()
         if line.means == "promoted" and key.program != "galera"
     }
     fails_over = bool(promoted - {runner.design.leader})
@@ -168,18 +172,18 @@ def _simulate(incident: Incident, runner: HypothesisRunner, script: FaultHypothe
         any(event.program in STORES for event in incident.events) and runner.design.leader
     )
     agrees = {
-        "begin": incident.down_s < _SLACK_S or played.down_s > 0,
-        "end": played.down_s >= incident.down_s / 2 - _SLACK_S,
+        "begin": incident.down_s < _SLACK_S or outcome.down_s > 0,
+        "end": outcome.down_s >= incident.down_s / 2 - _SLACK_S,
         "failover": not is_observable or fails_over == ("promoted" in incident.moments),
     }
     points = {name: 1.0 if is_consistent else -1.0 for name, is_consistent in agrees.items()}
-    return Fit(played, incident.main.at_s, points, steps, bool(script.program))
+    return Fit(outcome, incident.main.at_s, points, steps, bool(script.program))
 
 
-def _contradiction(incident: Incident, fit: Fit) -> str:
+def _describe_contradiction(incident: Incident, fit: Fit) -> str:
     if fit.points["failover"] < 0:
-        has = "no" if "promoted" in incident.moments else "a"
-        return f"its simulation has {has} failover, unlike the logs"
+        article = "no" if "promoted" in incident.moments else "a"
+        return f"its simulation has {article} failover, unlike the logs"
     if min(fit.points.values()) < 0:
         return "its simulated outage is much shorter than the observed one"
     return ""

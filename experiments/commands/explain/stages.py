@@ -19,16 +19,18 @@ _STAGE_ENDED_BY: Final[dict[str, Stage]] = {
 }
 
 _STEP_S: Final = 60.0
-"""Chosen: a line that is further from the next step belongs to another attempt."""
+"""Chosen: the longest time between two steps of the same failover attempt."""
 
 _JITTER_S: Final = 0.05
 
 
-def find_moments(events: Sequence[Event], old_primary: str) -> dict[str, float]:
+def find_failover_steps(events: Sequence[Event], old_primary: str) -> dict[str, float]:
     """Return the time of each logged step of the first failover among ``events``."""
     events = [event for event in events if event.program != "galera"]  # it has no failover
     anchors = (event for event in events if event.line.means in ("elected", "promoted"))
-    anchor = next((event for event in anchors if not _is_own(event, old_primary)), None)
+    anchor = next(
+        (event for event in anchors if not _is_from_old_primary(event, old_primary)), None
+    )
     if anchor is None:
         moved = [event.at_s for event in events if event.line.event == "Entering MASTER STATE"]
         return {"published": moved[0]} if moved else {}
@@ -43,7 +45,7 @@ def find_moments(events: Sequence[Event], old_primary: str) -> dict[str, float]:
             if event.line.means == step
             and since_s - _JITTER_S <= event.at_s < anchor.at_s + _STEP_S
             if step not in ("noticed", "agreed") or event.at_s <= anchor.at_s
-            if not _is_own(event, old_primary) or event.line.event == "released-lock"
+            if not _is_from_old_primary(event, old_primary) or event.line.event == "released-lock"
             # A proxy has a backend for the replicas, too.
             if event.fields.get("server", promoted) == promoted or not promoted
         )
@@ -53,13 +55,16 @@ def find_moments(events: Sequence[Event], old_primary: str) -> dict[str, float]:
     return moments
 
 
-def _is_own(event: Event, old_primary: str) -> bool:
-    """Return whether a line can be a failover step; on the old primary, only Sentinel's can."""
+def _is_from_old_primary(event: Event, old_primary: str) -> bool:
+    """Return whether a line comes from the old primary itself, and so is not a failover step.
+
+    A Sentinel on that host is independent of it.
+    """
     return event.host == old_primary and event.program != "sentinel"
 
 
 def stage_lengths(moments: Mapping[str, float], errors: Span | None) -> dict[Stage, float]:
-    """Return the seconds between steps; the first and last need the ``errors`` of clients."""
+    """Return the seconds between steps; the first and last stage need the span of client errors."""
     steps = [*moments.items()]
     if errors and "noticed" in moments:
         steps.insert(0, ("", errors[0]))

@@ -16,9 +16,9 @@ from sengu.experiments.commands.explain.causes import (
 from sengu.experiments.commands.explain.faults import (
     LAG_S,
     SAME_FAULT_S,
+    CandidateCause,
     Clue,
     Fault,
-    Option,
     make_fault,
 )
 from sengu.experiments.commands.explain.log_events import Event, program_of
@@ -48,7 +48,7 @@ def _next_start_s(logs: Logs, event: Event, program: str) -> float:
 
 
 def stated_faults(logs: Logs) -> Iterator[Fault]:
-    """Yield the faults that a line states, one for each series of such lines on a host."""
+    """Yield the faults that are logged explicitly, one for each series of such lines on a host."""
     for events in logs.by_host.values():
         series: dict[tuple[Kind, bool], list[list[Event]]] = defaultdict(list)
         for event in events:
@@ -74,12 +74,12 @@ def _stated_fault(logs: Logs, kind: Kind, lines: Sequence[Event], *, is_switchov
         if kind == "planned work" and len({program_of(event) for event in lines}) > 1:
             program = "host"
         until_s = _next_start_s(logs, lines[-1], program)
-    option = Option(kind, program, LOGGED)
+    option = CandidateCause(kind, program, LOGGED)
     if kind == "slow storage":
-        option = Option(kind, program, LIKELY, "a process that was paused logs the same")
+        option = CandidateCause(kind, program, LIKELY, "a process that was paused logs the same")
     elif all(event.line.means == "steps down" for event in lines):
-        option = Option(kind, program, POSSIBLE, "a failover manager may have stopped it")
-    clues = [Clue("a line states it", first)]
+        option = CandidateCause(kind, program, POSSIBLE, "a failover manager may have stopped it")
+    clues = [Clue("it is logged explicitly", first)]
     return make_fault([first.host], first.at_s, until_s, clues, option)
 
 

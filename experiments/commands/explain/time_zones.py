@@ -21,15 +21,19 @@ _MAX_INCIDENTS: Final = 5
 def infer_zones(files: Sequence[ScanResult]) -> dict[ScanResult, float]:
     """Return for each file the seconds by which its timestamps without a zone are ahead of UTC.
 
-    The evidence, best first: the host's syslog; other lines of the file; trouble in the same minute
-    of another hour as in files with a zone; the other files of the host, or of all hosts.
+    The evidence, best first, is the host's syslog; other lines of the file; problems logged at the
+    same minute of another hour in files with a zone; the other files of the host, or of all hosts.
     """
     zone_by_host = {host: zone_s for file in files for host, zone_s in file.syslog_zones.items()}
-    anchors = [file for file in files if file.known_zone and file.troubles]
+    anchors = [file for file in files if file.known_zone and file.problem_times]
     anchors = anchors or [file for file in files if file.errors]
-    troubles = _starts([at_s for file in anchors for at_s in file.troubles], _SAME_MINUTE_S)
+    problem_times = _burst_starts(
+        [at_s for file in anchors for at_s in file.problem_times], _SAME_MINUTE_S
+    )
     offsets = {
-        file: zone_by_host.get(file.host) or file.zone_s or _by_trouble(file, troubles)
+        file: zone_by_host.get(file.host)
+        or file.zone_s
+        or _zone_from_problem_times(file, problem_times)
         for file in files
         if not file.known_zone
     }
@@ -40,18 +44,20 @@ def infer_zones(files: Sequence[ScanResult]) -> dict[ScanResult, float]:
             *resolved.values()
         }
         if zone_s is None:
-            zone_s = likely.pop() if len(likely) == 1 else _by_last_line(file, files)  # noqa: PLW2901
+            zone_s = likely.pop() if len(likely) == 1 else _zone_from_last_line(file, files)  # noqa: PLW2901
         zones[file] = zone_s
     return zones
 
 
-def _starts(times: Sequence[float], gap_s: float) -> list[float]:
+def _burst_starts(times: Sequence[float], gap_s: float) -> list[float]:
     return [start_s for start_s, _ in merge_spans(((at_s, at_s) for at_s in times), gap_s)]
 
 
-def _by_trouble(file: ScanResult, troubles: Sequence[float]) -> float | None:
-    starts = _starts(file.troubles, _SAME_INCIDENT_S)
-    offsets = sorted((start_s - anchor_s for start_s in starts for anchor_s in troubles), key=abs)
+def _zone_from_problem_times(file: ScanResult, problem_times: Sequence[float]) -> float | None:
+    starts = _burst_starts(file.problem_times, _SAME_INCIDENT_S)
+    offsets = sorted(
+        (start_s - anchor_s for start_s in starts for anchor_s in problem_times), key=abs
+    )
     for offset_s in offsets if len(starts) <= _MAX_INCIDENTS else ():
         zone_s = round(offset_s / _STEP_S) * _STEP_S
         allowed_s = _SAME_MINUTE_S if zone_s else _SAME_INCIDENT_S
@@ -60,8 +66,8 @@ def _by_trouble(file: ScanResult, troubles: Sequence[float]) -> float | None:
     return None
 
 
-def _by_last_line(file: ScanResult, files: Sequence[ScanResult]) -> float:
-    """Choose between UTC and the zone that other files name: logs are copied at the same time."""
+def _zone_from_last_line(file: ScanResult, files: Sequence[ScanResult]) -> float:
+    """Choose UTC or the other files' zone, assuming that all logs end at about the same time."""
     named = {other.zone_s for other in files if other.zone_s and other.known_zone}
     if len(named) != 1:
         return 0.0

@@ -24,7 +24,7 @@ _AXIS_UNITS_S: Final = {"s": 1.0, "min": 60.0, "h": 3600.0, "days": 86_400.0}
 _UNMARKED: Final = ("", "leads", "follows", "cut off", "found", "starts")
 
 _Bar = tuple[str, str, str, float, float]
-"""A lane, its kind, its state, and a start and an end."""
+"""A bar of the timeline: its lane, kind, state, start and end."""
 
 
 def draw_incident(
@@ -44,7 +44,7 @@ def draw_incident(
 
 
 def timeline_of(incident: Incident) -> Timeline:
-    """Return the observed primaries, interruptions and lines; what is unknown stays blank."""
+    """Return a timeline of the observed primaries, interruptions and events; the rest is blank."""
     start_s, end_s = incident.window[0] - _MARGIN_S, incident.window[1] + _MARGIN_S
     marks = [*_marks(incident, start_s, end_s)]
     is_redis = any(event.program == "redis" for event in incident.events)

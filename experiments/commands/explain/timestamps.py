@@ -59,15 +59,18 @@ _MONTHS: Final = {
 """Month names; `journalctl` writes them in its user's language."""
 
 
-def _month(name: str) -> int:
+def _month_number(name: str) -> int:
     return _MONTHS[name.rstrip(".").lower()]
 
 
 class Stamp(NamedTuple):
-    """A timestamp; ``at_s`` is seconds since 1970, taken as UTC if it has no zone.
+    """A parsed timestamp.
 
-    ``zone_s``: how far the zone is ahead of UTC; None if it has none. ``start`` and ``end``: its
-    position in the line. ``yearless``: it has no year.
+    Attributes:
+        at_s: seconds since 1970; a timestamp without a zone is read as UTC.
+        zone_s: the offset of its zone from UTC; None if it has no zone.
+        start, end: its position in the line.
+        yearless: whether it lacks a year.
     """
 
     at_s: float
@@ -77,11 +80,11 @@ class Stamp(NamedTuple):
     yearless: bool = False
 
 
-def stamp_in(line: str, until_s: float, within: int = 200) -> Stamp | None:
-    """Return the first timestamp in the first characters of a line, or None.
+def find_timestamp(line: str, until_s: float, within: int = 200) -> Stamp | None:
+    """Return the first timestamp in the first ``within`` characters of a line, or None.
 
-    ``until_s``: the latest time that the log can have. A timestamp without a year gets the last
-    year that fits.
+    ``until_s`` is the latest possible time. A timestamp without a year gets the last year that
+    fits.
     """
     match = _PATTERN.search(line, 0, within)
     if match is None:
@@ -93,13 +96,13 @@ def stamp_in(line: str, until_s: float, within: int = 200) -> Stamp | None:
     form = next(name for name in ("iso", "redis", "syslog", "web", "old", "haproxy") if match[name])
     try:
         year = datetime.fromtimestamp(until_s, UTC).year
-        at_s, yearless = _seconds(form, match[form], year)
+        at_s, yearless = _parse_seconds(form, match[form], year)
         if yearless and at_s > until_s + DAY_S:
-            at_s, _ = _seconds(form, match[form], year - 1)
+            at_s, _ = _parse_seconds(form, match[form], year - 1)
     except (ValueError, KeyError):  # such as the 31st of February
         return None
     zone, end = match["zone"], match.end()
-    zone_s = None if zone is None else _zone_s(zone)
+    zone_s = None if zone is None else _zone_offset_s(zone)
     if zone is not None and zone_s is None:  # a word that follows, such as a level
         end = match.start("zone")
     if match["part"]:
@@ -108,7 +111,7 @@ def stamp_in(line: str, until_s: float, within: int = 200) -> Stamp | None:
 
 
 @lru_cache(maxsize=4096)
-def _seconds(form: str, text: str, year: int) -> tuple[float, bool]:
+def _parse_seconds(form: str, text: str, year: int) -> tuple[float, bool]:
     """Return the whole seconds of a timestamp, and whether it lacks the year."""
     if form == "haproxy":  # days since New Year and the time, as log.c writes them before 2.4
         hours, minutes, seconds = (int(text[index : index + 2]) for index in (4, 6, 8))
@@ -120,19 +123,19 @@ def _seconds(form: str, text: str, year: int) -> tuple[float, bool]:
     if form == "iso":
         day = (int(rest[0]), int(rest[1]), int(rest[2]))
     elif form in ("redis", "web"):
-        day = (int(rest[2]), _month(rest[1]), int(rest[0]))
+        day = (int(rest[2]), _month_number(rest[1]), int(rest[0]))
     elif form == "syslog":
         yearless = len(rest) < 6
-        day = (year if yearless else int(rest[5]), _month(rest[0]), int(rest[1]))
+        day = (year if yearless else int(rest[5]), _month_number(rest[0]), int(rest[1]))
     else:
         yearless = True
-        day = (year, _month(rest[1]), int(rest[0]))
+        day = (year, _month_number(rest[1]), int(rest[0]))
     clock[2] = min(clock[2], 59)  # a leap second
     return datetime(*day, clock[0], clock[1], clock[2], tzinfo=UTC).timestamp(), yearless
 
 
 @lru_cache(maxsize=64)
-def _zone_s(zone: str) -> float | None:
+def _zone_offset_s(zone: str) -> float | None:
     if zone in ZONES:
         return ZONES[zone] * 3600
     digits = zone.strip().replace(":", "")

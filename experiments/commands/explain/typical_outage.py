@@ -17,15 +17,18 @@ _TYPICAL_QUANTILES: Final = (0.1, 0.9)
 """The quantiles that bound a typical duration."""
 
 TOLERANCE: Final = 0.15
-"""Chosen: programs start later on a busy machine, so a real outage may differ by this share."""
+"""Chosen: the share by which a real outage may differ, as programs start later on a busy host."""
 
 
 @dataclass(frozen=True)
 class TypicalOutage:
-    """The simulated outages of one fault, over the phases of the timers.
+    """The simulated outages of one fault, over trials with different timer phases.
 
-    ``order`` is the fault as ``sengu inject`` takes it. ``down_s`` has a number for each trial, and
-    ``stages`` for each trial the seconds of every stage. ``endless``: it needs an operator.
+    Attributes:
+        order: the fault in the syntax of ``sengu inject``.
+        down_s: the outage length in each trial.
+        stages: the seconds spent in each stage, for each trial.
+        endless: whether the outage lasts until an operator acts.
     """
 
     kind: Kind
@@ -37,11 +40,11 @@ class TypicalOutage:
     @property
     def range_s(self) -> tuple[float, float]:
         """The 10th and 90th percentile of its length, in seconds."""
-        return _range(self.down_s)
+        return _typical_range(self.down_s)
 
     def of_stage(self, stage: Stage) -> tuple[float, float]:
         """Return the 10th and 90th percentile of one stage."""
-        return _range([trial.get(stage, 0.0) for trial in self.stages])
+        return _typical_range([trial.get(stage, 0.0) for trial in self.stages])
 
     def explains(self, down_s: float) -> bool:
         """Return whether an outage of this length is within the simulated range."""
@@ -52,7 +55,7 @@ class TypicalOutage:
 def simulate_typical_outage(
     design: InferredDesign, fitted: SimulatedOutcome, trials: int, seed: int
 ) -> TypicalOutage:
-    """Repeat a simulated fault at ``trials`` phases of every timer."""
+    """Repeat a simulated fault ``trials`` times, each with different timer phases."""
     hypothesis, lasts_s = fitted.suspect, fitted.lasts_s
     runners = (HypothesisRunner(design, seed + trial) for trial in range(trials))
     outcomes = [runner.run(hypothesis, lasts_s) for runner in runners]
@@ -65,6 +68,6 @@ def simulate_typical_outage(
     )
 
 
-def _range(seconds: Sequence[float]) -> tuple[float, float]:
+def _typical_range(seconds: Sequence[float]) -> tuple[float, float]:
     low_s, high_s = np.quantile(seconds, _TYPICAL_QUANTILES)
     return float(low_s), float(high_s)

@@ -42,7 +42,7 @@ def test_json_has_the_worst_incident_on_top(capsys: pytest.CaptureFixture[str]) 
 def test_configuration_files_alone_are_refused(capsys: pytest.CaptureFixture[str]) -> None:
     """Without a log there is nothing to explain, and an empty answer would not say so."""
     assert main(["explain", str(POWER_LOST / "config")]) == 2
-    assert "there is no log among these files" in capsys.readouterr().err
+    assert "none of these files is a log" in capsys.readouterr().err
 
 
 def test_unrecognised_logs_are_not_reported_as_healthy(

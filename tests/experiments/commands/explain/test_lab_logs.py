@@ -61,7 +61,7 @@ def test_a_hypothesis_that_its_simulation_contradicts_is_not_offered() -> None:
     slow = design.set("patroni.pg.ttl", "5min").set("patroni.pg.retry-timeout", "2min")
     explanation = sengu.explain(logs, design=slow)
     assert explanation.rows[0]["kind"] == "unknown"
-    assert "not offered: its simulation has no failover" in explanation.rows[0]["inferred"][0]
+    assert "was rejected: its simulation has no failover" in explanation.rows[0]["inferred"][0]
 
 
 def test_one_servers_log_does_not_show_that_nobody_was_primary() -> None:
@@ -86,5 +86,5 @@ def test_an_uncertain_clock_is_named_first_and_orders_nothing(tmp_path: Path) ->
         (tmp_path / file.parent.name / file.stem).write_text(text)
     (report,) = sengu.explain(tmp_path).incidents
     assert "times and order are uncertain" in report.impact()
-    assert any("The clocks do not show when" in line for line in report.observations())
+    assert any("skew makes the times uncertain" in line for line in report.observations())
     assert report.incident.cause.sure < 0.5

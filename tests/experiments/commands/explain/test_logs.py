@@ -13,7 +13,7 @@ import pytest
 import sengu
 from sengu.experiments.commands.explain.log_events import PROGRAMS
 from sengu.experiments.commands.explain.log_merge import read_logs
-from sengu.experiments.commands.explain.timestamps import stamp_in
+from sengu.experiments.commands.explain.timestamps import find_timestamp
 
 BEGAN = datetime(2026, 3, 1, 12, 0, tzinfo=UTC)
 
@@ -55,7 +55,7 @@ def spans(*files: Path) -> list[tuple[float, float]]:
 )
 def test_every_form_of_a_time_is_the_same_time(text: str) -> None:
     """A log whose times are misread moves an outage by hours, or is left out."""
-    stamp = stamp_in(text, datetime(2027, 1, 1, tzinfo=UTC).timestamp())
+    stamp = find_timestamp(text, datetime(2027, 1, 1, tzinfo=UTC).timestamp())
     assert stamp is not None
     expected = datetime(2026, 12, 22, 15, 26, 46, 500_000, tzinfo=UTC).timestamp()
     assert stamp.at_s == pytest.approx(expected)

@@ -16,7 +16,7 @@ import sengu
 from sengu.experiments.commands.explain.answer import Explanation
 from sengu.experiments.commands.explain.log_events import program_of
 from sengu.experiments.commands.explain.log_merge import read_logs
-from sengu.experiments.commands.explain.stages import find_moments
+from sengu.experiments.commands.explain.stages import find_failover_steps
 
 BEGAN = datetime(2026, 3, 1, 12, 0, tzinfo=UTC)
 
@@ -328,7 +328,7 @@ def test_the_proxy_is_updated_when_it_has_the_new_master(tmp_path: Path) -> None
         ],
     }
     events, began_s = read_logs(write_logs(tmp_path, files)).events, BEGAN.timestamp()
-    assert find_moments(events, "db1")["published"] == began_s + 6
+    assert find_failover_steps(events, "db1")["published"] == began_s + 6
 
 
 def test_clients_alone_may_name_the_cause(tmp_path: Path) -> None:
