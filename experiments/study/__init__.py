@@ -14,7 +14,7 @@ worker_map      a parallel map on either executor
 interruption    defers Ctrl-C, SIGTERM and SIGHUP to safe points
 storage         the life cycle of a study's directory
 claiming        checks that a study may be written to a directory
-stored_specs    continues a study after shipped designs or profiles have gained values
+stored_specs    continues a study after a release has extended a shipped design or profile
 spec_json       spec.json, the study's inputs; serialization: its designs and profiles
 chunk_files     the finished chunks of an unfinished study
 result          StudyResult: the tables and summaries of a complete study

@@ -51,7 +51,7 @@ class ChunkFiles:
     """The chunk files of one study in ``directory``; ``digest`` is that of its ``spec.json``."""
 
     def __init__(self, directory: Path, digest: str) -> None:
-        self.place = directory / CHUNKS
+        self.directory = directory / CHUNKS
         self.digest = digest
 
     def add(self, chunk: Chunk, finished: PackedChunk) -> None:
@@ -78,11 +78,11 @@ class ChunkFiles:
         Damaged and half-written files are removed. If no chunk is intact and some belong to another
         study, ``spec.json`` was edited or replaced: raises ForeignChunk and removes no chunk.
         """
-        remove_unfinished(self.place, _NAME.fullmatch)
+        remove_unfinished(self.directory, _NAME.fullmatch)
         intact: dict[Chunk, float] = {}
         damaged: list[Chunk] = []
         foreign, last = None, Chunk(-1, -1, -1)
-        for chunk in sorted(list_chunks(self.place)):
+        for chunk in sorted(list_chunks(self.directory)):
             try:
                 if (last.point, last.last) >= (chunk.point, chunk.first):
                     raise DamagedChunk("overlaps another")
@@ -103,14 +103,14 @@ class ChunkFiles:
 
     def remove_all(self) -> None:
         """Remove all chunk files, and their directory if it is then empty."""
-        remove_unfinished(self.place, _NAME.fullmatch)
-        for chunk in list(list_chunks(self.place)):
+        remove_unfinished(self.directory, _NAME.fullmatch)
+        for chunk in list(list_chunks(self.directory)):
             self.remove(chunk)
         with suppress(OSError):
-            self.place.rmdir()
+            self.directory.rmdir()
 
     def _path(self, chunk: Chunk) -> Path:
-        return self.place / f"{chunk.point}-{chunk.first}-{chunk.last}.zip"
+        return self.directory / f"{chunk.point}-{chunk.first}-{chunk.last}.zip"
 
     def _read(self, chunk: Chunk, names: Iterable[str] = TABLES) -> tuple[dict[str, Any], float]:
         try:

@@ -53,7 +53,7 @@ def claim_directory(directory: Path, *, force: bool = False, study: Study | None
         # The study may only need to be read.
         return
     _refuse_foreign_files(directory)
-    nearest = next(place for place in (directory, *directory.absolute().parents) if place.exists())
+    nearest = next(path for path in (directory, *directory.absolute().parents) if path.exists())
     try:
         # Try to write instead of calling os.access, which is unreliable for root.
         with TemporaryDirectory(dir=nearest):
@@ -75,12 +75,12 @@ def contains_unfinished(directory: Path, study: Study) -> bool:
 def _refuse_other_study(directory: Path, study: Study) -> None:
     try:
         document = read_document(directory)
-        differs = describe_changes(document, study, directory, may_have_fewer_years=True)
+        changes = describe_changes(document, study, directory, may_have_fewer_years=True)
     except StudyRefused as error:
         raise StudyRefused(f"{error}; `--force` overwrites it") from None
-    if differs:
+    if changes:
         raise StudyRefused(
-            f"{directory}: contains another complete study: {differs}; choose another "
+            f"{directory}: contains another complete study: {changes}; choose another "
             "directory, or overwrite it with --force"
         )
 
@@ -93,10 +93,10 @@ def _describe_unfinished(directory: Path, study: Study | None) -> str:
     at_most = "at most " if "precision" in document else ""
     done = f"{count_saved_runs(directory)} of {at_most}{len(points) * years} runs done"
     try:
-        differs = describe_changes(document, study, directory) if study is not None else ""
+        changes = describe_changes(document, study, directory) if study is not None else ""
     except StudyRefused as error:
         raise StudyRefused(f"{error}; `--force` starts over") from None
-    other = f"another unfinished study ({done}): {differs}" if differs else ""
+    other = f"another unfinished study ({done}): {changes}" if changes else ""
     return (
         f"{directory}: contains {other or f'this study unfinished ({done})'}; "
         f"`sengu resume {quote(str(directory))}` continues it, `--force` starts over"
@@ -110,7 +110,7 @@ def _refuse_foreign_files(directory: Path) -> None:
         try:
             keys = read_json_object(path) if path.suffix == ".json" else read_column_names(path)
         except (StudyRefused, OSError, ResultsError):
-            # Missing, or damaged, which is what --force is for.
+            # The file is missing or damaged; --force may overwrite it.
             continue
         if keys and not {"points", "runs", "design"} & {*keys}:
             raise StudyRefused(

@@ -23,22 +23,22 @@ class Limits(NamedTuple):
 
 def limits(root: Path = Path("/")) -> Limits:
     """Return the limits of this process, reading the files below ``root``."""
-    by_group = [(_processors(group), _memory(group)) for group in _groups(root)]
+    by_group = [(_cpu_limit(group), _memory_limit(group)) for group in _cgroup_directories(root)]
     return Limits(*(min(values) for values in zip(*by_group, (inf, inf), strict=True)))
 
 
-def _groups(root: Path) -> Iterator[Path]:
+def _cgroup_directories(root: Path) -> Iterator[Path]:
     """Yield the directories of this process's control groups and their ancestors."""
     mounted = root / "sys/fs/cgroup"
     for line in _read_text(root / "proc/self/cgroup").splitlines():
         _, controllers, path = line.split(":", 2)
-        own = PurePosixPath(path.lstrip("/"))
+        own_group = PurePosixPath(path.lstrip("/"))
         for controller in controllers.split(","):
-            for group in (own, *own.parents):
+            for group in (own_group, *own_group.parents):
                 yield mounted / controller / group
 
 
-def _processors(group: Path) -> float:
+def _cpu_limit(group: Path) -> float:
     quota, period = _read_text(group / "cpu.max").split() or ("max", "")
     if quota == "max":
         quota = _read_text(group / "cpu.cfs_quota_us") or "-1"
@@ -46,7 +46,7 @@ def _processors(group: Path) -> float:
     return int(quota) / int(period) if int(quota) > 0 else inf
 
 
-def _memory(group: Path) -> float:
+def _memory_limit(group: Path) -> float:
     limit = _read_text(group / "memory.max") or _read_text(group / "memory.limit_in_bytes") or "max"
     return inf if limit == "max" else int(limit)
 

@@ -51,7 +51,7 @@ _LOGGERS: Final = ("distributed", "distributed.client", "tornado", "tornado.appl
 
 
 class ClusterLost(BrokenExecutor):
-    """The scheduler is unreachable, or one chunk keeps killing workers."""
+    """Raised if the scheduler is unreachable, or a chunk repeatedly kills workers."""
 
 
 @contextmanager

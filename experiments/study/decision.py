@@ -23,8 +23,10 @@ DECIDABLE: Final[Mapping[str, Metric]] = {metric.word: metric for metric in HARM
 """The metrics by which a study can rank designs."""
 
 DEFAULT_MARGIN: Final = 0.1
-"""The default equivalence margin. Chosen: failure rates are known less precisely than this, so a 10
-% difference changes no design decision. Resolving it takes a quarter of the years that 5 % would.
+"""The default equivalence margin.
+
+Chosen: failure rates are known less precisely than this, so a smaller difference changes no design
+decision. Resolving it takes a quarter of the years that 5 % would.
 """
 
 MIN_YEARS: Final = 10
@@ -79,7 +81,7 @@ class Decision:
                 for (design, point_profile), sample in zip(names, samples, strict=True)
                 if point_profile == profile
             }
-            years = {design: self._yearly(sample) for design, sample in by_design.items()}
+            years = {design: self._annual_values(sample) for design, sample in by_design.items()}
             common = set.intersection(*(set(by_year) for by_year in years.values()))
             values = {
                 design: np.array([by_year[number] for number in sorted(common)])
@@ -95,10 +97,10 @@ class Decision:
             best = min(values, key=lambda name: (values[name].sum(), name))
             for design, own_values in values.items():
                 if design != best:
-                    both = means[design], means[best]
-                    share = distance(own_values, values[best], self.worth_share, both)
-                    differs = int(np.count_nonzero(own_values - values[best]))
-                    yield Reach(design, profile, self.metric, share, differs)
+                    mean_pair = means[design], means[best]
+                    share = distance(own_values, values[best], self.worth_share, mean_pair)
+                    differing_years = int(np.count_nonzero(own_values - values[best]))
+                    yield Reach(design, profile, self.metric, share, differing_years)
 
     def wanted(
         self, reaches: Sequence[Reach], names: Sequence[tuple[str, str]]
@@ -111,7 +113,7 @@ class Decision:
             if profile in undecided
         ]
 
-    def reaches_by(
+    def reaches_with_incident_means(
         self, reaches: Sequence[Reach], means: Mapping[PointMetric, Estimate]
     ) -> Iterator[Reach]:
         """Like `reaches`, but using ``means`` from incident mode where available."""
@@ -123,14 +125,16 @@ class Decision:
                 yield from (reach for reach in reaches if reach.profile == profile)
                 continue
             best = min(estimates, key=lambda name: (estimates[name].interval.estimate, name))
-            less = estimates.pop(best)
-            for design, more in estimates.items():
+            best_estimate = estimates.pop(best)
+            for design, estimate in estimates.items():
                 share = math.inf
-                if more.states_known and less.states_known:
-                    share = distance_of_means(more.interval, less.interval, self.worth_share)
-                yield Reach(design, profile, self.metric, share, more.interval.events)
+                if estimate.states_known and best_estimate.states_known:
+                    share = distance_of_means(
+                        estimate.interval, best_estimate.interval, self.worth_share
+                    )
+                yield Reach(design, profile, self.metric, share, estimate.interval.events)
 
-    def _yearly(self, sample: Sample) -> dict[int, float]:
+    def _annual_values(self, sample: Sample) -> dict[int, float]:
         """Return the annual value of each successful replication, in the metric's unit."""
         metric = DECIDABLE[self.metric]
         values: NDArray[np.float64] = sample.per_year(metric.column) / metric.scale

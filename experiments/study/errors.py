@@ -9,16 +9,16 @@ from sengu.models.base.errors import SenguError
 
 
 class StudyError(SenguError):
-    """A study that cannot be finished; its finished runs are saved."""
+    """Raised if a study cannot be finished; its finished runs are saved."""
 
     exit_code = 1
 
 
 class StudyRefused(StudyError):
-    """A directory that cannot be used, or a study that cannot be resumed."""
+    """Raised if a directory cannot be used, or a study cannot be resumed."""
 
     exit_code = 2
 
 
 class RunFailed(StudyError):
-    """A failed run, in a study that stops at the first failure."""
+    """Raised if a run fails in a study that stops at the first failure."""

@@ -34,9 +34,9 @@ from sengu.experiments.study.storage import (
     reopen,
     reporting_damage,
     reporting_disk_errors,
-    reporting_edits,
+    reporting_spec_edits,
 )
-from sengu.experiments.study.version_check import require_code, require_same_results
+from sengu.experiments.study.version_check import require_code, verify_saved_chunks
 from sengu.experiments.study.workers import (
     KILLED,
     InlineExecutor,
@@ -52,7 +52,7 @@ if TYPE_CHECKING:
     from sengu.experiments.study.incident_looks import IncidentLooks
 
 OnError = Literal["record", "raise"]
-"""A failed run is recorded as a row, or ends the study."""
+"""The handling of a failed run: record it as a row, or end the study."""
 
 
 _DECAY: Final = 0.9
@@ -66,7 +66,7 @@ class Execution:
     Attributes:
         workers: the number of processes; 1 runs in this process.
         chunk_runs: the runs per chunk; by default about a second of CPU time.
-        on_error: execution a failed run is handled.
+        on_error: how a failed run is handled.
         finished: called with the number of runs in each finished chunk.
         left: called with the estimated seconds remaining, at the start if known and after each
             chunk.
@@ -103,12 +103,12 @@ def run_study(
     execution = execution or Execution()
     if directory is None:
         scratch = Scratch()
-        return StudyResult(scratch.path, _start(study, scratch.path, execution), scratch)
+        return StudyResult(scratch.path, _start_study(study, scratch.path, execution), scratch)
     is_new = not directory.exists()
     with reporting_disk_errors(directory):
         directory.mkdir(parents=True, exist_ok=True)
     try:
-        return StudyResult(directory, _start(study, directory, execution))
+        return StudyResult(directory, _start_study(study, directory, execution))
     except StudyRefused:
         with suppress(OSError):
             # Remove the directory if it was created here and is still empty.
@@ -117,8 +117,8 @@ def run_study(
         raise
 
 
-def _start(study: Study, directory: Path, execution: Execution) -> int:
-    with locked(directory), _executor(execution, study.runs) as executor:
+def _start_study(study: Study, directory: Path, execution: Execution) -> int:
+    with locked(directory), _open_executor(execution, study.runs) as executor:
         return _run_to_completion(study, begin(directory, study), {}, execution, executor)
 
 
@@ -138,12 +138,12 @@ def resume_study(
     with locked(directory):
         study, files = reopen(directory)
         require_code(directory, study)
-        with reporting_disk_errors(directory), reporting_edits(directory):
+        with reporting_disk_errors(directory), reporting_spec_edits(directory):
             saved, damaged = files.scan()
-            require_same_results(directory, study, files, saved)
+            verify_saved_chunks(directory, study, files, saved)
         runs = sum(chunk.runs for chunk in saved)
         begun(runs, damaged)
-        with _executor(execution, study.runs - runs) as executor:
+        with _open_executor(execution, study.runs - runs) as executor:
             failed = _run_to_completion(study, files, saved, execution, executor)
     return StudyResult(directory, failed)
 
@@ -162,7 +162,7 @@ def extend_study(
     with locked(directory):
         study, runs = plan_extension(directory, years)
         with (
-            _executor(execution, study.runs - runs) as executor,
+            _open_executor(execution, study.runs - runs) as executor,
             reopen_extended(directory, study) as files,
         ):
             begun(runs, 0)
@@ -178,7 +178,7 @@ def end_study(directory: Path) -> StudyResult:
     """
     with locked(directory):
         study, files = reopen(directory)
-        with reporting_disk_errors(directory), reporting_edits(directory):
+        with reporting_disk_errors(directory), reporting_spec_edits(directory):
             saved, _ = files.scan()
         if not saved:
             raise StudyRefused(f"{directory}: none of the {study.runs} runs has finished")
@@ -201,11 +201,11 @@ def _run_to_completion(
     actual = replace(study, replications=done.years)
     if sum(chunk.runs for chunk in done.chunks) != actual.runs:
         raise ValueError(f"{len(done.chunks)} chunks do not make up {actual.runs} runs")
-    return finish(files.place.parent, actual, files, done.chunks, done.stopping)
+    return finish(files.directory.parent, actual, files, done.chunks, done.stopping)
 
 
 @contextmanager
-def _executor(execution: Execution, runs_left: int) -> Iterator[tuple[Executor, int]]:
+def _open_executor(execution: Execution, runs_left: int) -> Iterator[tuple[Executor, int]]:
     """Yield the executor for the chunks, and how many it runs at a time."""
     workers = min(execution.workers, runs_left)
     # Two chunks per worker: one running and one queued.
@@ -220,7 +220,7 @@ def _executor(execution: Execution, runs_left: int) -> Iterator[tuple[Executor, 
 
 
 class ExecutionRecord(NamedTuple):
-    """The record of an execution: replications of each point, chunks, and why it stopped."""
+    """The outcome of an execution: replications per point, chunks, and why it stopped."""
 
     years: int
     chunks: list[Chunk]
@@ -240,7 +240,7 @@ def execute(
 
     All returned chunks are in ``files`` afterwards. Raises like :func:`run_study`.
     """
-    work = _Work(study, files, saved, execution)
+    work = _ChunkScheduler(study, files, saved, execution)
     with interruptions_deferred():
         try:
             return work.run(executor, in_flight)
@@ -255,7 +255,7 @@ def execute(
             raise
 
 
-class _Work:
+class _ChunkScheduler:
     """The state of one execution: its running and finished chunks."""
 
     def __init__(
@@ -268,9 +268,9 @@ class _Work:
         self.started_s = time.monotonic()
         self.cpu_s, self.lasted_s, self.parallelism = 0.0, 0.0, 1
         self.target = next(study.stages())
-        self.queue = self.queue_to(self.target)
+        self.queue = self.chunks_until(self.target)
 
-    def queue_to(self, years: int) -> ChunkQueue:
+    def chunks_until(self, years: int) -> ChunkQueue:
         """Return the chunks that remain to be run before an interim check."""
         done = {chunk: cpu_s for chunk, cpu_s in self.done.items() if chunk.first < years}
         return ChunkQueue(replace(self.study, replications=years), self.execution.chunk_runs, done)
@@ -281,16 +281,16 @@ class _Work:
         self.parallelism = max(1, in_flight // 2)
         precision = self.study.precision
         if precision is None:
-            self.run_to(self.target, executor, in_flight)
+            self.run_until(self.target, executor, in_flight)
             return ExecutionRecord(self.target, list(self.done), None)
         looks, limit = Looks(self.study, self.files, precision), "years"
         by_incidents = self.incident_looks(executor) if precision.incidents else None
         stages = list(self.study.stages())
         for years, following in zip(stages, [*stages[1:], None], strict=True):
-            self.run_to(years, executor, in_flight)
-            with reporting_damage(self.files.place.parent):
+            self.run_until(years, executor, in_flight)
+            with reporting_damage(self.files.directory.parent):
                 look = looks.take(years, self.done)
-            if look.is_enough(precision):
+            if look.reaches_goal(precision):
                 limit = ""
                 break
             if by_incidents is not None and (
@@ -299,7 +299,7 @@ class _Work:
                 looks.taken.append(last)
                 limit = ""
                 break
-            if following is not None and self.is_too_late(following):
+            if following is not None and self.would_exceed_time_limit(following):
                 limit = "time"
                 break
             wanted = look.needed(precision) or self.study.replications
@@ -314,27 +314,27 @@ class _Work:
 
         return IncidentLooks(self.study, partial(map_in_order, executor), self.execution.left)
 
-    def is_too_late(self, years: int) -> bool:
+    def would_exceed_time_limit(self, years: int) -> bool:
         """Return whether reaching this check would exceed the time limit, at the current pace."""
         # Saved runs take no time, and stopping would discard them.
-        if self.execution.max_time_s is None or self.queue_to(years).next() is None:
+        if self.execution.max_time_s is None or self.chunks_until(years).next() is None:
             return False
         passed_s = time.monotonic() - self.started_s
-        return passed_s + (self.seconds_to(years) or 0.0) > self.execution.max_time_s
+        return passed_s + (self.estimate_seconds_until(years) or 0.0) > self.execution.max_time_s
 
     def has_time_for(self, times: float) -> bool:
-        """Return whether there is time for ``times`` as much work again as so far."""
+        """Return whether the time limit allows further work of ``times`` the work so far."""
         passed_s = time.monotonic() - self.started_s
         return (
             self.execution.max_time_s is None or passed_s * (1 + times) <= self.execution.max_time_s
         )
 
-    def run_to(self, years: int, executor: Executor, in_flight: int) -> None:
+    def run_until(self, years: int, executor: Executor, in_flight: int) -> None:
         """Run all missing chunks up to an interim check."""
         self.target = max(self.target, years)
         if self.study.precision is not None:
             self.execution.expected(self.target * len(self.study.points))
-        self.queue = self.queue_to(years)
+        self.queue = self.chunks_until(years)
         self.report_remaining()
         while True:
             while (
@@ -348,29 +348,29 @@ class _Work:
                 future.add_done_callback(self.finished.put)
             if not self.running:
                 return
-            self.take(interruptible(self.finished.get))
+            self.save_result(interruptible(self.finished.get))
 
-    def take(self, future: Future[PackedChunk]) -> None:
+    def save_result(self, future: Future[PackedChunk]) -> None:
         chunk, packed_tables = self.running[future], future.result()
         if packed_tables.failure and self.execution.on_error == "raise":
             del self.running[future]
             raise RunFailed(f"run {packed_tables.failure}")
-        with reporting_disk_errors(self.files.place.parent):
+        with reporting_disk_errors(self.files.directory.parent):
             self.files.add(chunk, packed_tables)
         del self.running[future]
         self.done[chunk] = packed_tables.cpu_s
-        self.queue.learn(chunk, packed_tables.cpu_s)
+        self.queue.record_cost(chunk, packed_tables.cpu_s)
         self.cpu_s = _DECAY * self.cpu_s + packed_tables.cpu_s
         self.lasted_s = _DECAY * self.lasted_s + packed_tables.lasted_s
         self.execution.finished(chunk.runs)
         self.report_remaining()
 
     def report_remaining(self) -> None:
-        left_s = self.seconds_to(self.target)
+        left_s = self.estimate_seconds_until(self.target)
         if left_s is not None:
             self.execution.left(left_s)
 
-    def seconds_to(self, years: int) -> float | None:
+    def estimate_seconds_until(self, years: int) -> float | None:
         """Estimate the seconds needed to reach this many replications; None if unknown."""
         cpu_left_s = self.queue.cpu_left_s(years)
         if cpu_left_s is None:
@@ -385,4 +385,4 @@ class _Work:
                 wait_for(future)
                 # The error that ends the study is reported elsewhere.
                 with suppress(BrokenExecutor, StudyError, WorkStopped):
-                    self.take(future)
+                    self.save_result(future)

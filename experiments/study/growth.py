@@ -1,4 +1,4 @@
-"""Extend a complete study with more years, reusing those that it has."""
+"""Extend a complete study with more years, reusing its stored years."""
 
 from __future__ import annotations
 
@@ -24,7 +24,7 @@ from sengu.experiments.study.storage import (
     reporting_disk_errors,
     require_complete,
 )
-from sengu.experiments.study.version_check import require_code, require_same_results_of_all
+from sengu.experiments.study.version_check import require_code, verify_complete_study
 
 _RUNS_PER_CHUNK: Final = 1000
 
@@ -50,7 +50,7 @@ def plan_extension(directory: Path, years: int) -> tuple[Study, int]:
     study = study_from({**read_document(directory), "years": years}, directory)
     require_code(directory, study)
     stored_runs = count_rows(directory, "runs")
-    require_same_results_of_all(directory, study, study.runs - stored_runs)
+    verify_complete_study(directory, study, study.runs - stored_runs)
     return study, stored_runs
 
 
@@ -68,15 +68,15 @@ def reopen_extended(directory: Path, study: Study) -> Iterator[ChunkFiles]:
         with reporting_disk_errors(directory):
             files.remove_all()
             (directory / CHUNKS).mkdir(exist_ok=True)
-            for chunk, finished in _chunks(directory, study):
+            for chunk, finished in _stored_chunks(directory, study):
                 files.add(chunk, finished)
             # Remove the marker first: next to the new spec it would look like damage.
             (directory / COMPLETE).unlink()
-            _write(directory / SPEC, content)
+            _write_atomically(directory / SPEC, content)
         yield files
     except StudyRefused:
-        _write(directory / SPEC, before[SPEC])
-        _write(directory / COMPLETE, before[COMPLETE])
+        _write_atomically(directory / SPEC, before[SPEC])
+        _write_atomically(directory / COMPLETE, before[COMPLETE])
         files.remove_all()
         raise
     except StudyError:
@@ -85,34 +85,34 @@ def reopen_extended(directory: Path, study: Study) -> Iterator[ChunkFiles]:
         raise
 
 
-def _write(file: Path, content: bytes) -> None:
+def _write_atomically(file: Path, content: bytes) -> None:
     with atomic_write(file, synced=True) as path:
         path.write_bytes(content)
 
 
-def _chunks(directory: Path, study: Study) -> Iterator[tuple[Chunk, PackedChunk]]:
+def _stored_chunks(directory: Path, study: Study) -> Iterator[tuple[Chunk, PackedChunk]]:
     """Yield the stored years as packed chunks, none of which spans an interim check."""
-    looks = list(study.stages())
-    places = {name: read_row_ranges(directory, name) for name in TABLES}
+    check_sizes = list(study.stages())
+    row_ranges = {name: read_row_ranges(directory, name) for name in TABLES}
     for number, study_point in enumerate(study.points):
         point = study_point.design_name, study_point.profile_name
-        ranges = {name: by_point.get(point, Rows(0, 0)) for name, by_point in places.items()}
+        ranges = {name: by_point.get(point, Rows(0, 0)) for name, by_point in row_ranges.items()}
         replications = {
-            name: read_rows(directory, name, ["replication"], place)["replication"].to_numpy()
-            for name, place in ranges.items()
+            name: read_rows(directory, name, ["replication"], row_range)["replication"].to_numpy()
+            for name, row_range in ranges.items()
         }
         runs = replications["runs"]
         # A study that was ended early may have gaps.
         gaps = np.flatnonzero(np.diff(runs) != 1) + 1
-        cuts = {*range(0, runs.size, _RUNS_PER_CHUNK), *gaps, *np.searchsorted(runs, looks)}
+        cuts = {*range(0, runs.size, _RUNS_PER_CHUNK), *gaps, *np.searchsorted(runs, check_sizes)}
         for start, stop in pairwise(sorted(map(int, {*cuts, runs.size}))):
             first, last = int(runs[start]), int(runs[stop - 1])
             tables = {}
-            for name, place in ranges.items():
+            for name, row_range in ranges.items():
                 # Rows are sorted by replication.
                 begin, end = np.searchsorted(replications[name], [first, last + 1]).tolist()
                 columns = [column.name for column in TABLES[name]]
-                rows = Rows(place.first + begin, end - begin)
+                rows = Rows(row_range.first + begin, end - begin)
                 tables[name] = read_rows(directory, name, columns, rows)
             events = sum(filter(None, tables["runs"]["kernel_events"].to_pylist()))
             streams = tuple(map(as_stream, tables.values()))

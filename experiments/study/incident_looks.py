@@ -30,7 +30,7 @@ _SUPPORTED: Final = frozenset(metric.word for metric in ESTIMATED)
 
 
 class _OverBudget(Exception):
-    """The incidents have exceeded their budget of events."""
+    """Raised when the simulated incidents exceed their budget of events."""
 
 
 class IncidentLooks:
@@ -41,7 +41,7 @@ class IncidentLooks:
 
     def __init__(self, study: Study, map_over: Map, left: Callable[[float], object]) -> None:
         self.study, self.map_over, self.left = study, map_over, left
-        self.pace, self.done, self.ahead = Pace(), 0, 0
+        self.pace, self.done, self.planned = Pace(), 0, 0
         self.works: dict[PointMetric, IncidentWork] = {}
         self.studies: dict[PointMetric, IncidentStudy] = {}
         self.sizes = list(INCIDENT_LOOKS)
@@ -62,7 +62,7 @@ class IncidentLooks:
         needed = look.needed(goal)
         years_left = math.inf if needed is None else (needed - look.years) * costs.of_year
         while self.sizes:
-            years_cost, so_far = look.years * costs.of_year, self._spent()
+            years_cost, so_far = look.years * costs.of_year, self._events_spent()
             events = self._estimate_cost(wanted, costs)
             self.budget = so_far + years_left
             if not self.promising:
@@ -71,19 +71,19 @@ class IncidentLooks:
                 break
             size = self.sizes[0]
             self.pace, self.done = Pace(), 0
-            self.ahead = sum(size - self._count_done(target) for target in wanted)
+            self.planned = sum(size - self._count_done(target) for target in wanted)
             try:
                 self.studies |= {target: self._simulate(target, size) for target in wanted}
             except NotExact:
                 self.sizes.clear()
                 break
             except _OverBudget:
-                # They resume once the years have cost as much.
+                # Resume the incidents once the years have cost as much.
                 break
             means = {target: self.studies[target].estimate for target in wanted}
-            reaches = tuple(goal.reaches_by(look.reaches, means))
+            reaches = tuple(goal.reaches_with_incident_means(look.reaches, means))
             latest = Look(look.years, reaches, size)
-            if latest.is_enough(goal):
+            if latest.reaches_goal(goal):
                 self.studies = {target: self.studies[target] for target in wanted}
                 return latest
             min_size = latest.needed(goal)
@@ -95,13 +95,17 @@ class IncidentLooks:
         """Return the means estimated from the incidents, in the units of the tables."""
         means = [IncidentMean(*wanted, study.yearly()) for wanted, study in self.studies.items()]
         means += [
-            IncidentMean(*wanted[:2], CLASS_DOWN.column, self.works[wanted].class_down().yearly())
+            IncidentMean(
+                *wanted[:2],
+                CLASS_DOWN.column,
+                self.works[wanted].downtime_without_split_brain().yearly(),
+            )
             for wanted in self.studies
             if wanted.metric == DOWNTIME.word
         ]
         return tuple(means)
 
-    def _spent(self) -> int:
+    def _events_spent(self) -> int:
         """Return the cost of the incidents so far, in events."""
         return sum(work.events for work in self.works.values())
 
@@ -110,9 +114,9 @@ class IncidentLooks:
 
     def _on_progress(self, incidents: int) -> None:
         self.done += incidents
-        if self.done < self.ahead and self._spent() > self.budget:
+        if self.done < self.planned and self._events_spent() > self.budget:
             raise _OverBudget
-        left_s = self.pace.seconds_for(self.done, self.ahead - self.done)
+        left_s = self.pace.seconds_for(self.done, self.planned - self.done)
         if left_s is not None:
             self.left(left_s)
 

@@ -29,7 +29,7 @@ _SIGNALS: Final = (signal.SIGINT, *_TERMINATIONS)
 
 
 class Terminated(KeyboardInterrupt):
-    """This process received signal ``number``: SIGTERM, or SIGHUP if its terminal was closed."""
+    """Raised on signal ``number``: SIGTERM, or SIGHUP if the terminal was closed."""
 
     def __init__(self, number: int = signal.SIGTERM) -> None:
         super().__init__()
@@ -49,12 +49,12 @@ def terminations_raised() -> Iterator[None]:
     handled = [number for number, handler in before.items() if handler != signal.SIG_IGN]
     received: list[int] = []
 
-    def end(number: int, frame: FrameType | None) -> None:
+    def raise_terminated(number: int, frame: FrameType | None) -> None:
         received.append(number)
         raise Terminated(number)
 
     for number in handled:
-        signal.signal(number, end)
+        signal.signal(number, raise_terminated)
     try:
         yield
     except Exception as error:
@@ -75,20 +75,20 @@ def _is_main_thread() -> bool:
 class _Deferral:
     """A signal handler that either calls the original handler or defers the signal.
 
-    Once it is over, it defers nothing. A signal that arrives before all handlers are restored
-    restores the rest.
+    After ``is_over`` is set, it defers nothing. A signal that arrives before all handlers are
+    restored restores the rest.
     """
 
     def __init__(self, handlers: Mapping[int, _Handler]) -> None:
         self._handlers = handlers
         self._pending: list[int] = []
-        self.is_open = False
+        self.allows_signals = False
         self.is_over = False
 
     def __call__(self, number: int, frame: FrameType | None) -> None:
         if self.is_over:
             self.restore()
-        if self.is_over or self.is_open:
+        if self.is_over or self.allows_signals:
             self._handlers[number](number, frame)
         else:
             self._pending.append(number)
@@ -142,8 +142,8 @@ def interruptible(call: Callable[P, T], /, *args: P.args, **kwargs: P.kwargs) ->
     if deferral is None:
         return call(*args, **kwargs)
     try:
-        deferral.is_open = True
+        deferral.allows_signals = True
         deferral.handle_pending()
         return call(*args, **kwargs)
     finally:
-        deferral.is_open = False
+        deferral.allows_signals = False

@@ -1,7 +1,7 @@
-"""Estimate the remaining time of a long job from the pace of its second half so far.
+"""Estimate the remaining time of a long job from its recent rate of progress.
 
-The first items are slowest, because modules are imported and processes start. The load on the
-machine may also change.
+Only the second half of the elapsed time counts. The first items are slowest, because modules are
+imported and processes start. The load on the machine may also change.
 """
 
 from __future__ import annotations

@@ -28,13 +28,16 @@ as later ones.
 """
 
 CHUNK_CPU_S: Final = 1.0
-"""Short enough for a progress bar and for Ctrl-C, and long compared with the cost of sending a
-chunk: 1 ms, with Dask 15 ms."""
+"""The target CPU time of a chunk.
+
+It is short enough for a progress bar and for Ctrl-C, and long compared with the cost of sending a
+chunk: 1 ms, with Dask 15 ms.
+"""
 
 
 @dataclass(frozen=True)
 class StudyPoint:
-    """A design under a profile, with the names that tables give them.
+    """A design under a profile, with the names that identify them in the tables.
 
     ``written`` is the design's source form. It is used for warnings and does not affect results.
     """
@@ -138,7 +141,7 @@ class ChunkQueue:
         self.finished = [0] * len(study.points)
         self._weighted_runs = [0.0] * len(study.points)
         for chunk, cpu_s in (saved or {}).items():
-            self.learn(chunk, cpu_s)
+            self.record_cost(chunk, cpu_s)
         self._gaps = _gaps(study, saved or {})
         points = range(len(study.points))
         self._unknown = deque(p for p in points if self._gaps[p] and not self.finished[p])
@@ -147,15 +150,15 @@ class ChunkQueue:
     def next(self) -> Chunk | None:
         """Return the next chunk, or None if all have been handed out."""
         if self._unknown:
-            return self._cut(self._unknown.popleft())
+            return self._take_chunk(self._unknown.popleft())
         while self._open:
             if self._gaps[self._open[0]]:
                 self._open.rotate(-1)
-                return self._cut(self._open[-1])
+                return self._take_chunk(self._open[-1])
             self._open.popleft()
         return None
 
-    def learn(self, chunk: Chunk, cpu_s: float) -> None:
+    def record_cost(self, chunk: Chunk, cpu_s: float) -> None:
         """Record the cost of a finished chunk."""
         point = chunk.point
         self.cpu_s[point] = _DECAY * self.cpu_s[point] + cpu_s
@@ -180,9 +183,9 @@ class ChunkQueue:
             left_s += max(target - finished, 0) * each_s
         return left_s
 
-    def _cut(self, point: int) -> Chunk:
+    def _take_chunk(self, point: int) -> Chunk:
         gap = self._gaps[point].popleft()
-        end = gap.first + self._size(point)
+        end = gap.first + self._chunk_size(point)
         if self.fixed_runs is None:
             # A chunk that starts within a service life has to simulate the earlier years again.
             end += -end % self.study.life_runs
@@ -191,7 +194,7 @@ class ChunkQueue:
             self._gaps[point].appendleft(Chunk(point, last + 1, gap.last))
         return Chunk(point, gap.first, last)
 
-    def _size(self, point: int) -> int:
+    def _chunk_size(self, point: int) -> int:
         if self.fixed_runs is not None:
             return self.fixed_runs
         runs, cpu_s = self._weighted_runs[point], self.cpu_s[point]

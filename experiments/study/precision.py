@@ -113,7 +113,7 @@ class Precision:
     def reaches(
         self, names: Sequence[tuple[str, str]], samples: Sequence[Sample]
     ) -> Iterator[Reach]:
-        """Yield the precision of each metric and point; ``names``: their designs and profiles."""
+        """Yield the precision of each metric of each point; ``names`` are (design, profile)."""
         for (design, profile), sample in zip(names, samples, strict=True):
             for metric in self.metrics:
                 if not sample.runs:
@@ -132,7 +132,7 @@ class Precision:
             if reach.share > self.bound
         ]
 
-    def reaches_by(
+    def reaches_with_incident_means(
         self, reaches: Sequence[Reach], means: Mapping[PointMetric, Estimate]
     ) -> Iterator[Reach]:
         """Like `reaches`, but using ``means`` from incident mode where available."""

@@ -37,7 +37,7 @@ Numbers = dict[str, Interval]
 
 
 def with_ranges(summary: DesignSummary, unknown: RateUncertainty) -> DesignSummary:
-    """Add the intervals for uncertain rates to a summary, and describe that of the downtime."""
+    """Return a summary with intervals that include the uncertainty of the failure rates."""
     mean, parts = summary.numbers[DOWNTIME.number], summary.unserved_minutes_by_cause
     interval = _downtime_range(summary, DOWNTIME.number, unknown)
     by_years = with_unknown_rates(mean, parts, replace(unknown, rates={}))
@@ -47,7 +47,7 @@ def with_ranges(summary: DesignSummary, unknown: RateUncertainty) -> DesignSumma
         for name in (CLASS_DOWN.number, DOWNTIME.number)
     }
     if unknown.unmet:
-        numbers |= _allow_for_unmet(summary, unknown)
+        numbers |= _allow_for_undersampled(summary, unknown)
     # Undersampled causes are known to cost downtime, but rarely anything else.
     rates_only = replace(unknown, unmet=())
     return replace(
@@ -65,8 +65,8 @@ def with_ranges(summary: DesignSummary, unknown: RateUncertainty) -> DesignSumma
     )
 
 
-def _allow_for_unmet(summary: DesignSummary, unknown: RateUncertainty) -> Numbers:
-    """Return the downtimes with upper bounds that allow for causes that were hardly sampled."""
+def _allow_for_undersampled(summary: DesignSummary, unknown: RateUncertainty) -> Numbers:
+    """Return the downtime estimates, with upper bounds that allow for undersampled causes."""
     numbers = {}
     for name in (CLASS_DOWN.number, DOWNTIME.number):
         mean, high = (
@@ -114,8 +114,8 @@ MIN_FAULTS_PER_TARGET: Final = 4.0
 95 % interval then has 95 % coverage, and 86 % with half as many years.
 """
 
-NOTABLE: Final = 0.1
-"""Chosen: a cause matters if it could add this share of the downtime."""
+_MIN_DOWNTIME_SHARE: Final = 0.1
+"""Chosen: a cause matters if it could add at least this share of the downtime."""
 
 DOWNTIME_METRICS: Final = (
     *("availability", "nines", "uptime", "uptime_nines"),
@@ -144,7 +144,7 @@ class RareCause(NamedTuple):
 
 
 def with_rare_causes(summaries: Iterable[DesignSummary], document: Document) -> list[DesignSummary]:
-    """Annotate the summaries of a stored study with too few years and uncertain rates."""
+    """Mark the summaries that have too few years, and add the intervals for uncertain rates."""
     points = {(entry["design"], entry["profile"]): entry for entry in document["points"]}
     profiles = {
         name: from_json(written, ProfileSpec) for name, written in document["profiles"].items()
@@ -154,7 +154,7 @@ def with_rare_causes(summaries: Iterable[DesignSummary], document: Document) -> 
         point = points[summary.design, summary.profile]
         profile = profiles[point["profile-spec"]]
         rare = []
-        if summary.numbers and any(_too_rare(profile, summary.years)):
+        if summary.numbers and any(_undersampled_causes(profile, summary.years)):
             design = from_json(document["designs"][point["design-spec"]], DesignSpec)
             minutes = summary.numbers[DOWNTIME.number].estimate
             rare = rare_causes(design, profile, summary.years, minutes)
@@ -191,19 +191,19 @@ def rare_causes(
     Only causes that could add noticeably to ``minutes`` of annual downtime are included.
     """
     rare = []
-    for cause, every_s in _too_rare(profile, years):
+    for cause, every_s in _undersampled_causes(profile, years):
         fault = profile.faults[cause]
         if targets := targets_of(fault, design):
             strikes = (1 if fault.together else len(targets)) * YEAR_S / every_s
             max_minutes = min(strikes * _mean_duration_s(fault, profile) / 60, MINUTES_PER_YEAR)
             rare.append(RareCause(cause, targets[0], every_s, max_minutes, strikes))
     return sorted(
-        (cause for cause in rare if cause.minutes > NOTABLE * minutes),
+        (cause for cause in rare if cause.minutes > _MIN_DOWNTIME_SHARE * minutes),
         key=lambda cause: -cause.every_s,
     )
 
 
-def _too_rare(profile: ProfileSpec, years: float) -> Iterator[tuple[str, float]]:
+def _undersampled_causes(profile: ProfileSpec, years: float) -> Iterator[tuple[str, float]]:
     """Yield the name and MTBF of each cause that is too rare for this many years."""
     for cause, fault in profile.faults.items():
         if fault.every is not None and MIN_FAULTS_PER_TARGET * fault.every.mean_s > years * YEAR_S:
@@ -214,11 +214,11 @@ def _mean_duration_s(fault: FaultSpec, profile: ProfileSpec) -> float:
     """Return a fault's mean duration, including the operator's response if it needs one."""
     if fault.lasts is not None:
         return fault.lasts.mean_s
-    people = profile.people
-    if people is None:
+    operators = profile.people
+    if operators is None:
         return math.inf
-    repair = (fault.fix or people.fix) if fault.repaired_by == "crew" else people.restart
-    return people.acknowledge.mean_s + repair.mean_s
+    repair = (fault.fix or operators.fix) if fault.repaired_by == "crew" else operators.restart
+    return operators.acknowledge.mean_s + repair.mean_s
 
 
 def _mark_too_few(summary: DesignSummary, rare: list[RareCause]) -> DesignSummary:

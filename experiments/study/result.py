@@ -26,7 +26,7 @@ from sengu.experiments.study.storage import (
     read_json_object,
     read_stopping,
 )
-from sengu.experiments.study.version_check import require_same_results_of_all
+from sengu.experiments.study.version_check import verify_complete_study
 
 if TYPE_CHECKING:
     from sengu.experiments.results.statistics.interval import Interval
@@ -45,7 +45,7 @@ class FailedRun(NamedTuple):
 
 
 class Scratch:
-    """A temporary directory, removed together with this object."""
+    """A temporary directory that is removed when this object is garbage collected."""
 
     def __init__(self) -> None:
         self.path = Path(mkdtemp(prefix="sengu-"))
@@ -140,7 +140,7 @@ def load_if_complete(directory: Path, study: Study) -> StudyResult | None:
     stored_runs = count_rows(directory, "runs")
     if stored_runs != years * len(study.points):
         return None
-    require_same_results_of_all(directory, study, stored_runs)
+    verify_complete_study(directory, study, stored_runs)
     return StudyResult(directory, failed)
 
 
@@ -162,7 +162,7 @@ def read_provenance(result: StudyResult) -> dict[str, Any]:
     identity["spec"] = digest((result.directory / SPEC).read_bytes())
     names = ("design", "profile")
     identity["points"] = [{name: point[name] for name in names} for point in document["points"]]
-    # For a study that was ended early, 0.1.0 reported the requested years; keep that.
+    # For a study that was ended early, 0.1.0 reported the requested years; stay compatible.
     if result.stopping is not None or identity["version"] != "0.1.0":
         identity["years"] = read_json_object(result.directory / COMPLETE)["years"]
     if result.stopping is not None:

@@ -30,7 +30,7 @@ Document = dict[str, Any]
 """The contents of the file."""
 
 FORMAT: Final = 5
-"""The format that this version writes. Files without a number, of sengu 0.1.0, are of format 1."""
+"""The format that this version writes. Files without one, from sengu 0.1.0, have format 1."""
 
 MIGRATIONS: Final[Mapping[int, Callable[[Document], Document]]] = {
     1: dict,
@@ -77,7 +77,7 @@ def document_of(study: Study) -> Document:
         "horizon_ns": study.horizon_ns,
         "life_runs": study.life_runs,
         "engine": study.engine,
-        # Absent and not null where nothing is asked for: such a study is what it always was.
+        # Omit the key if there is no goal, so that the document matches those of older versions.
         **({"precision": study.precision.to_json()} if study.precision else {}),
         "points": points,
         "designs": designs,
@@ -130,7 +130,7 @@ def migrate(document: Document, directory: Path) -> Document:
     if not isinstance(number, int) or number > FORMAT:
         raise StudyRefused(
             f"{directory}: has format {str(number)[:20]}, and sengu {program_version()} reads up "
-            f"to {FORMAT}; sengu {str(document.get('version'))[:20]} or later reads it"
+            f"to {FORMAT}; upgrade to sengu {str(document.get('version'))[:20]} or later"
         )
     for earlier in range(number, FORMAT):
         document = MIGRATIONS[earlier](document)

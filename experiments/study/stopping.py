@@ -46,7 +46,7 @@ class Look:
         """Return the first metric that is furthest from the goal."""
         return max(self.reaches, key=lambda reach: reach.share)
 
-    def is_enough(self, goal: Goal) -> bool:
+    def reaches_goal(self, goal: Goal) -> bool:
         """Return whether the goal is reached."""
         return self.worst().share <= goal.bound
 
@@ -118,7 +118,7 @@ class Stopping:
 
     @property
     def decided(self) -> Metric | None:
-        """The metric that the study was to decide by; None if its goal is a precision."""
+        """The metric by which the study ranks designs; None if its goal is a precision."""
         return self.metric(self.precision.metric) if isinstance(self.precision, Decision) else None
 
     @property
@@ -206,7 +206,7 @@ class Looks:
         self.samples = [[Sample.joined(pieces)] for pieces in self.samples]
         self.years = years
         samples = [sample for (sample,) in self.samples]
-        needed = self._needed(samples)
+        needed = self._required_growth(samples)
         reaches = (
             # Raise the distance so that it implies the years that the rare causes need.
             reach._replace(
@@ -220,7 +220,7 @@ class Looks:
         self.taken.append(look)
         return look
 
-    def _needed(self, samples: Sequence[Sample]) -> dict[str, float]:
+    def _required_growth(self, samples: Sequence[Sample]) -> dict[str, float]:
         """Return, by profile, the factor by which the years must grow to sample its rare causes."""
         factors = dict.fromkeys((profile for _, profile in self.names), 0.0)
         for point, sample in zip(self.points, samples, strict=True):

@@ -143,7 +143,7 @@ def finish(
     chunks: Sequence[Chunk],
     stopping: Stopping | None = None,
 ) -> int:
-    """Assemble the tables from the chunk files, mark the study complete, and drop the files.
+    """Assemble the tables from the chunk files, mark the study complete, and remove the chunks.
 
     ``chunks`` may be only a part of the study. Rows are sorted by point and replication, with a few
     row groups and one chunk in memory. Returns the number of failed runs. Raises StudyError if a
@@ -169,7 +169,7 @@ def finish(
 
 
 @contextmanager
-def reporting_edits(directory: Path) -> Iterator[None]:
+def reporting_spec_edits(directory: Path) -> Iterator[None]:
     """Raise StudyRefused if ``spec.json`` does not match the saved runs."""
     try:
         yield

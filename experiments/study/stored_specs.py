@@ -19,7 +19,7 @@ M = TypeVar("M", bound=StrictModel)
 
 
 def adopt_fresh_start(study: Study, directory: Path) -> Study:
-    """Return the study with a fresh start for each run, if the one in ``directory`` has that."""
+    """Return the study with ``life_runs=1`` if the study stored in ``directory`` has that."""
     try:
         is_fresh = read_document(directory).get("life_runs") == 1
     except StudyRefused:
@@ -52,7 +52,7 @@ def match_stored_study(study: Study, directory: Path) -> tuple[Study, str]:
 
 
 def _roll_back(point: StudyPoint, document: Document) -> StudyPoint:
-    """Remove from a point what its shipped design and profile gained since ``document``."""
+    """Remove the values that a point's shipped design and profile gained since ``document``."""
     entries = {(entry["design"], entry["profile"]): entry for entry in document["points"]}
     entry = entries[point.design_name, point.profile_name]
     design, profile = point.design, point.profile

@@ -2,7 +2,7 @@
 
 Years from models that behave differently must not be mixed. If the source hash is unchanged,
 nothing more is needed. Otherwise evenly spaced stored runs are simulated again and compared bit by
-bit: a tenth as many as the runs at stake, at most 20, plus at least one of each design and profile,
+bit: a tenth of the runs to reuse or add, at most 20, plus at least one of each design and profile,
 since a release may change only one model.
 """
 
@@ -49,7 +49,7 @@ def require_code(directory: Path, study: Study) -> None:
                 )
 
 
-def require_same_results(
+def verify_saved_chunks(
     directory: Path, study: Study, files: ChunkFiles, saved: Mapping[Chunk, float]
 ) -> None:
     """Raise StudyRefused if this version does not reproduce the ``saved`` chunks."""
@@ -59,32 +59,37 @@ def require_same_results(
     saved_runs = sum(chunk.runs for chunk in saved)
     runs = choose_runs(saved, study.runs - saved_runs)
     needed = [
-        c for c in sorted(saved) if any(c.point == p and r in c.replications for p, r in runs)
+        chunk
+        for chunk in sorted(saved)
+        if any(
+            chunk.point == point and replication in chunk.replications
+            for point, replication in runs
+        )
     ]
     tables = [files.tables(chunk) for chunk in needed]
     difference = first_difference(study, runs, lambda name: (chunk[name] for chunk in tables))
     if difference:
         raise StudyRefused(
-            f"{directory}: {saved_runs} of {study.runs} runs were saved {_stored_by(document)}: "
+            f"{directory}: {saved_runs} of {study.runs} runs were saved {_version_note(document)}: "
             f"{difference}; `sengu resume {quote(str(directory))} --as-is` finishes the study "
             "with them, or run it again in another directory"
         )
 
 
-def require_same_results_of_all(directory: Path, study: Study, at_stake: int) -> None:
-    """Like `require_same_results`, for a complete study.
+def verify_complete_study(directory: Path, study: Study, affected_runs: int) -> None:
+    """Like `verify_saved_chunks`, for a complete study.
 
-    ``at_stake`` is the number of runs that would be reused or added.
+    ``affected_runs`` is the number of runs that would be reused or added.
     """
     document = read_document(directory)
     if has_same_source(document):
         return
-    runs = choose_runs(_stored_runs(directory, study), at_stake)
+    runs = choose_runs(_stored_runs(directory, study), affected_runs)
     columns = {name: [column.name for column in table] for name, table in TABLES.items()}
     difference = first_difference(study, runs, lambda name: batches(directory, name, columns[name]))
     if difference:
         raise StudyRefused(
-            f"{directory}: already contains this study, saved {_stored_by(document)}: "
+            f"{directory}: already contains this study, saved {_version_note(document)}: "
             f"{difference}; read it as it is, choose another directory, or rerun it with --force"
         )
 
@@ -98,14 +103,14 @@ def _stored_runs(directory: Path, study: Study) -> Iterator[Chunk]:
             yield Chunk(points[design, profile], run, run)
 
 
-def _stored_by(document: Mapping[str, Any]) -> str:
+def _version_note(document: Mapping[str, Any]) -> str:
     return f"by sengu {document['version']}, and this version gives different results"
 
 
-def choose_runs(chunks: Iterable[Chunk], at_stake: int) -> Runs:
-    """Choose the stored runs to simulate again, given the number of runs at stake."""
+def choose_runs(chunks: Iterable[Chunk], affected_runs: int) -> Runs:
+    """Choose the stored runs to simulate again; ``affected_runs`` would be reused or added."""
     runs = [(chunk.point, run) for chunk in sorted(chunks) for run in chunk.replications]
-    number = min(len(runs), MAX_COMPARISONS, max(1, at_stake // RUNS_PER_COMPARISON))
+    number = min(len(runs), MAX_COMPARISONS, max(1, affected_runs // RUNS_PER_COMPARISON))
     spread = [runs[index * len(runs) // number] for index in range(number)]
     covered = {point for point, _ in spread}
     first_runs = dict(reversed(runs))

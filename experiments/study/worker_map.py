@@ -52,17 +52,17 @@ def worker_map(
         yield map
     elif short:
         with process_pool(workers - 1) as pool:
-            yield partial(map_with_help, pool)
+            yield partial(map_local_first, pool)
     else:
         with process_pool(workers) as pool:
             yield partial(map_in_order, LocalFirstExecutor(pool))
 
 
-def map_with_help(pool: Executor, work: Callable[[T], R], items: Iterable[T]) -> Iterator[R]:
+def map_local_first(pool: Executor, work: Callable[[T], R], items: Iterable[T]) -> Iterator[R]:
     """Apply ``work`` to each item, and yield the results as they finish.
 
     This process starts at the first item and never waits for others to start. If enough work
-    remains, the pool helps from the last item backwards.
+    remains, the pool processes items from the last one backwards.
     """
     remaining = deque(items)
     began_s, done = time.monotonic(), 0

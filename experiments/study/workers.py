@@ -3,7 +3,7 @@
 Ctrl-C, a closed terminal and a system shutdown signal every process of the group. Workers start
 with these signals blocked, so they print no traceback and do not die while the pool shuts down;
 their parent asks them to stop instead. The parent can be interrupted only while it waits, never
-while it has a lock that it shares with them.
+while it holds a lock that it shares with them.
 """
 
 from __future__ import annotations
@@ -44,13 +44,13 @@ _STARTUP_S: Final = 2.0
 
 _PARENT_BYTES: Final = 250e6
 _WORKER_BYTES: Final = 100e6
-"""The memory budget of this process and of each worker; measured 211 MB, and 50 to 85 MB."""
+"""The memory budgets of this process and of a worker (measured: 211 MB, and 50 to 85 MB)."""
 
 _SCRIPT_LOCK: Final = threading.Lock()
-"""Serialises `_script_hidden`; two overlapping calls would hide the script permanently."""
+"""Serialises `_hide_main_script`; two overlapping calls would hide the script permanently."""
 
 _GRACE_S: Final = 0.5
-"""The time that nearly finished work gets after an interruption."""
+"""The time that running work gets to finish after an interruption."""
 
 _SCRIPT_ATTRIBUTES: Final = ("__file__", "__spec__")
 """The attributes by which ``multiprocessing.spawn.get_preparation_data`` finds the script."""
@@ -119,7 +119,7 @@ class Workers(ProcessPoolExecutor):
         """Submit ``fn``; any workers started for it ignore Ctrl-C and SIGTERM."""
         module = getattr(getattr(fn, "func", fn), "__module__", "")
         is_own = str(module).startswith("sengu.")
-        with signals_blocked(_BLOCKED_IN_WORKERS), _script_hidden() if is_own else nullcontext():
+        with signals_blocked(_BLOCKED_IN_WORKERS), _hide_main_script() if is_own else nullcontext():
             return super().submit(_run_abortable, pickle.dumps((fn, args, kwargs)))
 
     def stop_work(self) -> None:
@@ -153,7 +153,7 @@ class LocalFirstExecutor(Executor):
 
 
 @contextmanager
-def _script_hidden() -> Iterator[None]:
+def _hide_main_script() -> Iterator[None]:
     """Hide the main script from processes that are started in the block."""
     with _SCRIPT_LOCK:
         script: dict[str, object] = vars(sys.modules["__main__"])

@@ -9,9 +9,9 @@ sweep_metrics.py       the metrics of a sweep, with detection time and load
 sweep_conclusion.py    one sentence on the significant effects of a varied value
 no_effect.py           varied values that change nothing, and the reason
 stages.py              detection time, and clients stuck on the old master
-loads.py               the share of each instance, and its load after another one dies
+loads.py               each instance's share of the requests, and its load after another fails
 ranges.py              ranges of numbers or durations
-one_at_a_time.py       each value at the two ends of its range: the tornado's table
+one_at_a_time.py       one-at-a-time sensitivity, as shown in a tornado chart
 global_sensitivity.py  all values varied at once: Morris and Sobol
 assumed_rates.py       the kind of sites and links in a design, and the dominant failure rate
 periods.py             months, weeks and days, and how likely a bad one is

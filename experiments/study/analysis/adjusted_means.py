@@ -35,7 +35,7 @@ Floats = NDArray[np.float64]
 _ROUNDING: Final = 1e-12
 """Residuals below this share of the values are rounding errors."""
 
-_RUNS: Final = ("design", "profile", "replication", "status", "horizon_s")
+_RUN_COLUMNS: Final = ("design", "profile", "replication", "status", "horizon_s")
 
 
 @dataclass(frozen=True)
@@ -80,34 +80,38 @@ def adjusted_means(directory: Path, metrics: Sequence[Metric] = ADJUSTED) -> lis
             f"{directory}: has no control variates (there is no controls.parquet); run the "
             "study again"
         )
-    runs = read_columns(directory, "runs", [*_RUNS, *(metric.column for metric in metrics)])
-    places = read_row_ranges(directory, "controls")
+    runs = read_columns(directory, "runs", [*_RUN_COLUMNS, *(metric.column for metric in metrics)])
+    row_ranges = read_row_ranges(directory, "controls")
     summaries = summarise_stored(directory)
     means: list[AdjustedMean] = []
     for profile, profile_runs in runs.groupby("profile", sort=False):
         first: tuple[str, _Years] | None = None
         for design, point_runs in profile_runs.groupby("design", sort=False):
             point = (str(design), str(profile))
-            row_range = places.get(point)
-            pieces = (
+            row_range = row_ranges.get(point)
+            control_batches = (
                 batches(directory, "controls", ("replication", "control", "value"), *row_range)
                 if row_range is not None
                 else ()
             )
-            own = [summary for summary in summaries if (summary.design, summary.profile) == point]
-            years = _read_years(point_runs[point_runs["status"] == "ok"], pieces, own, metrics)
+            point_summaries = [
+                summary for summary in summaries if (summary.design, summary.profile) == point
+            ]
+            years = _read_years(
+                point_runs[point_runs["status"] == "ok"], control_batches, point_summaries, metrics
+            )
             controls = list(years.controls.values())
             means += _adjust_means(*point, "", years.values, years.means, controls)
             if first is None:
                 first = (point[0], years)
             else:
-                means += _differences(point, years, *first)
+                means += _adjust_differences(point, years, *first)
     return means
 
 
 def _read_years(
     runs: pd.DataFrame,
-    pieces: Iterable[Any],
+    control_batches: Iterable[Any],
     summaries: Sequence[DesignSummary],
     metrics: Sequence[Metric],
 ) -> _Years:
@@ -118,12 +122,12 @@ def _read_years(
         for metric in metrics
     }
     controls: dict[str, Floats] = {}
-    for piece in pieces:
-        rows = piece.to_pandas()
+    for batch in control_batches:
+        rows = batch.to_pandas()
         numbers = rows["replication"].to_numpy(dtype=np.int64)
         # Replications are sorted. Variates of failed runs are dropped.
-        place = np.minimum(np.searchsorted(replications, numbers), max(replications.size - 1, 0))
-        rows = rows.assign(place=place)[np.isin(numbers, replications)]
+        position = np.minimum(np.searchsorted(replications, numbers), max(replications.size - 1, 0))
+        rows = rows.assign(place=position)[np.isin(numbers, replications)]
         for name, control_rows in rows.groupby("control", sort=False):
             column = controls.setdefault(str(name), np.zeros(replications.size))
             column[control_rows["place"]] = control_rows["value"]
@@ -136,10 +140,10 @@ def _read_years(
     return _Years(replications, values, dict(sorted(controls.items())), means)
 
 
-def _differences(
+def _adjust_differences(
     point: tuple[str, str], years: _Years, against: str, others: _Years
 ) -> list[AdjustedMean]:
-    """Return the means of a design minus another, over the years that both finished."""
+    """Return the mean differences between two designs, over the years that both finished."""
     shared, own_rows, other_rows = np.intersect1d(
         years.replications, others.replications, assume_unique=True, return_indices=True
     )
@@ -147,10 +151,10 @@ def _differences(
         return []
     values, means = {}, {}
     for metric, own_values in years.values.items():
-        more, less = own_values[own_rows], others.values[metric][other_rows]
-        both = years.means[metric], others.means[metric]
-        values[metric] = gaps(more, less)
-        means[metric] = difference_of_designs(more, less, both)
+        minuend, subtrahend = own_values[own_rows], others.values[metric][other_rows]
+        mean_pair = years.means[metric], others.means[metric]
+        values[metric] = gaps(minuend, subtrahend)
+        means[metric] = difference_of_designs(minuend, subtrahend, mean_pair)
     # Use both designs' variates: even a shared draw can affect them differently.
     controls = [column[own_rows] for column in years.controls.values()]
     controls += [column[other_rows] for column in others.controls.values()]

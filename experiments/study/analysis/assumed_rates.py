@@ -58,8 +58,9 @@ _ZONE: Final = re.compile(
 """Typical names of cloud zones: ``az1``, ``zone-b``, ``eu-central-1a``, ``europe-west3-c``."""
 
 _NEAR_NS: Final = NS_PER_S // 1000
-"""Chosen, one way: round trips between zones of an AWS region take 0.5 to 1.5 ms (flashgrid.io,
-"Latencies between AWS availability zones", 2023)."""
+"""Chosen: the largest one-way latency between zones. Round trips between zones of an AWS region
+take 0.5 to 1.5 ms (flashgrid.io, "Latencies between AWS availability zones", 2023).
+"""
 
 TARGET_LABELS: Final = {
     "hosts": "each host",
@@ -171,9 +172,9 @@ def describe_study_rates(stored: StudyResult) -> list[str]:
     sentences: list[str] = []
     for name, causes in minutes.items():
         profile_points = [point for point in points if point.profile_name == name]
-        widest = max(profile_points, key=lambda point: len(point.design.sites))
+        largest_point = max(profile_points, key=lambda point: len(point.design.sites))
         costly = [cause for cause, value in causes.most_common() if value]
-        sentences += describe_rates(widest.design, name, widest.profile, costly)
+        sentences += describe_rates(largest_point.design, name, largest_point.profile, costly)
     return sentences
 
 
@@ -185,32 +186,36 @@ def profile_site_kind(name: str, profile: ProfileSpec) -> Sites | None:
 
 def describe_assumed_sites(design: DesignSpec, name: str, profile: ProfileSpec) -> str:
     """Describe the sites and links that a result assumes, without command-line hints."""
-    own, guess = profile_site_kind(name, profile), infer_site_kind(design)
-    sentences = [f"Failures are assumed as in {own.words}."] if own else []
-    if own and guess.is_stated and KINDS[guess.kind] != own:
+    profile_kind, guess = profile_site_kind(name, profile), infer_site_kind(design)
+    sentences = [f"Failures are assumed as in {profile_kind.words}."] if profile_kind else []
+    if profile_kind and guess.is_stated and KINDS[guess.kind] != profile_kind:
         sentences.append(f"The sites of this design are {KINDS[guess.kind].words}.")
     return " ".join([*sentences, _describe_links(design, profile)]).strip()
 
 
 def _describe_sites(guess: SiteKindGuess, name: str, profile: ProfileSpec) -> str:
     """Name the sites that a shipped profile is for, and a better one if it does not fit."""
-    if (own := profile_site_kind(name, profile)) is None:
+    if (profile_kind := profile_site_kind(name, profile)) is None:
         return ""
-    rates = f"The rates are those of {own.words} ({name})"
-    better = KINDS[guess.kind]
-    if better == own and (guess.is_stated or guess.kind != "zones"):
+    rates = f"The rates are those of {profile_kind.words} ({name})"
+    design_kind = KINDS[guess.kind]
+    if design_kind == profile_kind and (guess.is_stated or guess.kind != "zones"):
         zones = KINDS["zones"]
-        near = f" For {zones.words}: --profile {zones.profile}." * guess.is_assumed
-        return f"{rates}, because {guess.why}.{near}"
+        zones_hint = f" For {zones.words}: --profile {zones.profile}." * guess.is_assumed
+        return f"{rates}, because {guess.why}.{zones_hint}"
     if guess.is_stated:
-        actual = f"Your sites are {better.words}, because {guess.why}"
-        return f"{rates}. {actual}: --profile {better.profile}."
-    if own == KINDS["zones"] and better != own:
-        return f"{rates}, but {guess.why}. For {better.words}: --profile {better.profile}."
+        actual = f"Your sites are {design_kind.words}, because {guess.why}"
+        return f"{rates}. {actual}: --profile {design_kind.profile}."
+    if profile_kind == KINDS["zones"] and design_kind != profile_kind:
+        return (
+            f"{rates}, but {guess.why}. For {design_kind.words}: --profile {design_kind.profile}."
+        )
     # A user who chose a non-cloud profile did so on purpose. Latency cannot distinguish server
     # rooms from zones, so mention their profile.
     rooms = KINDS["rooms"]
-    return f"{rates}." + f" For {rooms.words}: --profile {rooms.profile}." * (better == own)
+    return f"{rates}." + f" For {rooms.words}: --profile {rooms.profile}." * (
+        design_kind == profile_kind
+    )
 
 
 def _describe_links(design: DesignSpec, profile: ProfileSpec) -> str:
@@ -231,8 +236,8 @@ def _describe_links(design: DesignSpec, profile: ProfileSpec) -> str:
         "The link between two sites" if len({*rates_per_s.values()}) == 1 else f"The link {worst}"
     )
     # Without this, the total would seem to contradict the rate of the main cause.
-    together = f", from {causes[worst]} causes together" if causes[worst] > 1 else ""
-    return f"{subject} fails {format_frequency(1 / rates_per_s[worst])}{together}."
+    causes_note = f", from {causes[worst]} causes together" if causes[worst] > 1 else ""
+    return f"{subject} fails {format_frequency(1 / rates_per_s[worst])}{causes_note}."
 
 
 def _describe_main_cause(cause: str, name: str, profile: ProfileSpec) -> str:
@@ -241,13 +246,13 @@ def _describe_main_cause(cause: str, name: str, profile: ProfileSpec) -> str:
     if fault is None or fault.every is None:
         return ""
     mean_s = fault.every.mean_s
-    other = next((text for text, least_s in _EXAMPLE_MTBFS.items() if mean_s > least_s), "1h")
+    example = next((text for text, least_s in _EXAMPLE_MTBFS.items() if mean_s > least_s), "1h")
     rate = f"MTBF {format_seconds(mean_s)} for {_describe_targets(fault)}"
     if not _is_shipped_rate(cause, name, profile):
         return f"Main cause: {cause} ({rate})."
     return (
         f"Main cause: {cause} ({rate}).\n"
-        f"To use your own rate: --set profile.{mtbf_path(cause, fault)}={other}"
+        f"To use your own rate: --set profile.{mtbf_path(cause, fault)}={example}"
     )
 
 

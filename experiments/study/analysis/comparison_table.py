@@ -39,7 +39,7 @@ if TYPE_CHECKING:
     from sengu.experiments.study.stopping import Stopping
 
 _MIN_PAIRING_FACTOR: Final = 2.0
-"""Chosen: a smaller variance reduction is not worth a note."""
+"""Chosen: the smallest variance reduction from pairing that is mentioned."""
 
 
 def describe_typical_years(rankings: Sequence[Ranking], profile: str) -> list[str]:
@@ -128,8 +128,8 @@ def _describe_undecided(verdict: Verdict, profile: str) -> str:
     limits = verdict.close
     if not limits and low < 0 < high:
         limits = (
-            f"{verdict.other} may have up to {number(-low)} a year less, or up to "
-            f"{number(high)} more."
+            f"The difference ({verdict.other} minus {verdict.best}) is between -{number(-low)} "
+            f"and +{number(high)} a year."
         )
     return f"{verdict.undecided} under {profile}. {limits}".rstrip()
 
@@ -139,16 +139,21 @@ def render_comparison(
 ) -> Table:
     """Return the headline metrics under one profile, with the recommended design ``best`` first."""
     profile = summaries[0].profile
-    own = [ranking for ranking in rankings if ranking.profile == profile]
+    profile_rankings = [ranking for ranking in rankings if ranking.profile == profile]
     worse = {
-        (row.design, ranking.metric) for ranking in own for row in ranking.standings if row.sure
+        (row.design, ranking.metric)
+        for ranking in profile_rankings
+        for row in ranking.standings
+        if row.sure
     }
     by_design = {summary.design: summary for summary in summaries}
-    designs = sorted((row.design for row in own[0].standings), key=lambda design: design != best)
+    designs = sorted(
+        (row.design for row in profile_rankings[0].standings), key=lambda design: design != best
+    )
     return render_metrics(
         [by_design[design] for design in designs],
         HEADLINE,
-        f"under {profile}, {own[0].runs} paired {own[0].period}s",
+        f"under {profile}, {profile_rankings[0].runs} paired {profile_rankings[0].period}s",
         ["", *designs],
         note="(!) Significantly above the lowest, by the paired difference." * bool(worse),
         mark=lambda summary, metric: " (!)" * ((summary.design, metric) in worse),
@@ -159,7 +164,9 @@ def render_rankings(
     rankings: Sequence[Ranking], profile: str, summaries: Sequence[DesignSummary] = ()
 ) -> Table:
     """Return the paired differences in every observed metric under one profile, in 100 columns."""
-    compared = [each for each in rankings if each.profile == profile and each.metric in COMPARED]
+    compared = [
+        ranking for ranking in rankings if ranking.profile == profile and ranking.metric in COMPARED
+    ]
     shown = [
         ranking
         for ranking in compared
@@ -178,35 +185,41 @@ def render_rankings(
         table.add_row(without_unit(ranking.metric.title), style="bold")
         number = formatter_of(ranking.metric.number or ranking.metric.column)
         for standing in ranking.standings:
-            table.add_row(*_row(standing, number))
+            table.add_row(*_standing_cells(standing, number))
         if ranking.metric == SPLIT_BRAIN and summaries:
             table.add_row(summaries[0].label_of(SPLIT_BRAIN_RISK.number), style="bold")
-            risks = {each.design: each.numbers[SPLIT_BRAIN_RISK.number] for each in summaries}
+            risks = {
+                summary.design: summary.numbers[SPLIT_BRAIN_RISK.number] for summary in summaries
+            }
             for rank, design in enumerate(sorted(risks, key=lambda name: risks[name].estimate), 1):
                 table.add_row(f"  {rank} {design}", format_probability(risks[design], "\n"))
     return table
 
 
-def _row(standing: Standing, number: Formatter) -> tuple[str, str, str, str]:
+def _standing_cells(standing: Standing, number: Formatter) -> tuple[str, str, str, str]:
     """Return a design's cells; each interval has its own line, so that no cell wraps."""
     name = f"  {standing.rank} {standing.design}"
     is_unseen = standing.value.p_any_high is not None
     value = "none seen" if is_unseen else stacked_cell(standing.value, number)
     if standing.difference is None or standing.p_better is None:
         return name, value, "", ""
-    more = stacked_cell(standing.difference, number, " (!)" * standing.sure)
-    return name, value, more, stacked_cell(standing.p_better, format_percent)
+    difference = stacked_cell(standing.difference, number, " (!)" * standing.sure)
+    return name, value, difference, stacked_cell(standing.p_better, format_percent)
 
 
 def _confidence_note(shown: Sequence[Ranking]) -> str:
     """Name the metric whose differences have a higher confidence level due to ``--decide``."""
     for ranking in shown:
         for standing in ranking.standings:
-            more = standing.difference
-            if more is not None and more.confidence != 0.95 and more.p_any_high is None:
+            difference = standing.difference
+            if (
+                difference is not None
+                and difference.confidence != 0.95
+                and difference.p_any_high is None
+            ):
                 return (
                     f"\nThe differences in {ranking.metric.name} have a "
-                    f"{100 * more.confidence:g} % CI, as the sequential test requires."
+                    f"{100 * difference.confidence:g} % CI, as the sequential test requires."
                 )
     return ""
 
@@ -225,7 +238,9 @@ def _pairing_note(shown: Sequence[Ranking]) -> str:
 
 def _estimator_note(shown: Sequence[Ranking]) -> str:
     """Name the means that were estimated from single incidents instead of the years."""
-    names = [each.metric.title for each in shown if each.standings[0].value.period == INCIDENT]
+    names = [
+        ranking.metric.title for ranking in shown if ranking.standings[0].value.period == INCIDENT
+    ]
     return f"\nEstimated from single incidents: {', '.join(names)}." if names else ""
 
 
@@ -254,10 +269,10 @@ def rankings_to_json(rankings: Sequence[Ranking], hosts: Mapping[str, int]) -> d
     """Return the rankings and each profile's Pareto front as plain values."""
     profiles = dict.fromkeys(ranking.profile for ranking in rankings)
     best = {profile: pareto_front(rankings, profile, hosts) for profile in profiles}
-    return {"rankings": _plain_rankings(rankings), "hosts": dict(hosts), "beaten_by_none": best}
+    return {"rankings": _rankings_as_dicts(rankings), "hosts": dict(hosts), "beaten_by_none": best}
 
 
-def _plain_rankings(rankings: Sequence[Ranking]) -> list[dict[str, object]]:
+def _rankings_as_dicts(rankings: Sequence[Ranking]) -> list[dict[str, object]]:
     """Return the rankings as plain values. Callers index them, so ``downtime_s`` comes first."""
     profiles = [*dict.fromkeys(ranking.profile for ranking in rankings)]
 

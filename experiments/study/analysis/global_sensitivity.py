@@ -31,7 +31,7 @@ Floats = NDArray[np.float64]
 Method = Literal["morris", "sobol"]
 
 LEVELS: Final = 4
-"""Morris's grid; the usual choice, with steps of 2/3 of the range (Morris 1991, section 3)."""
+"""The number of grid levels for Morris: the usual choice (Morris 1991, section 3)."""
 
 _FOR_SEED_0: Final = 2**32 - 1
 """The substitute for seed 0: the largest seed that NumPy accepts, so unlikely to be in use."""
@@ -41,7 +41,7 @@ MIN_BLOCKS: Final = 4
 
 
 class NotInstalled(Exception):
-    """SALib is not installed; the message says how to install it."""
+    """Raised if SALib is not installed; the message says how to install it."""
 
 
 @dataclass(frozen=True)
@@ -67,7 +67,7 @@ class Indices:
 def sample(method: Method, ranges: Sequence[Range], blocks: int, seed: int) -> Floats:
     """Sample the unit cube, shape (blocks * block_size, paths); raises NotInstalled."""
     _require_salib()
-    problem = _problem(ranges)
+    problem = _salib_problem(ranges)
     if method == "morris":
         from SALib.sample import morris
 
@@ -139,7 +139,7 @@ def _compute_indices(
 ) -> pd.DataFrame:
     import pandas as pd
 
-    problem = _problem(ranges)
+    problem = _salib_problem(ranges)
     if method == "morris":
         from SALib.analyze import morris
 
@@ -157,7 +157,7 @@ def _compute_indices(
     return pd.DataFrame(rows)
 
 
-def _problem(ranges: Sequence[Range]) -> dict[str, Any]:
+def _salib_problem(ranges: Sequence[Range]) -> dict[str, Any]:
     paths = [span.path for span in ranges]
     return {"num_vars": len(paths), "names": paths, "bounds": [[0.0, 1.0]] * len(paths)}
 

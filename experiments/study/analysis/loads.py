@@ -24,13 +24,13 @@ if TYPE_CHECKING:
     from sengu.experiments.study.plan import StudyPoint
 
 _COLUMNS: Final = ("application", "backend", "share", "takeover_per_s", "overloaded_s")
-_HEADS: Final = (
+_HEADINGS: Final = (
     "mean share of\neach instance",
     "share of the\nbusiest instance",
     "peak load after\nan instance dies",
     "overloaded\na year",
 )
-_SHARES_A_LINE: Final = 2
+_SHARES_PER_LINE: Final = 2
 
 
 @dataclass(frozen=True)
@@ -39,7 +39,7 @@ class Balance:
 
     Attributes:
         shares: each instance's mean share of the requests, 0 to 1.
-        busiest_percent: the share of the instance that has the most in a run.
+        busiest_percent: the share of a run's busiest instance, in per cent.
         takeover_per_s: a run's highest load on one instance while another was dead, in requests
             a second; None if no instance died, or the study was stored without it.
         overload_minutes: the time a year above capacity, summed over the instances.
@@ -55,25 +55,25 @@ class Balance:
 
 
 def read_balances(directory: Path, summaries: Sequence[DesignSummary]) -> list[Balance]:
-    """Return the balance of each application that others call; reads one point at a time."""
-    places = read_row_ranges(directory, "loads")
+    """Return the load balance of each called application, reading one point at a time."""
+    row_ranges = read_row_ranges(directory, "loads")
     return [
         balance
         for summary in summaries
-        if (place := places.get((summary.design, summary.profile))) is not None
-        for balance in _balances(summary, read_rows(directory, "loads", _COLUMNS, place))
+        if (row_range := row_ranges.get((summary.design, summary.profile))) is not None
+        for balance in _point_balances(summary, read_rows(directory, "loads", _COLUMNS, row_range))
     ]
 
 
-def _balances(summary: DesignSummary, rows: Any) -> Iterator[Balance]:
+def _point_balances(summary: DesignSummary, rows: Any) -> Iterator[Balance]:
     applications, backends = (np.array(rows[name].to_pylist()) for name in _COLUMNS[:2])
     columns = [np.array(rows[name].to_pylist(), dtype=np.float64) for name in _COLUMNS[2:]]
     for application in dict.fromkeys(applications.tolist()):
-        own = applications == application
-        instances = [*dict.fromkeys(backends[own].tolist())]
+        is_application = applications == application
+        instances = [*dict.fromkeys(backends[is_application].tolist())]
         # Every run has the same instances in the same order: shape (runs, instances).
         shares, takeovers, overloads_s = (
-            column[own].reshape(-1, len(instances)) for column in columns
+            column[is_application].reshape(-1, len(instances)) for column in columns
         )
         peaks = takeovers.max(axis=1)
         overloads = overloads_s.sum(axis=1) / 60.0 * summary.runs / summary.years
@@ -89,7 +89,7 @@ def _balances(summary: DesignSummary, rows: Any) -> Iterator[Balance]:
 
 
 def _mean_level(values: NDArray[np.float64], period: str, largest: float = math.inf) -> Interval:
-    """Estimate the mean of a level that every run has; it is never marked as rough."""
+    """Estimate the mean of a quantity that every run has; it is never marked as rough."""
     interval = replace(mean(values, period=period), thin=False)
     if interval.low is None and len(values) > 1:
         return replace(interval, low=interval.estimate, high=interval.estimate)
@@ -112,7 +112,7 @@ def render_balances(balances: Sequence[Balance], points: Sequence[StudyPoint]) -
     designs = {(point.design_name, point.profile_name): point.design for point in points}
     several_profiles = len({balance.profile for balance in balances}) > 1
     for application in dict.fromkeys(balance.application for balance in balances):
-        table = number_table(f"Load on the instances of {application}", _HEADS)
+        table = number_table(f"Load on the instances of {application}", _HEADINGS)
         for balance in (item for item in balances if item.application == application):
             design = designs.get((balance.design, balance.profile))
             capacity_per_s = design.applications[application].capacity if design else None
@@ -129,8 +129,8 @@ def render_balances(balances: Sequence[Balance], points: Sequence[StudyPoint]) -
 
 def _shares_cell(shares: Mapping[str, float]) -> str:
     parts = [f"{name.partition('@')[0]} {100 * share:.0f} %" for name, share in shares.items()]
-    starts = range(0, len(parts), _SHARES_A_LINE)
-    return ",\n".join(", ".join(parts[start : start + _SHARES_A_LINE]) for start in starts)
+    starts = range(0, len(parts), _SHARES_PER_LINE)
+    return ",\n".join(", ".join(parts[start : start + _SHARES_PER_LINE]) for start in starts)
 
 
 def _level_cell(level: Interval, unit: str) -> str:

@@ -26,20 +26,20 @@ def describe_ineffective(
     """
     return [
         f"{name} has no effect here: every run is identical for all values. "
-        f"{_explain(path, summaries, point)}".rstrip()
+        f"{_describe_reason(path, summaries, point)}".rstrip()
         for name, path in zip(swept_values(summaries[0].design), paths, strict=False)
-        if all(len(line) > 1 and _are_equal(line) for line in lines_along(summaries, name))
+        if all(len(line) > 1 and _have_equal_results(line) for line in lines_along(summaries, name))
     ]
 
 
-def _are_equal(summaries: Sequence[DesignSummary]) -> bool:
+def _have_equal_results(summaries: Sequence[DesignSummary]) -> bool:
     first, *others = (
         {**summary.numbers, **summary.unserved_minutes_by_cause} for summary in summaries
     )
     return bool(first) and all(numbers == first for numbers in others)
 
 
-def _explain(path: str, summaries: Sequence[DesignSummary], point: StudyPoint) -> str:
+def _describe_reason(path: str, summaries: Sequence[DesignSummary], point: StudyPoint) -> str:
     """Describe the key's role in the model, and mention if no failover occurred."""
     if path.startswith(PROFILE_PREFIX):
         for cause, fault in point.profile.faults.items():

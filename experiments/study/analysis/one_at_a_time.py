@@ -84,7 +84,7 @@ class End(NamedTuple):
 
 
 class Effect(NamedTuple):
-    """The effect of one value at the two ends of its range.
+    """The effect of one parameter at the two ends of its range.
 
     ``number`` is the metric's name in a summary, and ``base`` its mean at the baseline.
     """
@@ -103,17 +103,17 @@ class Effect(NamedTuple):
 
 
 def read_runs(result: StudyResult, metric: str) -> pd.DataFrame:
-    """Return the columns of a study's runs that `effects_among` needs."""
+    """Return the columns of a study's runs that `effects_from_runs` needs."""
     columns = ("design", "profile", "replication", "status", "horizon_s", MEASURES[metric].column)
     return result.only("runs", columns).runs
 
 
 def effects(result: StudyResult, ranges: Sequence[Range], metric: str) -> list[Effect]:
     """Return the effect of each range, largest first; ranges without a run are omitted."""
-    return effects_among(read_runs(result, metric), result.summaries(), ranges, metric)
+    return effects_from_runs(read_runs(result, metric), result.summaries(), ranges, metric)
 
 
-def effects_among(
+def effects_from_runs(
     runs: pd.DataFrame, summaries: Sequence[DesignSummary], ranges: Sequence[Range], metric: str
 ) -> list[Effect]:
     """Like `effects`, for runs and summaries whose designs are named as in `end_points`."""
@@ -126,8 +126,8 @@ def effects_among(
     def end(path: str, value: str) -> End | None:
         name = f"{path}={value}"
         mean = numbers.get(name)
-        more = difference_between(runs, summaries, measure, name, BASELINE)
-        return None if mean is None or more is None else End(value, mean, more)
+        difference = difference_between(runs, summaries, measure, name, BASELINE)
+        return None if mean is None or difference is None else End(value, mean, difference)
 
     results = []
     for span in ranges:
@@ -172,8 +172,8 @@ def save_effects(table: pd.DataFrame, directory: Path, name: str = SENSITIVITY) 
 def load_effects(directory: Path) -> list[Effect]:
     """Load the effects of a sensitivity study; raises ResultsError for any other study.
 
-    The stored table only says what was varied. The estimates are recomputed from the runs by this
-    version.
+    Only the varied ranges are read from the table. The estimates are recomputed from the runs by
+    this version.
     """
     import pandas as pd
 
@@ -182,15 +182,15 @@ def load_effects(directory: Path) -> list[Effect]:
     path = directory / SENSITIVITY
     if not path.is_file():
         raise ResultsError(f"{directory}: is not a sensitivity study: there is no {SENSITIVITY}")
-    words = {measure.number: word for word, measure in MEASURES.items()}
-    words[CLASS_DOWN.number] = CLASS_DOWN.word
+    names_by_number = {measure.number: word for word, measure in MEASURES.items()}
+    names_by_number[CLASS_DOWN.number] = CLASS_DOWN.word
     try:
         table = pd.read_csv(path, dtype=str)
         ranges = [
             Range(str(row["parameter"]), str(row["low"]), str(row["high"]), "")
             for row in table.to_dict("records")
         ]
-        metric = words[str(table["metric"].iloc[0])] if ranges else "downtime"
+        metric = names_by_number[str(table["metric"].iloc[0])] if ranges else "downtime"
     except (OSError, ValueError, KeyError) as error:
         reason = " ".join(str(error).split())[:200]
         raise ResultsError(f"{path}: cannot be read: {reason}") from None

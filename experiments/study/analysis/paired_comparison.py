@@ -84,7 +84,7 @@ class Ranking:
 
     @property
     def period(self) -> str:
-        """The word for a run: "year", or "run" if it is shorter or longer."""
+        """The word for one run: "year" if it lasts a year, otherwise "run"."""
         return "run" if self.standings[0].value.period == "run" else "year"
 
 
@@ -148,12 +148,14 @@ def paired_years(runs: pd.DataFrame, metric: Metric) -> dict[str, Floats] | None
 def means_of(
     values: Mapping[str, Floats], summaries: Sequence[DesignSummary], metric: Metric
 ) -> dict[str, Interval]:
-    """Return each design's yearly mean, preferring that of its summary, which uses single outages.
+    """Return each design's annual mean from its summary, whose interval uses individual outages.
 
     ``values``, from `paired_years`, are the fallback for metrics that the ``summaries`` lack.
     """
-    known = {summary.design: summary.numbers.get(metric.number) for summary in summaries}
-    return {design: known.get(design) or rare_mean(years) for design, years in values.items()}
+    summary_means = {summary.design: summary.numbers.get(metric.number) for summary in summaries}
+    return {
+        design: summary_means.get(design) or rare_mean(years) for design, years in values.items()
+    }
 
 
 def difference_between(
@@ -186,19 +188,19 @@ def _difference(
 ) -> Interval:
     """Return the excess of the first design of a pair over the second."""
     first, second = pair
-    both = means[first], means[second]
-    difference = difference_of_designs(values[first], values[second], both, confidence)
+    mean_pair = means[first], means[second]
+    difference = difference_of_designs(values[first], values[second], mean_pair, confidence)
     by_design = {summary.design: summary for summary in summaries}
-    more, less = by_design.get(first), by_design.get(second)
-    if more is None or less is None or difference.p_any_high is not None:
+    first_summary, second_summary = by_design.get(first), by_design.get(second)
+    if first_summary is None or second_summary is None or difference.p_any_high is not None:
         return difference
-    parts = more.by_cause(metric.number), less.by_cause(metric.number)
-    if more.unknown is None or less.unknown is None or not any(parts):
+    parts = first_summary.by_cause(metric.number), second_summary.by_cause(metric.number)
+    if first_summary.unknown is None or second_summary.unknown is None or not any(parts):
         return difference
     # Only the downtime has a bound for causes that the sample barely contains.
     first_unknown, second_unknown = (
         unknown if metric in (DOWNTIME, CLASS_DOWN) else replace(unknown, unmet=())
-        for unknown in (more.unknown, less.unknown)
+        for unknown in (first_summary.unknown, second_summary.unknown)
     )
     return difference_with_unknown_rates(difference, parts, (first_unknown, second_unknown))
 
@@ -220,12 +222,14 @@ def _standings(
     best = values[first]
     standings = [Standing(first, 1, reported.get(first) or means[first], None, None)]
     for rank, design in enumerate(others, start=2):
-        more = _difference(values, means, summaries, metric, (design, first), confidence)
-        apart = gaps(values[design], best)
-        better, worse = (proportion(int(wins.sum()), len(best)) for wins in (apart > 0, apart < 0))
+        difference = _difference(values, means, summaries, metric, (design, first), confidence)
+        differences = gaps(values[design], best)
+        better, worse = (
+            proportion(int(wins.sum()), len(best)) for wins in (differences > 0, differences < 0)
+        )
         factor = None if by_incidents else _pairing_factor(values[design], best)
         value = reported.get(design) or means[design]
-        standings.append(Standing(design, rank, value, more, better, factor, worse))
+        standings.append(Standing(design, rank, value, difference, better, factor, worse))
     return tuple(standings)
 
 
@@ -234,8 +238,8 @@ def _pairing_factor(values: Floats, best: Floats) -> float | None:
     if len(values) < 2:
         return None
     paired = float(np.var(values - best, ddof=1))
-    apart = float(np.var(values, ddof=1) + np.var(best, ddof=1))
-    return apart / paired if paired > 0 else None
+    unpaired = float(np.var(values, ddof=1) + np.var(best, ddof=1))
+    return unpaired / paired if paired > 0 else None
 
 
 def flips(results: Sequence[Ranking]) -> list[str]:

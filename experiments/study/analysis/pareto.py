@@ -49,7 +49,7 @@ def dominated_designs(
         finished = [summary for summary in summaries if summary.profile == profile and summary.runs]
         comparison = _ProfileComparison(runs[runs["profile"] == profile], finished, hosts)
         dominated |= {
-            (design, profile) for design in filter(comparison.is_beaten, comparison.means)
+            (design, profile) for design in filter(comparison.is_dominated, comparison.means)
         }
     return frozenset(dominated)
 
@@ -68,7 +68,7 @@ class _ProfileComparison:
         points = {design: (hosts[design], *means) for design, means in self.means.items()}
         self.front = undominated(points)
 
-    def surplus(self, metric: Metric, design: str, other: str) -> int:
+    def compare_metric(self, metric: Metric, design: str, other: str) -> int:
         """Return 1 if the design is significantly worse, 0 if both are equal, -1 if undecided."""
         difference = difference_between(self.runs, self.summaries, metric, design, other)
         if difference is None:
@@ -77,13 +77,13 @@ class _ProfileComparison:
             return 0
         return 1 if difference.is_significantly_positive else -1
 
-    def is_beaten(self, design: str) -> bool:
+    def is_dominated(self, design: str) -> bool:
         """Return whether a design on the front significantly dominates this one."""
         for other in self.front:
             if other != design and self.hosts[other] <= self.hosts[design]:
-                more = [self.surplus(metric, design, other) for metric in TRADED]
+                comparisons = [self.compare_metric(metric, design, other) for metric in TRADED]
                 fewer_hosts = self.hosts[other] < self.hosts[design]
-                if min(more) >= 0 and (max(more) > 0 or fewer_hosts):
+                if min(comparisons) >= 0 and (max(comparisons) > 0 or fewer_hosts):
                     return True
         return False
 

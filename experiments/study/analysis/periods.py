@@ -1,4 +1,4 @@
-"""Harm by month, week or day, and the probability of a bad period.
+"""Downtime, split brain and lost writes by month, week or day, and the probability of a bad period.
 
 A run has only totals, so periods are built from its incidents. An incident that spans two periods
 is divided in proportion to its time in each.
@@ -65,19 +65,21 @@ def by_period(runs: pd.DataFrame, incidents: pd.DataFrame, period: str) -> pd.Da
     finished = runs[runs["status"] == "ok"]
     tables = []
     for (design, profile), point_runs in finished.groupby(["design", "profile"], sort=False):
-        number = periods_in(float(point_runs["horizon_s"].min()), period)
-        if not number:
+        period_count = periods_in(float(point_runs["horizon_s"].min()), period)
+        if not period_count:
             continue
-        length_s = min(PERIODS[period], float(point_runs["horizon_s"].min()) / number)
-        own = incidents[(incidents["design"] == design) & (incidents["profile"] == profile)]
+        length_s = min(PERIODS[period], float(point_runs["horizon_s"].min()) / period_count)
+        point_incidents = incidents[
+            (incidents["design"] == design) & (incidents["profile"] == profile)
+        ]
         replications = point_runs["replication"].to_numpy(dtype=np.int64)
-        harms = _distribute_harm(own, replications, number, length_s)
+        harms = _split_across_periods(point_incidents, replications, period_count, length_s)
         table = pd.DataFrame(
             {
                 "design": design,
                 "profile": profile,
-                "replication": np.repeat(replications, number),
-                period: np.tile(np.arange(1, number + 1), replications.size),
+                "replication": np.repeat(replications, period_count),
+                period: np.tile(np.arange(1, period_count + 1), replications.size),
             }
         )
         tables.append(table.assign(**{name: values.ravel() for name, values in harms.items()}))
@@ -85,7 +87,7 @@ def by_period(runs: pd.DataFrame, incidents: pd.DataFrame, period: str) -> pd.Da
     return pd.concat(tables, ignore_index=True) if tables else pd.DataFrame(columns=columns)
 
 
-def _distribute_harm(
+def _split_across_periods(
     incidents: pd.DataFrame, replications: NDArray[np.int64], number: int, length_s: float
 ) -> dict[str, Floats]:
     """Distribute the incidents' harm over the periods; shape (runs, number)."""

@@ -93,7 +93,7 @@ class Broken(NamedTuple):
         return self._replace(low=interval.low or 0.0, high=min(interval.high or 0.0, 1.0))
 
     def between(self, found: Interval) -> Broken:
-        """The released name of `with_bounds`."""
+        """Alias of `with_bounds`, for backward compatibility."""
         return self.with_bounds(found)
 
     @property
@@ -115,12 +115,12 @@ class Promise(NamedTuple):
         design, profile: the names of the point.
         share: the SLO, as the share of the time in which users must be served.
         months, years: the periods that miss it; ``years`` is None if the runs are shorter.
-        causes: the number of missed months by their costliest cause.
+        causes: the number of missed months by the cause of most of their downtime.
         too_few: an explanation if there are too few years for a verdict; else empty.
         at_most: the share of months that may miss the SLO.
         answer: "yes", "no" or "not sure yet": whether the misses are within ``at_most``.
-        years_needed: the estimated years needed for an open verdict; None if unknown.
-        to_count: the cause whose uncertain rate keeps the verdict open, if any.
+        years_needed: the estimated years needed to settle an undecided verdict; None if unknown.
+        to_count: the cause whose uncertain rate leaves the verdict undecided, if any.
         planned: a sentence on whether the profile's planned work counts, if it has any.
         note: a sentence on the downtime that an old study did not record, if any.
     """
@@ -198,7 +198,7 @@ class Promise(NamedTuple):
 
     @property
     def worst(self) -> str:
-        """The costliest cause in the months that miss the SLO; empty if none does."""
+        """The main cause of downtime in the months that miss the SLO; empty if none does."""
         for cause, times in self.causes.items():
             count = "all" if times == self.months.seen else f"{times:,} of {self.months.seen:,}"
             return f"{count} from {CAUSES.get(cause, cause)}"
@@ -209,8 +209,8 @@ class Promise(NamedTuple):
         about = f"about {self.rate}" if self.rate.startswith("1 ") else self.rate
         have = "have" if 2 * self.months.seen > self.months.periods else "has"
         allowed = format_elapsed(allowed_s("month", self.share))
-        by = f", {self.worst}" if self.worst else ""
-        return f"{capital(about)} {have} more than {allowed} of downtime{by}"
+        cause_note = f", {self.worst}" if self.worst else ""
+        return f"{capital(about)} {have} more than {allowed} of downtime{cause_note}"
 
     def _describe_needed(self) -> str:
         if self.too_few:
@@ -234,7 +234,7 @@ def _format_years(number: float) -> str:
 
 
 def check_slo(result: StudyResult, share: float, at_most: float = AT_MOST) -> list[Promise]:
-    """Apply `promises` to a finished study."""
+    """Return the verdicts on an SLO for a finished study; see `promises`."""
     runs = result.only("runs", _NEEDED["runs"]).runs
     incidents = result.only("incidents", _NEEDED["incidents"]).incidents
     points = study_from(read_document(result.directory), result.directory).points
@@ -248,7 +248,7 @@ def check_slo(result: StudyResult, share: float, at_most: float = AT_MOST) -> li
 
 
 def _apply_profile(profile: ProfileSpec, verdict: Promise) -> Promise:
-    """Complete a verdict with what its profile implies."""
+    """Adjust a verdict for a profile without faults, and add its note on planned work."""
     if not (verdict.months.seen or profile.faults or profile.planned):
         # Nothing ever fails, so the result is exact.
         never = verdict.months._replace(high=0.0)
@@ -280,7 +280,7 @@ def promises(
     incidents = incidents.assign(unserved_s=incidents[column])
     months, years = (by_period(runs, incidents, period) for period in ("month", "year"))
     if months.empty:
-        raise ValueError("an SLO is checked month by month, and no run is as long as one")
+        raise ValueError("an SLO is checked month by month, but no run lasts a month")
     bad_years = dict(_count_misses(years, "year", share))
     too_long = months["unserved_s"] > allowed_s("month", share)
     causes = _worst_causes(runs, incidents, months[too_long])
@@ -374,7 +374,7 @@ def _decide(bad: BadPeriodCounts, at_most: float, *, is_known: bool) -> tuple[An
 def _worst_causes(
     runs: pd.DataFrame, incidents: pd.DataFrame, bad: pd.DataFrame
 ) -> dict[Point, list[str]]:
-    """Return the costliest cause of each month that misses the SLO, by point."""
+    """Return the main cause of downtime in each month that misses the SLO, by point."""
     keys = ["design", "profile", "replication", "month"]
     costs = bad[keys]
     causes = sorted(map(str, incidents["cause"].unique()))

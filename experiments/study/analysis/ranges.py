@@ -1,4 +1,4 @@
-"""Parameter ranges whose ends, and interpolated values, are text as in a design file."""
+"""Parameter ranges. Their ends and interpolated values are strings, as in a design file."""
 
 from __future__ import annotations
 
@@ -11,7 +11,7 @@ from sengu.experiments.study.analysis.sweep import Variation
 from sengu.sim.clock import parse_duration
 
 DECADE: Final = 10.0
-"""Ranges at least this wide are logarithmic: 30 s is not the middle of 1 s to 60 s."""
+"""The ratio of its ends from which a range is logarithmic, as for 1 s to 60 s."""
 
 _NUMBER: Final = re.compile(r"[-+]?\d+(\.\d*)?([eE][-+]?\d+)?")
 
@@ -31,12 +31,12 @@ class Range:
     @property
     def is_logarithmic(self) -> bool:
         """Whether values are interpolated on a logarithmic scale."""
-        low, high = self._ends()
+        low, high = self._parsed_ends()
         return low > 0 and high / low >= DECADE
 
     def at(self, share: float) -> str:
         """Return the value at ``share`` (0 to 1) of the way from low to high, as text."""
-        low, high = self._ends()
+        low, high = self._parsed_ends()
         if self.is_logarithmic:
             value = math.exp(math.log(low) + share * (math.log(high) - math.log(low)))
         else:
@@ -45,8 +45,8 @@ class Range:
             return f"{round(value)}ns"
         return str(round(value)) if self.kind == "whole" else repr(value)
 
-    def _ends(self) -> tuple[float, float]:
-        return _value(self.kind, self.low), _value(self.kind, self.high)
+    def _parsed_ends(self) -> tuple[float, float]:
+        return _parse_value(self.kind, self.low), _parse_value(self.kind, self.high)
 
 
 def range_of(variation: Variation) -> Range:
@@ -58,13 +58,13 @@ def range_of(variation: Variation) -> Range:
     if len(variation.values) != 2:
         raise ValueError(f"'{text}': expected two values, the low and the high one")
     low, high = variation.values
-    kind = _kind(low, high)
-    if kind and _value(kind, low) >= _value(kind, high):
+    kind = _common_kind(low, high)
+    if kind and _parse_value(kind, low) >= _parse_value(kind, high):
         raise ValueError(f"'{text}': {low} is not below {high}")
     return Range(variation.path, low, high, kind)
 
 
-def _kind(low: str, high: str) -> str:
+def _common_kind(low: str, high: str) -> str:
     """Return the common type of both ends, or "" if there is none."""
     if all(_NUMBER.fullmatch(end) for end in (low, high)):
         whole = all(re.fullmatch(r"[-+]?\d+", end) for end in (low, high))
@@ -76,5 +76,5 @@ def _kind(low: str, high: str) -> str:
     return "time"
 
 
-def _value(kind: str, end: str) -> float:
+def _parse_value(kind: str, end: str) -> float:
     return float(parse_duration(end)) if kind == "time" else float(end)

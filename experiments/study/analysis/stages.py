@@ -61,14 +61,14 @@ def _stage_rows(
                 incident = row["replication"], row["incident"]
                 yield (row["design"], row["profile"]), incident, row["downtime_s"]
     except ResultsError:
-        # A study that was stored without stages has none of these numbers.
+        # Older studies have no stages table.
         return
 
 
 def stuck_clients(
     directory: Path, summaries: Sequence[DesignSummary], points: Sequence[StudyPoint]
 ) -> list[str]:
-    """Return a note on the point most affected by stuck clients, if their share is large."""
+    """Return a note on the point where stuck clients cause the most downtime, if it is much."""
     stuck_s = defaultdict[Point, float](float)
     for point, _, seconds in _stage_rows(directory, ("stuck",)):
         stuck_s[point] += seconds
@@ -91,16 +91,16 @@ def stuck_clients(
 
 
 def _describe_assumption(design: DesignSpec) -> str:
-    """Describe the client behaviour that causes it, and the key that changes it."""
-    staying = {
+    """Describe the client behaviour that causes stuck clients, and the key that changes it."""
+    sticky_clients = {
         f"applications.{application}.stores.{store}": use
         for application, spec in design.applications.items()
         for store, use in spec.stores.items()
         if not use.leaves_on_read_only
     }
-    if not staying:
+    if not sticky_clients:
         return ""
-    (path, use), *others = staying.items()
+    (path, use), *others = sticky_clients.items()
     basis = f"That is how {use.client} behaves" if use.client else "Assumed"
     lifetime = use.max_lifetime
     until = f"for up to {format_duration(lifetime)}" if lifetime else "until an operator acts"

@@ -29,7 +29,7 @@ if TYPE_CHECKING:
     from rich.table import Table
 
 MAX_POINTS: Final = 1000
-"""More combinations than this are probably a typing mistake."""
+"""The maximum number of combinations; more are probably a typo."""
 
 # The maximum number of components in a spec path.
 _MAX_DEPTH: Final = 11
@@ -50,7 +50,7 @@ def read_variation(text: str) -> Variation:
     Raises ValueError if the path is missing or there are fewer than two values.
     """
     path, equals, listed = text.partition("=")
-    values = _split(listed)
+    values = _split_values(listed)
     if not equals or not path.strip():
         raise ValueError(f"'{text[:60]}': expected path=value,value,... such as redis.foo.x=1,2")
     if len(values) < 2 or not all(values):
@@ -58,7 +58,7 @@ def read_variation(text: str) -> Variation:
     return Variation(path.strip(), tuple(values))
 
 
-def _split(listed: str) -> list[str]:
+def _split_values(listed: str) -> list[str]:
     parts, depth, quote = [""], 0, ""
     for letter in listed:
         if quote:
@@ -92,14 +92,14 @@ def combinations(variations: Sequence[Variation]) -> list[tuple[str, ...]]:
     return [tuple(chosen) for chosen in product(*settings)]
 
 
-def label(chosen: Sequence[str]) -> str:
+def label(settings: Sequence[str]) -> str:
     """Return a point's name: the varied values, with the shortest unambiguous paths."""
-    pairs = [setting.partition("=") for setting in chosen]
+    pairs = [setting.partition("=") for setting in settings]
     paths = [path.split(".") for path, _, _ in pairs]
-    words = 1
-    while len({tuple(path[-words:]) for path in paths}) < len(paths) and words < _MAX_DEPTH:
-        words += 1
-    names = [_shorten(path, words) for path in paths]
+    depth = 1
+    while len({tuple(path[-depth:]) for path in paths}) < len(paths) and depth < _MAX_DEPTH:
+        depth += 1
+    names = [_shorten_path(path, depth) for path in paths]
     return ", ".join(f"{name}={value}" for name, (_, _, value) in zip(names, pairs, strict=True))
 
 
@@ -131,10 +131,10 @@ def lines_along(summaries: Sequence[DesignSummary], name: str) -> list[list[Desi
     return [*lines.values()]
 
 
-def _shorten(path: Sequence[str], words: int) -> str:
+def _shorten_path(path: Sequence[str], depth: int) -> str:
     """Return the last components of a path. A profile path keeps its fault's name."""
     if path[0] != "profile":
-        return ".".join(path[-words:])
+        return ".".join(path[-depth:])
     return ".".join(path[2 if path[1] == "faults" else 1 :])
 
 

@@ -53,17 +53,17 @@ CONCLUDED: Final = (
 """The metrics of a conclusion, in the order in which it names them."""
 
 PAIRED_BY: Final = ("design", "profile", "replication", "status", "horizon_s")
-"""The columns of ``runs`` that a conclusion needs beside those of its metrics."""
+"""The columns of ``runs`` that a conclusion needs in addition to those of its metrics."""
 
 _MIN_SHARE: Final = 0.15
 """Chosen: a smaller relative change is not worth a conclusion, even if it is significant."""
 
 _ERROR_RATE: Final = 0.05
 _MAX_EACH_WAY: Final = 2
-"""Chosen: a sentence names at most this many metrics that rise, and as many that fall."""
+"""Chosen: the most metrics that a sentence names in each direction."""
 
 _MAX_FACTOR: Final = 100
-"""Chosen: a larger ratio says less than the two values themselves."""
+"""Chosen: the largest ratio to print; above it, the two values are printed instead."""
 
 
 class Effect(NamedTuple):
@@ -79,7 +79,7 @@ class Effect(NamedTuple):
 
     @property
     def rises(self) -> bool:
-        """Whether the second point has more."""
+        """Whether the metric is higher at the second point."""
         return self.after.estimate > self.before.estimate
 
     @property
@@ -110,7 +110,7 @@ def conclude(
     step = _main_step(runs, summaries, metrics, names)
     if step is None:
         return ""
-    first, last, others = _values(step)
+    first, last, others = _step_values(step)
     changes = _join_effects(step, _describe_change)
     return capital(f"from {step.name}={first} to {last}{others}, {changes}.")
 
@@ -128,7 +128,7 @@ def finding_title(
         verdict = "Too few years to show an effect" if is_small else "No significant effect"
         varied = join_words([*(names or swept_values(summaries[0].design))], "or")
         return f"{verdict} of {varied} on {join_words([metric.name for metric in metrics], 'or')}"
-    first, last, others = _values(step)
+    first, last, others = _step_values(step)
     changes = _join_effects(step, _describe_ratio)
     return capital(f"{changes} as {step.name} goes from {first} to {last}{others}")
 
@@ -141,14 +141,14 @@ def _main_step(
 ) -> Step | None:
     finished = [summary for summary in summaries if summary.runs]
     for name in names or swept_values(summaries[0].design):
-        steps = _steps(runs, name, lines_along(finished, name), metrics)
+        steps = _candidate_steps(runs, name, lines_along(finished, name), metrics)
         step = max(steps, key=lambda step: len(step.effects), default=None)
         if step is not None and step.effects:
             return step
     return None
 
 
-def _steps(
+def _candidate_steps(
     runs: pd.DataFrame,
     name: str,
     lines: Sequence[Sequence[DesignSummary]],
@@ -159,7 +159,9 @@ def _steps(
         for pair in dict.fromkeys([ends, *_extremes(line, metrics)]):
             tests = len(lines) * (1 if pair == ends else comb(len(line), 2))
             points = line[pair[0]], line[pair[1]]
-            effects = (_effect(runs, points, metric, _ERROR_RATE / tests) for metric in metrics)
+            effects = (
+                _significant_effect(runs, points, metric, _ERROR_RATE / tests) for metric in metrics
+            )
             yield Step(name, *points, [effect for effect in effects if effect is not None])
 
 
@@ -178,7 +180,7 @@ def _extremes(
             yield min(extremes), max(extremes)
 
 
-def _effect(
+def _significant_effect(
     runs: pd.DataFrame,
     points: tuple[DesignSummary, DesignSummary],
     metric: Metric,
@@ -193,7 +195,7 @@ def _effect(
     if not is_material(metric, after.estimate - before.estimate, level, _MIN_SHARE):
         return None
     if not metric.column:
-        is_apart = _lies_below(before, after) or _lies_below(after, before)
+        is_apart = _is_entirely_below(before, after) or _is_entirely_below(after, before)
         return effect if is_apart and effect.has_levels else None
     change = difference_between(runs, points, metric, end.design, start.design, 1 - error_rate)
     if change is not None and change.is_significant and effect.has_levels:
@@ -207,12 +209,12 @@ def _effect(
     return effect._replace(years=years) if is_consistent else None
 
 
-def _lies_below(lower: Interval, upper: Interval) -> bool:
+def _is_entirely_below(lower: Interval, upper: Interval) -> bool:
     high = 0.0 if lower.high is None and lower.p_any_high else lower.high
     return high is not None and upper.low is not None and high < upper.low
 
 
-def _values(step: Step) -> tuple[str, str, str]:
+def _step_values(step: Step) -> tuple[str, str, str]:
     """Return the parameter's two values, and a parenthesis with those of the other parameters."""
     start, end = swept_values(step.start.design), swept_values(step.end.design)
     others = ", ".join(f"{key}={value}" for key, value in start.items() if key != step.name)
@@ -228,13 +230,13 @@ def _join_effects(step: Step, describe: Callable[[Effect], str]) -> str:
     return ", but ".join(join_words(way) for way in ways if way)
 
 
-def _direction(effect: Effect) -> str:
+def _describe_direction(effect: Effect) -> str:
     metric = effect.metric
     is_plural = bool(metric.column) and not metric.unit
     return f"{metric.name} {'rise' if effect.rises else 'fall'}{'' if is_plural else 's'}"
 
 
-def _count_years(effect: Effect) -> str:
+def _format_year_count(effect: Effect) -> str:
     assert effect.years is not None
     less, more, total = effect.years
     period = "run" if effect.after.period == "run" else "year"
@@ -244,9 +246,9 @@ def _count_years(effect: Effect) -> str:
 def _describe_change(effect: Effect) -> str:
     """Describe an effect by its levels: ``split brain falls from 15 min to 11 s a year``."""
     if not effect.has_levels:
-        return f"{_direction(effect)} {_count_years(effect)}"
-    years = f" ({_count_years(effect)})" if effect.years else ""
-    return f"{_direction(effect)} {_describe_levels(effect)}{years}"
+        return f"{_describe_direction(effect)} {_format_year_count(effect)}"
+    years = f" ({_format_year_count(effect)})" if effect.years else ""
+    return f"{_describe_direction(effect)} {_describe_levels(effect)}{years}"
 
 
 def _describe_levels(effect: Effect) -> str:
@@ -272,8 +274,8 @@ def _describe_ratio(effect: Effect) -> str:
     before, after = effect.before.estimate, effect.after.estimate
     low, high = sorted((before, after))
     if high > _MAX_FACTOR * low:
-        return f"{_direction(effect)} {_describe_levels(effect)}"
+        return f"{_describe_direction(effect)} {_describe_levels(effect)}"
     roughly = "roughly " * (effect.before.is_rough or effect.after.is_rough)
     if high >= 2 * low:
-        return f"{_direction(effect)} {roughly}{round(high / low)}-fold"
-    return f"{_direction(effect)} by {roughly}{format_percent((high - low) / before)}"
+        return f"{_describe_direction(effect)} {roughly}{round(high / low)}-fold"
+    return f"{_describe_direction(effect)} by {roughly}{format_percent((high - low) / before)}"

@@ -20,7 +20,7 @@ INCIDENT_CAPTION: Final = (
     "Annual mean with its 95 % CI (Fay-Feuer, jackknife over streams of incidents). Seen in:\n"
     "incidents with a non-zero value. Effective: effective sample size. Gathered: the share of a\n"
     "year's incidents whose start was rarely simulated. The mean is rough if the effective size\n"
-    "is below 30 or gathered is above 50 %; use more --incidents then."
+    "is below 30 or gathered is above 50 %; in that case, raise --incidents."
 )
 SPLITTING_CAPTION: Final = (
     "Mean with its 95 % CI (Fay-Feuer over trees: a run and its branches). Runs alone: the same\n"

@@ -79,9 +79,9 @@ def test_an_undecided_comparison_reports_its_bounds() -> None:
     difference = ranked[0].standings[1].difference
     assert difference is not None and difference.low is not None and -5 < difference.low < 0
     assert sentence == (
-        "Not decided after 40 years: which of a and b has less downtime under lab. b may have up "
-        f"to {format_minutes(-difference.low)} a year less, or up to "
-        f"{format_minutes(difference.high)} more."
+        "Not decided after 40 years: which of a and b has less downtime under lab. The difference "
+        f"(b minus a) is between -{format_minutes(-difference.low)} and "
+        f"+{format_minutes(difference.high)} a year."
     )
 
 

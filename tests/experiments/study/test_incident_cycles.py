@@ -18,7 +18,7 @@ from sengu.experiments.study.estimators.importance_sampling.cycles import (
 )
 from sengu.experiments.study.estimators.importance_sampling.failure_biasing import (
     base_proposals,
-    same_store,
+    same_store_probabilities,
 )
 from sengu.experiments.study.estimators.importance_sampling.martingale_control import (
     AwaitedDuration,
@@ -77,7 +77,7 @@ def test_simulated_starts_match_the_proposal() -> None:
 
 def test_partners_affect_the_same_store(world: World) -> None:
     """Almost none of the forced pairs would do harm."""
-    after = same_store(world)[source_index(world, "host-crash/db01")]
+    after = same_store_probabilities(world)[source_index(world, "host-crash/db01")]
     likely = {world.sources[other].path for other in np.flatnonzero(after)}
     assert {"fault/host-crash/db02", "fault/host-crash/admin01"} <= likely
     assert not any("a01" in path or "db01" in path for path in likely)

@@ -65,11 +65,15 @@ def test_incidents_decide_between_the_designs_of_an_undecided_profile() -> None:
     open_, closed = Reach("b", LAB, "downtime", 7.0, 3), Reach("b", "cloud", "downtime", 0.5, 90)
     names = [("a", LAB), ("b", LAB), ("a", "cloud"), ("b", "cloud")]
     assert goal.wanted([open_, closed], names) == [A, B]
-    reaches = list(goal.reaches_by([open_, closed], {A: estimate(9, 0.1), B: estimate(3, 0.1)}))
+    reaches = list(
+        goal.reaches_with_incident_means(
+            [open_, closed], {A: estimate(9, 0.1), B: estimate(3, 0.1)}
+        )
+    )
     assert [reach.design for reach in reaches] == ["a", "b"] and reaches[0].share < 1
     assert reaches[1] == closed
     vague = {A: estimate(9, 0.1, gathered=0.7), B: estimate(3, 0.1)}
-    assert next(goal.reaches_by([open_], vague)).share == math.inf
+    assert next(goal.reaches_with_incident_means([open_], vague)).share == math.inf
 
 
 def test_a_higher_confidence_widens_the_interval() -> None:

@@ -279,5 +279,5 @@ def test_the_least_precise_metric_decides() -> None:
     """A study would stop as soon as one metric is precise."""
     look = Look(100, (Reach(*POINT, "downtime", 0.1, 50), Reach(*POINT, "split-brain", 0.3, 40)))
     assert look.worst().metric == "split-brain"
-    assert look.is_enough(Precision(0.5)) and not look.is_enough(Precision(0.2))
+    assert look.reaches_goal(Precision(0.5)) and not look.reaches_goal(Precision(0.2))
     assert look.needed(Precision(0.5)) == 81

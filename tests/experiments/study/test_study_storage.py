@@ -312,7 +312,7 @@ def test_gaps_are_filled_exactly_once(fixed_runs: int | None) -> None:
     chunks = list(saved)
     while (chunk := queue.next()) is not None:
         chunks.append(chunk)
-        queue.learn(chunk, 0.01 * chunk.runs)
+        queue.record_cost(chunk, 0.01 * chunk.runs)
     runs = sorted((c.point, r) for c in chunks for r in c.replications)
     assert runs == [(point, r) for point in (0, 1) for r in range(20)]
     assert queue.cpu_left_s() == 0

@@ -294,7 +294,7 @@ def test_a_later_format_says_which_version_is_needed(tmp_path: Path) -> None:
     """Users would be told that the study is damaged."""
     document = stored(format=spec_json.FORMAT + 1, version="9.1.0")
     (tmp_path / "spec.json").write_text(json.dumps(document))
-    with pytest.raises(StudyRefused, match=r"has format 6.* sengu 9\.1\.0 or later reads it"):
+    with pytest.raises(StudyRefused, match=r"has format 6.* upgrade to sengu 9\.1\.0 or later"):
         read_document(tmp_path)
 
 

@@ -174,7 +174,7 @@ def run_to_goal(scenario: Scenario, number: int) -> StudyOutcome:
         before = years
         samples = [_sample(years, history[name], factor) for name, factor in times.items()]
         look = Look(years, tuple(goal.reaches(names, samples)))
-        if look.is_enough(goal):
+        if look.reaches_goal(goal):
             means = [downtime_minutes(sample) for sample in samples]
             values = [sample.per_year("downtime_s") / 60 for sample in samples]
             most, least = (select(values, key=np.sum) for select in (max, min))

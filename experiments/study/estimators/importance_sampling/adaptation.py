@@ -18,7 +18,7 @@ from typing import Final, NamedTuple
 import numpy as np
 
 from sengu.experiments.study.estimators.importance_sampling.failure_biasing import (
-    UNKNOWN_S,
+    INITIAL_LENGTH_S,
     BaseProposals,
 )
 from sengu.experiments.study.estimators.importance_sampling.proposal import (
@@ -36,7 +36,7 @@ _NATURAL_SHARE: Final = 0.15
 """Chosen: the natural distribution's share of every mixture; its inverse bounds the weights."""
 
 _BIASED_SHARE: Final = 0.2
-"""Chosen: the share reserved for exploration, whatever was learned."""
+"""Chosen: the share of every mixture that is reserved for exploration."""
 
 _OWN_SHARE: Final = 0.2
 """Chosen: the share learned from a state's own incidents, where there are enough of them."""
@@ -44,7 +44,7 @@ _OWN_SHARE: Final = 0.2
 _MIN_OWN_INCIDENTS: Final = 100
 """Chosen: the minimum number of incidents for a state's own proposal."""
 
-_TRUST: Final = 0.9
+_LEARNED_WEIGHT: Final = 0.9
 """The weight of the learned probabilities in a proposal. Measured: higher is better for metrics
 that many incidents contribute to, but at 1 rare events are hardly ever found.
 """
@@ -57,8 +57,8 @@ The first part rarely samples the crash of the host to which the master will lat
 as much for the split brain of ``deck-full`` under ``cloud-2015``.
 """
 
-_P_IN_TIME: Final = 0.5
-"""The approximate share of forced second faults that occur before the world is at rest."""
+_P_OVERLAP: Final = 0.5
+"""The approximate share of forced second faults that occur before the world is quiescent."""
 
 _SHORTEST_S: Final = 1.0
 """Chosen: the minimum length of an incident; that of a dormant fault would be 0."""
@@ -114,7 +114,7 @@ def adapted_mixture(base: BaseProposals, observed: Observations) -> Mixture:
 def adapted_proposal(base: BaseProposals, observed: Observations) -> Proposal:
     """Return the proposal that minimises the variance, as estimated from these observations.
 
-    Most harmful starts have not been observed yet, so a share of it stays natural or biased.
+    Most harmful starts are still unobserved, so it is blended with the base proposals.
     """
     natural, biased, kinds = base
     first, p_longer, duration_s, second, after_s = observed.starts
@@ -126,7 +126,7 @@ def adapted_proposal(base: BaseProposals, observed: Observations) -> Proposal:
     def mean_s(each_s: Floats) -> Floats:
         weights = by_first(observed.weights)
         return np.maximum(
-            ratio(by_first(observed.weights * each_s), weights, UNKNOWN_S), _SHORTEST_S
+            ratio(by_first(observed.weights * each_s), weights, INITIAL_LENGTH_S), _SHORTEST_S
         )
 
     after_repair_s = mean_s(np.maximum(after_s - duration_s, 0.0))
@@ -139,23 +139,25 @@ def adapted_proposal(base: BaseProposals, observed: Observations) -> Proposal:
     pair_squares = np.zeros((size, size))
     np.add.at(pair_squares, (first[with_second], second[with_second]), squares[with_second])
     single_squares = np.maximum(by_first(squares) - pair_squares.sum(axis=1), 0.0)
-    alone = np.sqrt(
+    single_effort = np.sqrt(
         _pool_by_kind(single_squares, counts, natural.first_fault, kinds) * natural.first_fault
     )
     # A pair of faults is harmful in either order, though only one may have been observed.
     overlaps = np.outer(natural.first_fault * mean_s(after_s), natural.laws.rates_per_s)
-    together = overlaps * np.sqrt((pair_squares + pair_squares.T) / (overlaps + overlaps.T))
-    joint = together.sum(axis=1)
-    share = np.minimum(ratio(joint, alone, biased.p_forced * _P_IN_TIME), _P_IN_TIME)
+    pair_effort = overlaps * np.sqrt((pair_squares + pair_squares.T) / (overlaps + overlaps.T))
+    joint = pair_effort.sum(axis=1)
+    share = np.minimum(ratio(joint, single_effort, biased.p_forced * _P_OVERLAP), _P_OVERLAP)
     # One source represents all sources of its kind.
     examples, first_kinds = np.unique(kinds, return_index=True)[1], kinds[first]
     learned = Proposal(
-        _normalise(np.sqrt((alone**2 + ratio(joint**2, share, 0.0)) / costs), biased.first_fault),
-        _allocate(natural.duration[examples], first_kinds, duration_stratum(p_longer), squares)[
-            kinds
-        ],
-        share / _P_IN_TIME,
-        _normalise(together, biased.second_fault),
+        _normalise(
+            np.sqrt((single_effort**2 + ratio(joint**2, share, 0.0)) / costs), biased.first_fault
+        ),
+        _neyman_allocation(
+            natural.duration[examples], first_kinds, duration_stratum(p_longer), squares
+        )[kinds],
+        share / _P_OVERLAP,
+        _normalise(pair_effort, biased.second_fault),
         after_repair_s,
         natural.laws,
     )
@@ -163,10 +165,10 @@ def adapted_proposal(base: BaseProposals, observed: Observations) -> Proposal:
 
 
 def _blend_proposals(learned: Proposal, other: Proposal) -> Proposal:
-    """Blend the learned probabilities with another proposal's, by `_TRUST`."""
+    """Blend the learned probabilities with another proposal's, by `_LEARNED_WEIGHT`."""
 
     def blend(own: Floats, fallback: Floats) -> Floats:
-        return _TRUST * own + (1.0 - _TRUST) * fallback
+        return _LEARNED_WEIGHT * own + (1.0 - _LEARNED_WEIGHT) * fallback
 
     return learned._replace(
         first_fault=blend(learned.first_fault, other.first_fault),
@@ -177,21 +179,21 @@ def _blend_proposals(learned: Proposal, other: Proposal) -> Proposal:
 
 
 def _pool_by_kind(squares: Floats, counts: Floats, natural: Floats, kinds: Ints) -> Floats:
-    """Return sums of weighted squares by fault, pooled by kind where there are few incidents."""
+    """Return sums of weighted squares by fault, pooled by kind where incidents are few."""
     size = int(kinds.max()) + 1
     by_kind = ratio(sums_by(kinds, squares, size), sums_by(kinds, natural, size))
-    return _pool(squares, by_kind[kinds] * natural, counts)
+    return _shrink_estimates(squares, by_kind[kinds] * natural, counts)
 
 
-def _allocate(natural: Floats, rows: Ints, columns: Ints, squares: Floats) -> Floats:
+def _neyman_allocation(natural: Floats, rows: Ints, columns: Ints, squares: Floats) -> Floats:
     """Return the Neyman allocation within each row; it is natural for rows without data."""
     sums = sums_by(rows * natural.shape[1] + columns, squares, natural.size).reshape(natural.shape)
     counts = sums_by(rows, np.ones(rows.size), len(natural))[:, None]
-    sums = _pool(sums, sums.sum(axis=1, keepdims=True) * natural, counts)
+    sums = _shrink_estimates(sums, sums.sum(axis=1, keepdims=True) * natural, counts)
     return _normalise(np.sqrt(sums * natural), natural)
 
 
-def _pool(own: Floats, others: Floats, counts: Floats) -> Floats:
+def _shrink_estimates(own: Floats, others: Floats, counts: Floats) -> Floats:
     """Shrink each source's estimate towards the others', more so for small ``counts``."""
     return (counts * own + _PRIOR_INCIDENTS * others) / (counts + _PRIOR_INCIDENTS)
 

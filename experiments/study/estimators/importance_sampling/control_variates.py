@@ -31,17 +31,17 @@ mean; a state may have been observed only once.
 
 def subtract_expected(sample: WeightedSample) -> WeightedSample:
     """Return the sample with the control variate subtracted."""
-    expected = _expected(sample, sample.values)
+    expected = _estimate_expectations(sample, sample.values)
     shift = expected.with_duration - sample.start_weights / sample.weights * expected.by_start
     return sample.less(shift)
 
 
 def deviations(sample: WeightedSample, values: Floats) -> Floats:
     """Return each value minus its expectation given the incident's start."""
-    return values - _expected(sample, values).with_duration
+    return values - _estimate_expectations(sample, values).with_duration
 
 
-class _Expected(NamedTuple):
+class _Expectations(NamedTuple):
     """The expected value of each incident given its start, shape (incidents,).
 
     ``with_duration`` is also conditional on the first fault's duration stratum; ``by_start``
@@ -52,7 +52,7 @@ class _Expected(NamedTuple):
     by_start: Floats
 
 
-def _expected(sample: WeightedSample, values: Floats) -> _Expected:
+def _estimate_expectations(sample: WeightedSample, values: Floats) -> _Expectations:
     """Estimate the expectations from other folds' incidents with the same state and first fault.
 
     The effect of the duration stratum is assumed to be the same in all states.
@@ -66,7 +66,7 @@ def _expected(sample: WeightedSample, values: Floats) -> _Expected:
     by_start = _shrunk_mean(start_sums, (), by_fault)[fold, sample.before, first]
     by_duration = _shrunk_mean(duration_sums, (), by_fault[:, 0, :, None])
     by_duration -= (by_duration * natural).sum(axis=2, keepdims=True)
-    return _Expected(by_start + by_duration[fold, first, stratum], by_start)
+    return _Expectations(by_start + by_duration[fold, first, stratum], by_start)
 
 
 def _sum_other_folds(

@@ -1,9 +1,9 @@
-"""Simulate incidents: the regenerative cycles of a world, from one state at rest to the next.
+"""Simulate incidents: the regenerative cycles of a world, between quiescent states.
 
-A world is at rest when nothing but the next fault is scheduled. With exponential times between
-faults, its future then depends only on its state. Incidents are therefore regenerative cycles, and
-the states at rest form a Markov chain (a Markov renewal process). One world simulates a *stream* of
-consecutive incidents, each started according to a proposal.
+A world is quiescent (at rest) when nothing but the next fault is scheduled. With exponential times
+between faults, its future then depends only on its state. Incidents are therefore regenerative
+cycles, and the quiescent states form a Markov chain (a Markov renewal process). One world simulates
+a *stream* of consecutive incidents, each started according to a proposal.
 """
 
 from __future__ import annotations
@@ -55,22 +55,22 @@ _SOBOL: Final = (
     (16, 8, 4, 22, 31),
     (16, 8, 12, 6, 25),
 )
-"""The direction numbers of each dimension, in 32nds."""
+"""The Sobol direction numbers of each dimension, in units of 1/32."""
 
 FIXED_COST: Final = 20
 """The measured overhead of an incident, in events; mostly its share of building the world."""
 
 _LONGEST_NS: Final = YEAR_NS // 12
-"""An incident that lasts longer is assumed never to end."""
+"""The duration after which an incident is assumed never to end."""
 
 
 class NotExact(ValueError):
-    """Incident mode does not apply to this design and profile; the message says why."""
+    """Raised if incident mode does not apply to a design and profile; the message says why."""
 
 
 @dataclass(frozen=True)
 class StreamOrder:
-    """The parameters of a stream of incidents; ``column`` of ``runs`` is their metric."""
+    """The parameters of a stream of incidents; ``column`` names their metric in ``runs``."""
 
     design: DesignSpec
     profile: ProfileSpec
@@ -84,9 +84,9 @@ class Cycle(NamedTuple):
     """One simulated incident.
 
     Attributes:
-        state_before, state_after: the states at rest before and after it.
+        state_before, state_after: the quiescent states before and after it.
         start: its initial conditions.
-        lasted_s: the time from its first fault until the world is at rest.
+        lasted_s: the time from its first fault until the world is quiescent.
         value: its contribution to the estimated column.
         awaited: the part of the value that is due to longer than expected repairs
             (``martingale_control.py``).
@@ -114,9 +114,9 @@ def driven_world(design: DesignSpec, profile: ProfileSpec, seed: int, number: in
 
 
 def _check_regenerative(world: World) -> None:
-    """Raise NotExact unless the future of the world at rest depends on its state alone.
+    """Raise NotExact unless the future of the quiescent world depends only on its state.
 
-    Whether it comes to rest at all can only be checked by simulating it.
+    Only simulation can show whether it becomes quiescent at all.
     """
     if not world.sources:
         raise NotExact("no fault of the profile affects anything in the design")
@@ -132,7 +132,7 @@ def _check_regenerative(world: World) -> None:
 
 
 def simulate_stream(order: StreamOrder) -> list[Cycle]:
-    """Simulate the incidents of one stream; raises NotExact if one never comes to rest."""
+    """Simulate the incidents of one stream; raises NotExact if one never ends."""
     incidents = list(_Stream(order).incidents())
     collect_after_run()
     return incidents
@@ -169,7 +169,7 @@ def _permutations(seed: int, group: int) -> list[tuple[tuple[int, ...], list[flo
 
 @cache
 def sobol_points() -> list[list[float]]:
-    """Return the first points of ``scipy.stats.qmc.Sobol``, whose import costs 300 incidents.
+    """Return the first points of ``scipy.stats.qmc.Sobol``, without its slow import.
 
     The bits of a point's index in Gray code select the direction numbers that are XORed.
     """
@@ -200,9 +200,9 @@ class _Stream:
 
     def incidents(self) -> Iterator[Cycle]:
         """Yield the stream's incidents in order."""
-        self._run_to_rest(self._draw_gap_ns(), self._draw_source())
+        self._run_until_quiescent(self._draw_gap_ns(), self._draw_source())
         state = repr(read_rest_state(self.world))
-        total, awaited = self._totals()
+        total, awaited = self._running_totals()
         for point in stratified_points(self.order.seed, self.order.number):
             planned = self.order.proposal.in_state(state).sample(point)
             self.kernel.run_until(self.kernel.now + self._draw_gap_ns())
@@ -210,7 +210,7 @@ class _Stream:
             split_s = self.recorder.split_unserved_s
             start = self._inject(planned)
             state_now = repr(read_rest_state(self.world))
-            total_now, awaited_now = self._totals()
+            total_now, awaited_now = self._running_totals()
             yield Cycle(
                 state,
                 state_now,
@@ -224,11 +224,11 @@ class _Stream:
             state, total, awaited = state_now, total_now, awaited_now
 
     def _inject(self, planned: Start) -> Start:
-        """Inject the planned faults, run until at rest, and return the actual start."""
+        """Inject the planned faults, run until quiescent, and return the actual start."""
         start_ns, uniform = self.kernel.now, 1.0 - planned.p_longer
         self.driven.trigger(planned.first_fault, uniform)
         second_ns = start_ns + round(planned.second_after_s * 1e9)
-        overlapped = self._run_to_rest(second_ns, planned.second_fault, planned.duration_s)
+        overlapped = self._run_until_quiescent(second_ns, planned.second_fault, planned.duration_s)
         if length := self.world.sources[planned.first_fault].drawn_length:
             # If this fault was never repaired, the next repair must draw a new number.
             length[1].discard(uniform)
@@ -237,11 +237,11 @@ class _Stream:
         rest_after_s = to_seconds(self.kernel.now - start_ns)
         return planned._replace(second_fault=NO_FAULT, second_after_s=rest_after_s)
 
-    def _run_to_rest(self, next_ns: int, source: int, repair_s: float = 0.0) -> bool:
-        """Run until nothing is scheduled; ``source`` fails at ``next_ns``, then others naturally.
+    def _run_until_quiescent(self, next_ns: int, source: int, repair_s: float = 0.0) -> bool:
+        """Run until quiescent; ``source`` fails at ``next_ns``, then any at its natural rate.
 
-        Returns whether any fault occurred before the world was at rest. ``repair_s`` is the length
-        of a forced repair, which may exceed any natural one.
+        Returns whether any fault occurred before the world was quiescent. ``repair_s`` is the
+        length of a forced repair, which may exceed any natural one.
         """
         latest_ns, overlapped = self.kernel.now + round(repair_s * 1e9) + _LONGEST_NS, False
         while (due_ns := self.kernel.next_due_ns()) is not None:
@@ -268,7 +268,7 @@ class _Stream:
         """Draw a source by its natural rate."""
         return index_at(self.shares, self.random.uniform())
 
-    def _totals(self) -> tuple[float, float]:
+    def _running_totals(self) -> tuple[float, float]:
         """Return the column's running total, and the part due to longer than expected repairs."""
         column = self.order.column
         if not self.kernel.now:

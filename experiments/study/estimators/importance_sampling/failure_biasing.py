@@ -26,7 +26,7 @@ from sengu.sim.fault_sources import FaultSource
 _P_FORCED: Final = 0.5
 """Chosen: the probability that the biased distribution forces a second fault."""
 
-UNKNOWN_S: Final = 3600.0
+INITIAL_LENGTH_S: Final = 3600.0
 """Chosen: the initial guess for the length of an incident, excluding the repair."""
 
 
@@ -49,24 +49,24 @@ class BaseProposals(NamedTuple):
         """
         faults = laws.rates_per_s / laws.rate_per_s
         seconds = np.tile(faults, (faults.size, 1))
-        unknown_s = np.full(faults.size, UNKNOWN_S)
+        unknown_s = np.full(faults.size, INITIAL_LENGTH_S)
         never, fixed = np.zeros(faults.size), np.eye(1, DURATION_STRATA.size)[0]
         durations = np.array(
             [fixed if duration is None else DURATION_STRATA for duration in laws.durations]
         )
         natural = Proposal(faults, durations, never, seconds, unknown_s, laws)
         biased = Proposal(
-            _balance(faults[None])[0],
-            _balance(durations),
+            _mix_with_uniform(faults[None])[0],
+            _mix_with_uniform(durations),
             np.full(faults.size, _P_FORCED),
-            (_balance(seconds) + partners) / 2,
+            (_mix_with_uniform(seconds) + partners) / 2,
             unknown_s,
             laws,
         )
         return cls(natural, biased, kinds)
 
 
-def _balance(probabilities: Floats) -> Floats:
+def _mix_with_uniform(probabilities: Floats) -> Floats:
     """Mix each row equally with the uniform distribution over its support."""
     possible = probabilities > 0
     mixed: Floats = (probabilities + possible / possible.sum(axis=1, keepdims=True)) / 2
@@ -77,7 +77,9 @@ def base_proposals(world: World) -> BaseProposals:
     """Return the natural and the biased distribution of a world."""
     causes = [source.cause for source in world.sources]
     return BaseProposals.of(
-        fault_distributions(world), np.unique(causes, return_inverse=True)[1], same_store(world)
+        fault_distributions(world),
+        np.unique(causes, return_inverse=True)[1],
+        same_store_probabilities(world),
     )
 
 
@@ -88,7 +90,7 @@ def fault_distributions(world: World) -> FaultDistributions:
     return FaultDistributions(rates_per_s, [length and length[0] for length in lengths])
 
 
-def same_store(world: World) -> Floats:
+def same_store_probabilities(world: World) -> Floats:
     """Return, for each source, a uniform distribution over the others that affect the same store.
 
     The shape is (sources, sources). A source without such a partner gets all sources.

@@ -30,14 +30,14 @@ MySQL hosts lasted 69 minutes to 60 hours, or 331 to 593 minutes after subtracti
 """
 
 _REPAIRED: Final = frozenset({"down", "latent"})
-"""Kinds of fault that keep a host or its spare out of service until repaired."""
+"""Kinds of fault that leave a host or its spare out of service until it is repaired."""
 
-_UNTIL_OVER: Final = frozenset[State]({"publish"})
+_UNTIL_FAULT_ENDS: Final = frozenset[State]({"publish"})
 """Stages that, if they persist, end when a fault of random duration ends. For example, a host whose
 ``resolv.conf`` was overwritten uses the wrong name server until someone notices.
 """
 
-_UNTIL_HELPED: Final[dict[str, frozenset[State]]] = {
+_UNTIL_OPERATOR_ACTS: Final[dict[str, frozenset[State]]] = {
     "stuck": frozenset({"publish", "reconnect", "false-alarm", "stuck"}),
     "two-masters": frozenset({"split-brain"}),
 }
@@ -69,7 +69,7 @@ class AwaitedDuration(NamedTuple):
 
 
 class AwaitedDurations:
-    """Tracker of a world's random durations.
+    """A tracker of the random durations, such as repairs, that users wait for.
 
     ``excess_s`` has the total excess of the durations that users waited for, by the column of
     ``runs`` that they prolonged.
@@ -86,7 +86,7 @@ class AwaitedDurations:
         recorder.classes.listen(self._on_class)
 
     def _on_draw(self, name: str, distribution: Distribution, drawn_ns: int) -> None:
-        if ends := self._ended_by(name):
+        if ends := self._states_ended_by(name):
             if len(self._in_progress) >= self._prune_at:
                 self._prune()
             now = self.kernel.now
@@ -100,14 +100,14 @@ class AwaitedDurations:
         # Thousands can accumulate while the service state is unchanged, so prune geometrically.
         self._prune_at = 2 * len(self._in_progress) + 1
 
-    def _ended_by(self, name: str) -> frozenset[State]:
+    def _states_ended_by(self, name: str) -> frozenset[State]:
         """Return the states that a duration of this name (``sim/repair.py``) would terminate."""
         kind, job = name.split("/")[:2]
         if kind == "lasts":
-            return _UNTIL_OVER
+            return _UNTIL_FAULT_ENDS
         if any(fault.cause == job and fault.kind in _REPAIRED for fault in self.board.faults):
             return _UNTIL_REPAIRED
-        return _UNTIL_HELPED.get(job, frozenset())
+        return _UNTIL_OPERATOR_ACTS.get(job, frozenset())
 
     def _on_stage(self, stage: Stage | None, from_ns: int, to_ns: int) -> None:
         if stage is not None:

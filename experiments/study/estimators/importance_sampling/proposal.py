@@ -2,7 +2,7 @@
 
 An incident starts with one fault. It becomes a rare event if a second fault occurs during the
 repair, or if the first lasts long. A proposal therefore chooses the first fault, its duration or
-repair time, the second fault and its delay. If the world comes to rest before the second fault is
+repair time, the second fault and its delay. If the world is quiescent before the second fault is
 due, there is none. Any later faults occur at their natural rates.
 
 A study draws from a mixture of proposals that always includes the natural distribution, which
@@ -28,7 +28,7 @@ NO_FAULT: Final = -1
 """The second fault of an incident that had only one."""
 
 DIMENSIONS: Final = 6
-"""The uniform numbers per start: one selects the proposal, and five its components."""
+"""The number of uniform variates per start: one selects the proposal, five its components."""
 
 DURATION_STRATA: Final = np.exp2([*range(-1, -20, -1), -19])
 """The natural probabilities of the duration strata.
@@ -43,8 +43,8 @@ class Start(NamedTuple):
 
     Attributes:
         first_fault, second_fault: the numbers of their sources. ``second_fault`` is NO_FAULT if the
-            world was at rest before it was due; ``second_after_s`` is then the time until rest.
-        p_longer: the probability that the first fault lasts longer than this one.
+            incident ended before it was due; ``second_after_s`` is then the incident's length.
+        p_longer: the exceedance probability of the first fault's duration.
         duration_s: the first fault's duration or repair time; 0 if it is not random.
         second_after_s: the time from the first fault to the second.
     """
@@ -131,26 +131,26 @@ class Proposal(NamedTuple):
 
     def sample(self, uniforms: Sequence[float]) -> Start:
         """Return the start that five uniform numbers select."""
-        which, force, duration, second, after = uniforms
-        first = index_at(self.first_fault, which)
+        u_first, u_force, u_duration, u_second, u_delay = uniforms
+        first = index_at(self.first_fault, u_first)
         p_forced = float(self.p_forced[first])
         p_longer, distribution = (
-            _p_longer(self.duration[first], duration),
+            _sample_exceedance(self.duration[first], u_duration),
             self.laws.durations[first],
         )
         duration_s = 0.0 if distribution is None else distribution.value_at(1.0 - p_longer)
         begin = first, p_longer, duration_s
-        if force < p_forced:
+        if u_force < p_forced:
             scale_s = duration_s + float(self.after_repair_s[first])
-            after_s = scale_s * after / (1.0 - after)
-            return Start(*begin, index_at(self.second_fault[first], second), after_s)
+            after_s = scale_s * u_delay / (1.0 - u_delay)
+            return Start(*begin, index_at(self.second_fault[first], u_second), after_s)
         shares = self.laws.rates_per_s / self.laws.rate_per_s
-        after_s = -math.log(1.0 - after) / self.laws.rate_per_s
-        return Start(*begin, index_at(shares, second), after_s)
+        after_s = -math.log(1.0 - u_delay) / self.laws.rate_per_s
+        return Start(*begin, index_at(shares, u_second), after_s)
 
 
 class Mixture(NamedTuple):
-    """A mixture of proposals; ``by_state`` has other mixtures for some states of a world at rest.
+    """A mixture of proposals; ``by_state`` overrides it for some quiescent states.
 
     ``shares`` are the mixture's weights and add up to 1.
     """
@@ -190,7 +190,7 @@ def duration_stratum(p_longer: Floats) -> Ints:
     return strata
 
 
-def _p_longer(strata: Floats, uniform: float) -> float:
+def _sample_exceedance(strata: Floats, uniform: float) -> float:
     """Sample a duration from the strata, and return its exceedance probability."""
     stratum = index_at(strata, uniform)
     within = (uniform - float(strata[:stratum].sum())) / float(strata[stratum])
@@ -200,7 +200,7 @@ def _p_longer(strata: Floats, uniform: float) -> float:
 
 
 def index_at(probabilities: Floats, uniform: float) -> int:
-    """Return the index that a uniform number chooses; the probabilities add up to 1."""
+    """Return the index that a uniform number selects from probabilities that sum to 1."""
     index = int(probabilities.cumsum().searchsorted(uniform, side="right"))
     if index < probabilities.size:
         return index

@@ -1,4 +1,4 @@
-"""An incident-mode study: parts of independent streams, each adapted to the earlier parts."""
+"""An incident-mode study: batches (*parts*) of streams, each adapted to the earlier ones."""
 
 from __future__ import annotations
 
@@ -37,19 +37,20 @@ from sengu.experiments.study.estimators.importance_sampling.yearly_mean import E
 from sengu.models.assembly.design.design import DesignSpec
 
 _MIN_STREAMS: Final = 32
-"""Chosen: the minimum for adaptation and for an error estimate."""
+"""Chosen: the minimum number of streams for adaptation and for an error estimate."""
 
 _PARTS: Final = 4
-"""Chosen: with four doubling parts, the unadapted first one is an eighth of a study."""
+"""Chosen: the number of parts. Each doubles the total, so the unadapted first is an eighth."""
 
 Map = Callable[[Callable[[StreamOrder], list[Cycle]], Iterable[StreamOrder]], Iterable[list[Cycle]]]
 
 
 @dataclass(frozen=True)
 class IncidentOrder:
-    """An estimation task: a metric of a design under a profile, from a minimum of incidents.
+    """The configuration of an incident-mode study: a design, a profile and a metric.
 
-    20,000 are enough for the fifty states of ``deck-full``, and cost minutes on two cores.
+    ``incidents`` is the minimum number to simulate. The default is enough for the fifty states of
+    ``deck-full``, and takes minutes on two cores.
     """
 
     design_name: str
@@ -63,7 +64,7 @@ class IncidentOrder:
 
     @property
     def streams(self) -> int:
-        """The number of streams needed: whole ones, and enough to estimate the error."""
+        """The number of streams: enough for ``incidents``, and for an error estimate."""
         return max(_MIN_STREAMS, -(-self.incidents // STREAM_SIZE))
 
     @property
@@ -74,14 +75,14 @@ class IncidentOrder:
 
 @dataclass(frozen=True)
 class IncidentStudy:
-    """A finished study.
+    """The result of an incident-mode study.
 
     Attributes:
-        order: the task.
+        order: the study's configuration.
         estimate: the annual mean.
-        states: the number of states at rest in which incidents began.
+        states: the number of quiescent states in which incidents began.
         values: each incident's value, in the unit of the metric's column.
-        a_year: the natural annual frequency that each incident represents.
+        a_year: the unbiased annual rate that each incident represents.
         events: the simulation cost, in events.
     """
 
@@ -109,7 +110,7 @@ def run_incident_study(
 ) -> IncidentStudy:
     """Run a study, calling ``progress`` with the size of each finished stream.
 
-    The result depends only on the order, so ``map_over`` may be parallel. Raises NotExact if
+    The result depends only on ``order``, so ``map_over`` may be parallel. Raises NotExact if
     incident mode does not apply.
     """
     work = IncidentWork(order, map_over, progress)
@@ -147,14 +148,14 @@ class IncidentWork:
         """Double the number of incidents."""
         self.parts.add(2 * len(self.parts.streams), self._simulate)
 
-    def _streams(self, numbers: range, mixture: Mixture) -> Iterable[list[Cycle]]:
+    def _map_streams(self, numbers: range, mixture: Mixture) -> Iterable[list[Cycle]]:
         order = self.order
         common = (order.design, order.profile, order.seed)
         orders = [StreamOrder(*common, number, order.metric.column, mixture) for number in numbers]
         return self.map_over(simulate_stream, orders)
 
     def _simulate(self, numbers: range, mixture: Mixture) -> Iterator[list[Cycle]]:
-        for incidents in self._streams(numbers, mixture):
+        for incidents in self._map_streams(numbers, mixture):
             self.events += sum(incident.cost for incident in incidents)
             yield incidents
             # Report only after the stream is stored, because `progress` may raise.
@@ -162,18 +163,18 @@ class IncidentWork:
 
     def study(self) -> IncidentStudy:
         """Return the estimate from all incidents so far."""
-        return self._study(self.parts.sample())
+        return self._build_result(self.parts.sample())
 
-    def class_down(self) -> IncidentStudy:
-        """Return the downtime estimate without the unserved time of split brains."""
+    def downtime_without_split_brain(self) -> IncidentStudy:
+        """Return the downtime estimate, excluding downtime during a split brain."""
         cycles = (cycle for stream in self.parts.streams for cycle in stream.incidents)
         split_s = np.array([cycle.split_unserved_s for cycle in cycles])
         sample = self.parts.sample()
         # Differences of running totals leave rounding errors where the two are equal.
         split_s = np.where(np.isclose(split_s, sample.values), sample.values, split_s)
-        return self._study(sample.less(split_s))
+        return self._build_result(sample.less(split_s))
 
-    def _study(self, sample: WeightedSample) -> IncidentStudy:
+    def _build_result(self, sample: WeightedSample) -> IncidentStudy:
         return IncidentStudy(
             self.order,
             yearly_mean(sample),
@@ -184,7 +185,7 @@ class IncidentWork:
         )
 
 
-Simulated = Callable[[range, Mixture], Iterable[Sequence[Cycle]]]
+StreamSimulator = Callable[[range, Mixture], Iterable[Sequence[Cycle]]]
 """A function that simulates the streams with the given numbers."""
 
 
@@ -197,13 +198,13 @@ class Parts:
         self.mixtures: list[Mixture] = []
         self.ends: list[int] = []
 
-    def begin(self, size: int, simulated: Simulated) -> None:
+    def begin(self, size: int, simulated: StreamSimulator) -> None:
         """Simulate ``size`` streams in parts that double the total each time."""
         for part in reversed(range(_PARTS)):
             if size >> part > len(self.streams):
                 self.add(size >> part, simulated)
 
-    def add(self, end: int, simulated: Simulated) -> None:
+    def add(self, end: int, simulated: StreamSimulator) -> None:
         """Add a part that ends at stream ``end``, or resume an interrupted part."""
         if not self.ends or len(self.streams) == self.ends[-1]:
             self.mixtures.append(

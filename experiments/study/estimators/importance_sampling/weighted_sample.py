@@ -10,9 +10,9 @@ does not. In six studies of ``deck-full`` under ``clean-lab``, the mean was 1 to
 **Strata.** Within a state, incidents are stratified by first fault, whose natural probabilities are
 known. The number simulated in each stratum therefore adds no error.
 
-**Annual mean.** The states at rest form a Markov chain. The annual mean is the number of incidents
-that begin in each state times their mean value. That number follows from the time in each state,
-averaged over the service life (``results/statistics/markov_chain.py``).
+**Annual mean.** The quiescent states form a Markov chain. The annual mean is the number of
+incidents that begin in each state times their mean value. That number follows from the time in each
+state, averaged over the service life (``results/statistics/markov_chain.py``).
 """
 
 from __future__ import annotations
@@ -35,8 +35,10 @@ from sengu.experiments.study.estimators.importance_sampling.proposal import (
 from sengu.sim.clock import YEAR_S
 
 _MIN_EXPECTED: Final = 5.0
-"""Strata with fewer expected incidents are merged. Merging by the observed count would bias the
-mean downwards, because a stratum would get its full probability only when it is sampled often.
+"""The expected number of incidents below which strata are merged.
+
+Merging by the observed count would bias the mean downwards, because a stratum would get its full
+probability only when it is sampled often.
 """
 
 _MIN_OBSERVED: Final = 10.0
@@ -103,10 +105,10 @@ class WeightedSample:
         first = self.starts.first_fault
         p_drawn = drawn[self.before, self.parts[self.stream], first]
         self.start_weights = base.natural.first_fault[first] / p_drawn
-        self.weights = base.natural.density(self.starts) / self._drawn_density(mixtures)
-        self.stratum, self.p_strata = self._strata(np.einsum("sp,spf->sf", by_part, drawn))
+        self.weights = base.natural.density(self.starts) / self._proposal_density(mixtures)
+        self.stratum, self.p_strata = self._assign_strata(np.einsum("sp,spf->sf", by_part, drawn))
 
-    def _drawn_density(self, mixtures: Sequence[Mixture]) -> Floats:
+    def _proposal_density(self, mixtures: Sequence[Mixture]) -> Floats:
         """Return the proposal density of each start, for its part and state."""
         densities, parts = np.zeros(self.before.size), self.parts[self.stream]
         for state, name in enumerate(self.state_names):
@@ -115,7 +117,7 @@ class WeightedSample:
                 densities[rows] = mixture.in_state(name).density(self.starts.at(rows))
         return densities
 
-    def _strata(self, expected: Floats) -> tuple[Ints, Floats]:
+    def _assign_strata(self, expected: Floats) -> tuple[Ints, Floats]:
         """Return each incident's stratum index across all states, and the strata's probabilities.
 
         A stratum is a first fault. Strata with too few ``expected`` incidents (shape (states,
@@ -135,9 +137,9 @@ class WeightedSample:
 
     def means_by_state(self, counts: Floats) -> Floats:
         """Return the annual mean by initial state, for these stream weights."""
-        shares = self._shares(counts)
+        shares = self._incident_shares(counts)
         value = sums_by(self.before, shares * self.weights * self.values, self.states)
-        means: Floats = self._visits(shares) @ value
+        means: Floats = self._annual_visits(shares) @ value
         return means
 
     @property
@@ -147,8 +149,8 @@ class WeightedSample:
 
     def per_year(self, counts: Floats | None = None) -> Floats:
         """Return the annual frequency that each incident represents, for these stream weights."""
-        shares = self._shares(self.stream_counts if counts is None else counts)
-        frequencies: Floats = self._visits(shares)[0, self.before] * shares * self.weights
+        shares = self._incident_shares(self.stream_counts if counts is None else counts)
+        frequencies: Floats = self._annual_visits(shares)[0, self.before] * shares * self.weights
         return frequencies
 
     def contributions(self) -> Floats:
@@ -165,10 +167,10 @@ class WeightedSample:
     @property
     def gathered_share(self) -> float:
         """The share of a year's incidents that fall into merged strata."""
-        visits = self._visits(self._shares(self.stream_counts))[0]
+        visits = self._annual_visits(self._incident_shares(self.stream_counts))[0]
         return float(visits @ self.p_strata[:, 0] / visits.sum())
 
-    def _visits(self, shares: Floats) -> Floats:
+    def _annual_visits(self, shares: Floats) -> Floats:
         """Return the annual incidents in each state (columns), by initial state (rows)."""
         factors = shares * self.weights
         lasted_s = sums_by(self.before, factors * self.lasted_s, self.states)
@@ -181,8 +183,8 @@ class WeightedSample:
         visits: Floats = times_s * rates_per_s / self.life_years
         return visits
 
-    def _shares(self, counts: Floats) -> Floats:
-        """Return the share of its state's incidents that each represents, per unit of weight.
+    def _incident_shares(self, counts: Floats) -> Floats:
+        """Return the share of its state that each incident represents, per unit of weight.
 
         Start weights are self-normalised within a stratum. The merged stratum is too heterogeneous
         for that, since a few light incidents could represent all of it, so its weights are used as

@@ -71,7 +71,7 @@ class Estimate:
 
 
 def yearly_mean(sample: WeightedSample) -> Estimate:
-    """Estimate the annual mean, starting from the initial state at rest.
+    """Estimate the annual mean, starting from the initial quiescent state.
 
     The result is ``thin`` if the effective sample size is below 30, or if more than half of a
     year's incidents fall into merged strata; the mean and its bounds are then unreliable. For
@@ -91,7 +91,7 @@ def yearly_mean(sample: WeightedSample) -> Estimate:
         return Estimate(zero, 0.0, 0.0, gathered, 0.0, math.inf)
     # Incidents form a Poisson process, so each adds its square to the variance.
     year_variance, factor = float((contributions * sample.values).sum()), best_factor(sample)
-    best, error = least_varying(sample)
+    best, error = choose_lower_variance(sample)
     method = _METHOD if best is sample else _ADJUSTED
     contributions = best.contributions()
     estimate, effective = best.mean, _effective_size(contributions[contributes])
@@ -109,7 +109,7 @@ def yearly_mean(sample: WeightedSample) -> Estimate:
     return Estimate(interval, error, effective, gathered, year_variance, factor)
 
 
-def least_varying(sample: WeightedSample) -> tuple[WeightedSample, float]:
+def choose_lower_variance(sample: WeightedSample) -> tuple[WeightedSample, float]:
     """Return the raw or the adjusted sample, whichever varies less, and its standard error.
 
     The adjusted sample subtracts both control variates. The choice depends on the data, as it does
@@ -177,7 +177,7 @@ def best_factor(sample: WeightedSample) -> float:
     groups = sample.starts.first_fault[alone]
     tried = (sample, awaited)
     variances = [
-        _variances(candidate.values[alone], per_year[alone], groups) for candidate in tried
+        _group_variances(candidate.values[alone], per_year[alone], groups) for candidate in tried
     ]
     costs = sums_by(groups, (per_year * sample.costs)[alone], variances[0].size)
     effort = float(np.sqrt(np.min(variances, axis=0) * costs).sum())
@@ -185,7 +185,7 @@ def best_factor(sample: WeightedSample) -> float:
     return plain_cost / effort**2 if effort**2 > 1e-12 * plain_cost else np.inf
 
 
-def _variances(values: Floats, per_year: Floats, groups: Ints) -> Floats:
+def _group_variances(values: Floats, per_year: Floats, groups: Ints) -> Floats:
     """Return each group's annual frequency times its variance."""
     size = int(groups.max(initial=-1)) + 1
     frequencies = sums_by(groups, per_year, size)

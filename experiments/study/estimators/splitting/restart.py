@@ -32,7 +32,7 @@ class Branch(NamedTuple):
     """A branch: the forks that lead to it, and the level below which it ends (0 for the root)."""
 
     forks: tuple[Fork, ...] = ()
-    born_at: int = 0
+    min_level: int = 0
 
 
 @dataclass
@@ -40,10 +40,10 @@ class Tree:
     """The results of a run (the root) and its branches.
 
     Attributes:
-        harm_s: the weighted harm of all of them; its mean over roots is that of plain runs.
-        own_s: the harm of the root alone, which is a plain run.
-        reached: the number of times that any of them reached level 1, 2, ...
-        branches: their number, including the root.
+        harm_s: the weighted outage seconds of all branches; it has the same mean as a plain run.
+        own_s: the outage seconds of the root alone, which is a plain run.
+        reached: the number of times that any branch reached level 1, 2, ...
+        branches: the number of branches, including the root.
     """
 
     harm_s: float = 0.0
@@ -77,11 +77,11 @@ def grow(begin: Callable[[], Trajectory], splits: Splits, horizon_ns: int) -> Tr
     while waiting:
         branch = waiting.pop()
         tree.branches += 1
-        _Follower(begin(), branch, splits, tree, waiting).follow(horizon_ns)
+        _BranchRunner(begin(), branch, splits, tree, waiting).simulate(horizon_ns)
     return tree
 
 
-class _Follower:
+class _BranchRunner:
     """The simulation of one branch, from its fork to its end."""
 
     def __init__(
@@ -92,11 +92,11 @@ class _Follower:
         self.splits = splits
         self.tree = tree
         self.waiting = waiting
-        self._simulate_past()
-        self.level = branch.born_at
+        self._replay_to_fork()
+        self.level = branch.min_level
         self.counted_s = run.harm_s()
 
-    def _simulate_past(self) -> None:
+    def _replay_to_fork(self) -> None:
         """Repeat the run up to the branch's last fork."""
         kernel = self.run.kernel
         for events, number in self.branch.forks:
@@ -104,31 +104,31 @@ class _Follower:
                 kernel.step()
             kernel.branch(number)
 
-    def follow(self, horizon_ns: int) -> None:
+    def simulate(self, horizon_ns: int) -> None:
         """Simulate until the branch is terminated or reaches the horizon."""
         kernel = self.run.kernel
         while True:
             level = min(self.run.level(), self.splits.top)
             if level != self.level:
                 self._change_level(level)
-                if level < self.branch.born_at:
+                if level < self.branch.min_level:
                     return
             due_ns = kernel.next_due_ns()
             if due_ns is None or due_ns >= horizon_ns:
                 break
             kernel.step()
         kernel.run_until(horizon_ns)
-        self._count()
+        self._accumulate()
 
     def _change_level(self, level: int) -> None:
-        self._count()
+        self._accumulate()
         for reached in range(self.level + 1, level + 1):
             self.tree.reached[reached - 1] += 1
             self.waiting += self.splits.branches(self.branch.forks, self.run.kernel.events, reached)
         self.level = level
 
-    def _count(self) -> None:
-        """Add the harm since the last call, weighted for the current level."""
+    def _accumulate(self) -> None:
+        """Add the outage seconds since the last call, weighted for the current level."""
         total_s = self.run.harm_s()
         self.tree.harm_s += (total_s - self.counted_s) * self.splits.weights[self.level]
         if not self.branch.forks:
@@ -153,11 +153,11 @@ class Trajectory(Protocol):
         """Return the importance level of the current state."""
 
     def harm_s(self) -> float:
-        """Return the seconds of harm so far."""
+        """Return the outage seconds so far."""
 
 
 class WorldTrajectory:
-    """A design under a profile; the harm is its downtime or its split brain."""
+    """A simulation of a design under a profile; ``harm`` selects downtime or split brain."""
 
     def __init__(self, order: RunOrder, harm: Harm) -> None:
         self._world, self._recorder = build_run(order)
@@ -165,12 +165,12 @@ class WorldTrajectory:
         self._harm = harm
 
     def level(self) -> int:
-        """Return the number of faults, and at least 1 while the service is not good."""
+        """Return the number of active faults; at least 1 while the service is impaired."""
         world = self._world
         return max(len(world.board.faults), int(world.service.second != "good"))
 
     def harm_s(self) -> float:
-        """Return the seconds of harm so far."""
+        """Return the seconds of downtime or split brain so far."""
         recorder = self._recorder
         recorder.classes.close()
         recorder.unserved.close()

@@ -33,10 +33,10 @@ from sengu.models.assembly.design.design import DesignSpec
 from sengu.sim.clock import YEAR_NS, to_seconds
 
 HARMS: Final[dict[str, Harm]] = {"unserved_s": "down", "split_brain_s": "split-brain"}
-"""The kinds of harm that splitting can estimate, by column of ``runs``."""
+"""The kinds of outage that splitting can estimate, by column of ``runs``."""
 
 SPLITS: Final = (1, 8, 8)
-"""Chosen: single faults are frequent, so that only two and three at once are worth splitting."""
+"""Chosen: the default splitting factors. Single faults are frequent, and need no splitting."""
 
 MAX_BRANCHES: Final = 100_000
 """Chosen: the limit on the product of the splitting factors; more is probably a typo."""
@@ -50,7 +50,7 @@ Map = Callable[[Callable[[int], Tree], Iterable[int]], Iterable[Tree]]
 
 @dataclass(frozen=True)
 class SplittingOrder:
-    """An estimation task: the seconds of harm of a design under a profile.
+    """The configuration of a splitting study: a design, a profile and a metric.
 
     ``splits`` are the splitting factors for one, two, ... active faults.
     """
@@ -74,10 +74,10 @@ class SplittingOrder:
 
 @dataclass(frozen=True)
 class SplittingStudy:
-    """A finished study.
+    """The result of a splitting study.
 
     Attributes:
-        order: the task.
+        order: the study's configuration.
         interval: the mean per run, in the unit of the metric's column.
         standard_error: the standard error of that mean.
         effective: Kish's effective sample size of the trees' totals.
@@ -105,7 +105,7 @@ def run_splitting_study(
 ) -> SplittingStudy:
     """Run a study, calling ``progress`` as each root finishes.
 
-    The result depends only on the order, so ``map_over`` may be parallel.
+    The result depends only on ``order``, so ``map_over`` may be parallel.
     """
     trees = []
     for tree in map_over(partial(_simulate_tree, order), range(order.roots)):
