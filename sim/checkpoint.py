@@ -97,7 +97,7 @@ class Checkpoint:
         try:
             value = obj.cell_contents
         except ValueError:
-            raise SnapshotError("a variable of a closure has no value yet") from None
+            raise SnapshotError("a closure variable has not been assigned yet") from None
         self._cells.append((obj, value))
         return (value,)
 

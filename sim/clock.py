@@ -16,7 +16,7 @@ YEAR_NS: Final = 8766 * 3600 * NS_PER_S
 """A year of 365.25 days = 8766 h, in nanoseconds."""
 YEAR_S: Final = YEAR_NS / NS_PER_S
 FOREVER_NS: Final = 10 * YEAR_NS
-"""A stand-in for an infinite timeout: longer than any hung program is left running."""
+"""A stand-in for an infinite timeout. It is longer than any hang that is simulated."""
 
 # Longest first, which is the required order in a compound duration.
 _UNITS_NS: Final[dict[str, int]] = {
@@ -75,7 +75,7 @@ def parse_duration(text: str) -> int:
     if not text.strip():
         raise ValueError(f'"{text}" is empty; write a number and a unit, such as 30s or 5min')
     if text.strip().startswith("-"):
-        raise ValueError(f'"{text}" is negative; a duration is 0s or longer')
+        raise ValueError(f'"{text}" is negative; a duration must be at least 0s')
     if clock := _CLOCK.fullmatch(text):
         return _parse_clock_ns(text.strip(), *clock.groups())
     if _THOUSANDS.search(text):
@@ -88,7 +88,7 @@ def parse_duration(text: str) -> int:
     while position < len(text):
         part = _PART.match(text, position)
         if part is None:
-            raise ValueError(f'"{text}" is not a duration; write for example 30s, 5min or 1h30min')
+            raise ValueError(f'"{text}" is not a duration; examples are 30s, 5min and 1h30min')
         number = _normalize_decimal(text, number=part[1], unit=part[2])
         unit_ns = _parse_unit_ns(text, number=number, unit=part[2])
         if previous_ns is not None and unit_ns >= previous_ns:
@@ -156,7 +156,7 @@ def format_duration(ns: int) -> str:
     then to the longer unit. Raises ValueError if `ns` is negative.
     """
     if ns < 0:
-        raise ValueError(f"{ns} ns is negative; a duration is 0 or longer")
+        raise ValueError(f"{ns} ns is negative; a duration must be at least 0")
     if ns == 0:
         return "0s"
     texts = [

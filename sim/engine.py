@@ -38,7 +38,7 @@ Engine = Literal["fast", "naive", "audit"]
 
 
 class AuditError(AssertionError):
-    """A ticker slept through a tick that mattered, because of a bug in the kernel or a guard."""
+    """A ticker missed a tick at which it had to act, because of a bug in the kernel or a guard."""
 
 
 class Sleeper(Rechecked, Protocol):
@@ -145,7 +145,7 @@ class Kernel(simpy.Environment):
         return rank
 
     def branch(self, number: int) -> None:
-        """Switch to different random numbers, giving the same past a different future.
+        """Switch to different random numbers, so that the run continues differently from here.
 
         Pending faults (``redraws``) are redrawn, conditional on not having occurred yet. Durations
         already drawn and indexed draws, such as tick jitter, are unchanged. Branches are
@@ -161,7 +161,7 @@ class Kernel(simpy.Environment):
         Raises ValueError for a time in the past.
         """
         if at_ns < self.now:
-            raise ValueError(f"{at_ns} ns is in the past: it is {self.now} ns")
+            raise ValueError(f"{at_ns} ns is in the past; the current time is {self.now} ns")
         # An ``__init__`` would double the cost of this function.
         scheduled = ScheduledCall()
         scheduled.call = call

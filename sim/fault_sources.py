@@ -1,15 +1,15 @@
-"""Sources of random faults: after a random up time, or with a probability at each occasion.
+"""Sources of random faults, which occur after a random uptime or are triggered by an event.
 
-``every`` is the distribution of the **up time**, from the end of one fault to the start of the
-next. Field data often give the time from start to start; subtract the time to repair.
+``every`` is the distribution of the **uptime**, from the end of one fault to the start of the next.
+Field data often give the time from start to start; subtract the time to repair.
 
 Systems are already in service when a run starts, so the first fault occurs after a residual life
 (``first_residual_ns``), as in a stationary renewal process. This matters: with Weibull(0.7) lives,
 a new unit fails 1.4 times during its first mean life, and a unit in service 1.0 times. No fault is
 in progress at time 0.
 
-Some faults are caused by an event, such as a boot that overwrites a file. They have a probability
-at each *occasion* instead of an up time.
+Some faults are triggered by an event, such as a boot that overwrites a file. Instead of an uptime,
+they have a probability of occurring at each *trigger*.
 
 Draws are keyed only by cause and target. Adding or reordering hosts changes no other host's faults,
 and two designs that share a host see the same faults on it.
@@ -29,7 +29,8 @@ from sengu.sim.repair import Crew
 from sengu.sim.streams import Stream
 
 _MAX_REDRAWS: Final = 100
-"""Attempts to redraw a life that exceeds the elapsed time. If all fail, the original draw is used.
+"""The number of attempts to redraw an uptime that exceeds the elapsed time. If all fail, the
+original draw is used.
 """
 
 
@@ -39,7 +40,7 @@ def source_path(cause: str, target: str) -> str:
 
 
 class _Lifecycle:
-    """Start and end of the faults of one cause and target, after a drawn time or a repair."""
+    """The life cycle of one target's faults, which end after a drawn time or after a repair."""
 
     __slots__ = (
         "_rank",
@@ -145,16 +146,16 @@ class FaultSource:
 
     ``path`` (:func:`source_path`) keys the draws of ``every``. The draws of ``lasts`` are keyed by
     the cause and each member's target, so the members of a common-cause group recover
-    independently. The next up time begins when the last one has recovered.
+    independently. The next uptime begins when the last one has recovered.
 
     A fault ends after ``lasts``, or when the ``crew`` has repaired it. With neither, it ends
     immediately, like a kill. The crew is paged when the fault begins or, if it is dormant, when it
     is noticed. A fault shorter than ``threshold_ns`` is counted but has no effect.
 
-    A ``driven`` source draws no up times and fails only on :meth:`trigger`.
+    A ``driven`` source draws no uptimes and fails only on :meth:`trigger`.
 
     Raises ValueError if both ``lasts`` and ``crew`` are given, if the targets are empty or
-    repeated, or if the mean up time is 0, which would stop the clock.
+    repeated, or if the mean uptime is 0, which would stop the clock.
     """
 
     __slots__ = (
@@ -220,7 +221,7 @@ class FaultSource:
 
     @property
     def targets(self) -> tuple[str, ...]:
-        """The names of its members, ``a01`` or ``redis@a01``."""
+        """The names of the source's members, such as ``a01`` or ``redis@a01``."""
         return tuple(lifecycle.target for lifecycle in self._lifecycles)
 
     @property
@@ -256,7 +257,7 @@ class FaultSource:
             lifecycle.begin(self._on_recovered)
 
     def disable_random_arrivals(self) -> None:
-        """Stop drawing up times. A fault in progress runs to its end."""
+        """Stop drawing uptimes. A fault in progress runs to its end."""
         if not self.driven and not self.is_active:
             self._next_fault.cancel()
         self.driven = True
@@ -295,16 +296,17 @@ class FaultSource:
 
 
 class OccasionalSource:
-    """A fault that affects one target with probability ``p_trigger`` at each :meth:`occasion`.
+    """A fault that affects one target with probability ``p_trigger`` at each triggering event.
 
-    An occasion during a fault is counted but starts no second fault. Draws are indexed by occasion,
-    so the duration of one fault does not affect later ones. Faults end as in :class:`FaultSource`.
+    Call :meth:`on_trigger` at each such event. A trigger during a fault is counted but starts no
+    second fault. Draws are indexed by the trigger count, so the duration of one fault does not
+    affect later ones. Faults end as in :class:`FaultSource`.
 
     Raises ValueError unless exactly one of ``lasts`` and ``crew`` is given, or if the probability
     is outside 0 to 1.
     """
 
-    __slots__ = ("_is_active", "_lifecycle", "_occasions", "_rank", "kernel", "p_trigger", "path")
+    __slots__ = ("_is_active", "_lifecycle", "_rank", "_triggers", "kernel", "p_trigger", "path")
 
     def __init__(
         self,
@@ -321,23 +323,23 @@ class OccasionalSource:
         if (lasts is None) == (crew is None):
             raise ValueError(f"{path}: needs either a duration or a repair crew")
         if not 0 <= p_trigger <= 1:
-            raise ValueError(f"{path}: a probability is between 0 and 1, not {p_trigger:g}")
+            raise ValueError(f"{path}: a probability must be between 0 and 1, not {p_trigger:g}")
         self.kernel = kernel
         self.path = path
         self.p_trigger = p_trigger
         self._lifecycle = _Lifecycle(kernel, board, path, cause, kind, member, lasts, crew)
         self._rank = kernel.claim_rank(path)
-        self._occasions = 0
+        self._triggers = 0
         self._is_active = False
 
-    def occasion(self) -> None:
-        """Draw whether the fault occurs now.
+    def on_trigger(self) -> None:
+        """Handle a triggering event: draw whether the fault occurs now.
 
         The fault starts in a separate event at this instant, because the caller, such as a booting
         host, may be in the middle of a state change.
         """
-        self._occasions += 1
-        draw = self.kernel.stream(self.path, "occasion").uniform_at(self._occasions)
+        self._triggers += 1
+        draw = self.kernel.stream(self.path, "occasion").uniform_at(self._triggers)
         if draw < self.p_trigger:
             self.kernel.call_at(self.kernel.now, self._rank, self._on_due)
 

@@ -1,4 +1,4 @@
-"""Tick schedules of periodic loops, in which any tick can be computed directly from the time.
+"""Tick schedules (*grids*) of periodic loops. Any tick can be computed directly from the time.
 
 A ticker may sleep through a million ticks, so a grid cannot be defined as ``previous + period +
 noise``. It has a phase and a period, and its jitter is drawn by tick index.
@@ -177,7 +177,7 @@ class Paired:
         return ticks[bisect_right(ticks, at_ns) - 1]
 
     def count_until(self, at_ns: int) -> int:
-        """Return how many ticks there are at or before ``at_ns``."""
+        """Return the number of ticks at or before ``at_ns``."""
         pair = (at_ns - self.phase_ns) // (self.low_ns + self.high_ns)
         return 0 if pair < 0 else 2 * pair + bisect_right(self._ticks_of(pair)[:2], at_ns)
 

@@ -1,4 +1,4 @@
-"""Earlier name of :mod:`sengu.sim.distributions`, for programs that import it."""
+"""The former name of :mod:`sengu.sim.distributions`, kept for backward compatibility."""
 
 from sengu.sim import distributions
 from sengu.sim.distributions import (

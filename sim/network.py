@@ -53,7 +53,7 @@ class Route(Entity):
     Attributes:
         syns_ns: the SYN times of one connection attempt, for models that retry explicitly.
         opened_ns: when the last partition healed.
-        connection: shared by all programs without their own :class:`LossyConnection`.
+        connection: the :class:`LossyConnection` of all programs that do not have their own.
     """
 
     forward: Final[Path]
@@ -88,7 +88,7 @@ class Route(Entity):
 
     @computed
     def open(self) -> bool:
-        """Whether packets pass both ways now, or at least some of them."""
+        """Whether packets currently pass in both directions; partial loss counts as open."""
         return self.forward.open and self.back.open
 
     @computed
@@ -248,5 +248,5 @@ def _connected_components(
         yield group
 
 
-# An estimate. The shortest timer of a modelled program is 52 ms, so less than 1 ms does not matter.
+# An estimate. The shortest modelled timer is 52 ms, so any value below 1 ms gives the same results.
 LOOPBACK_DELAY_NS = from_seconds(20e-6)

@@ -32,9 +32,9 @@ from sengu.sim.timer import Timer
 TCP_TIMEOUT_S: Final = to_seconds(TCP_TIMEOUT_NS)
 FIRST_WAIT_S: Final = to_seconds(FIRST_WAIT_NS)
 EXCHANGES_PER_S: Final = 1.0
-"""Default rate: about one request per second, each sent after the previous reply."""
+"""The default request rate: about one per second, each sent after the previous reply."""
 MIN_STALL_S: Final = 1.0
-"""Shorter stalls are invisible to programs that poll about once a second."""
+"""The shortest stall that is simulated. Programs that poll once a second miss shorter ones."""
 
 _MAX_P_LOSS: Final = math.nextafter(1.0, 0.0)
 

@@ -21,7 +21,7 @@ T = TypeVar("T")
 PROCESS_LOCK: Final = RLock()
 
 _LOCK_FREE: Final = ("__eq__", "__hash__")
-"""Containers and executors call these from their own threads."""
+"""The methods that take no lock, because containers and executors call them from their threads."""
 
 
 def exclusive(function: Callable[P, T]) -> Callable[P, T]:

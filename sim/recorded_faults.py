@@ -1,11 +1,12 @@
 """Replay all or some of the faults of an earlier run, at their original times.
 
 Recorded faults replace the random ones (:mod:`sengu.sim.fault_sources`). Omitting one leaves the
-targets, start times and durations of the others unchanged, which shows which faults an incident
-needed.
+targets, start times and durations of the others unchanged, which shows which faults were necessary
+for an incident.
 
-Repairs are part of the record, so no crew is paged. A fault caused by a boot still needs a boot at
-that instant, and a dormant fault still has to be noticed.
+Repair times are part of the record, so no crew is paged. A fault that was triggered by a boot is
+replayed only if its host boots again at that instant, and a dormant fault stays hidden until it is
+noticed.
 """
 
 from __future__ import annotations
@@ -42,14 +43,17 @@ class RecordedFault(NamedTuple):
 class RecordedSource:
     """A replacement for a random fault source that replays the ``recorded`` faults.
 
-    ``path`` and ``crew`` must be those of the original source, so that simultaneous events keep
-    their order. Call :meth:`schedule_all` once, or :meth:`occasion` at each occasion. A fault
-    shorter than ``threshold_ns`` has no effect.
+    ``path`` and ``crew`` must be those of the original source. They determine the *rank*, which
+    orders simultaneous events. ``board`` is the registry on which faults begin and end.
+
+    For faults that occur at random times, call :meth:`schedule_all` once. For faults that an event
+    triggers, such as a boot, call :meth:`on_trigger` at each such event. A fault shorter than
+    ``threshold_ns`` has no effect.
 
     Raises ValueError if a fault's target is not among the ``members``.
     """
 
-    __slots__ = ("_crew", "_due", "_effects", "_felt_ns", "_rank", "board", "kernel", "path")
+    __slots__ = ("_crew", "_due", "_effects", "_rank", "_threshold_ns", "board", "kernel", "path")
 
     def __init__(
         self,
@@ -62,7 +66,7 @@ class RecordedSource:
         threshold_ns: int = 0,
     ) -> None:
         self.kernel = kernel
-        self._felt_ns = threshold_ns
+        self._threshold_ns = threshold_ns
         self.board = board
         self.path = path
         self._crew = crew
@@ -79,20 +83,20 @@ class RecordedSource:
         for start_ns in self._due:
             self.kernel.call_at(start_ns, self._rank, self._begin_due)
 
-    def occasion(self) -> None:
-        """Start the faults that were recorded at this instant, if any."""
+    def on_trigger(self) -> None:
+        """Handle a triggering event: start the faults that were recorded at this instant."""
         if self.kernel.now in self._due:
             self.kernel.call_at(self.kernel.now, self._rank, self._begin_due)
 
     def _begin_due(self) -> None:
-        # Pop them, so that a second occasion at this instant does not start them again.
+        # Pop them, so that a second trigger at this instant does not start them again.
         for record in self._due.pop(self.kernel.now, ()):
             self._begin(record)
 
     def _begin(self, record: RecordedFault) -> None:
         # The duration of a fault that a crew repairs is unknown when it begins.
         lasts_ns = record.lasts_ns if self._crew is None else None
-        effect = self._effects[record.target].if_longer_than(record.lasts_ns, self._felt_ns)
+        effect = self._effects[record.target].if_longer_than(record.lasts_ns, self._threshold_ns)
         fault = self.board.begin(record.cause, record.kind, record.target, effect, lasts_ns)
         if record.end_ns is None:
             return

@@ -127,7 +127,7 @@ def enforce_rules() -> None:
             classes += entity_class.__subclasses__()
 
 
-def _strictly_observable(plain: property, slot: Any, name: str) -> property:
+def _checked_observable_property(plain: property, slot: Any, name: str) -> property:
     value_of = slot.__get__
     assign = cast("Callable[[Any, object], None]", plain.fset)
 
@@ -141,7 +141,7 @@ def _strictly_observable(plain: property, slot: Any, name: str) -> property:
     return property(plain.fget, write)
 
 
-def _strictly_hidden(slot: Any, name: str) -> property:
+def _checked_hidden_property(slot: Any, name: str) -> property:
     value_of = slot.__get__
 
     def read(self: Any) -> object:
@@ -370,9 +370,9 @@ class EntityType(type):
         members = dict(vars(cls))
         for name, item in cls.declared.items():
             if item.observable:
-                strict = _strictly_observable(members[name], members[f"{name}_value"], name)
+                strict = _checked_observable_property(members[name], members[f"{name}_value"], name)
             else:
-                strict = _strictly_hidden(members[name], name)
+                strict = _checked_hidden_property(members[name], name)
             setattr(cls, name, strict)
 
 

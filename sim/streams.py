@@ -105,7 +105,7 @@ class Stream:
     def __init__(self, key: bytes) -> None:
         """Create a stream. Raises ValueError unless the key has 16 bytes."""
         if len(key) != KEY_BYTES:
-            raise ValueError(f"a stream's key is {KEY_BYTES} bytes, not {len(key)}")
+            raise ValueError(f"a stream's key must have {KEY_BYTES} bytes, not {len(key)}")
         self._key = key
         self._sequence = key
         self._drawn = 0
@@ -150,7 +150,7 @@ class Stream:
         1 / (high - low).
         """
         if high <= low:
-            raise ValueError(f"no integer from {low} to below {high}")
+            raise ValueError(f"the range [{low}, {high}) is empty")
         # In a wide range, the product may round up to the range's length.
         return min(low + int(self.uniform() * (high - low)), high - 1)
 
@@ -189,7 +189,7 @@ class Stream:
         try:
             name = index.to_bytes(_INDEX_BYTES, "little")
         except OverflowError:
-            raise ValueError(f"an index is 0 to 2**64 - 1, not {index}") from None
+            raise ValueError(f"an index must be from 0 to 2**64 - 1, not {index}") from None
         return blake2b(name, key=self._key).digest()
 
     def uniform_at(self, index: int) -> float:
@@ -199,7 +199,7 @@ class Stream:
         return (bits + 0.5) * 2.0**-52
 
     def put_or_uniform_at(self, index: int) -> float:
-        """Return the number that was `put`, or else `uniform_at`; for streams of indexed draws."""
+        """Return the number inserted by `put` if there is one, or else `uniform_at(index)`."""
         return self._block.pop() if self._block else self.uniform_at(index)
 
     def shuffled_at(self, index: int, items: Sequence[T]) -> list[T]:

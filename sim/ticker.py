@@ -10,7 +10,7 @@ from sengu.sim.grid import Grid
 
 
 def _always() -> bool:
-    """Guard of the naive engine, which wakes a ticker at every tick."""
+    """Return True. The naive engine uses this as the guard, to wake a ticker at every tick."""
     return True
 
 

@@ -1,4 +1,4 @@
-"""The share of downtime that is caused by the assumed parts of a drafted design."""
+"""The parts of a drafted design that were assumed, to which downtime can be attributed."""
 
 from __future__ import annotations
 

@@ -33,8 +33,8 @@ def checksum(path: Path) -> str:
 
 def matches_checksum(path: Path) -> bool | None:
     """Return whether a table matches its checksum, or None if it has none; raises OSError."""
-    state, expected = path.stat(), _expected(path)
-    actual = _checksum_once(path, state.st_ino, state.st_size, state.st_mtime_ns)
+    state, expected = path.stat(), _expected_checksum(path)
+    actual = _cached_checksum(path, state.st_ino, state.st_size, state.st_mtime_ns)
     return None if expected is None else expected == actual
 
 
@@ -44,16 +44,16 @@ def belongs_to_study(path: Path) -> bool:
     When an older sengu overwrites a study, tables that it does not know are left behind.
     """
     complete = path.with_name(COMPLETE)
-    return path.is_file() and (_expected(path) is not None or not complete.exists())
+    return path.is_file() and (_expected_checksum(path) is not None or not complete.exists())
 
 
 @lru_cache(maxsize=256)
-def _checksum_once(path: Path, inode: int, size_bytes: int, changed_ns: int) -> str:
+def _cached_checksum(path: Path, inode: int, size_bytes: int, changed_ns: int) -> str:
     """Return a file's checksum, cached until the file changes."""
     return checksum(path)
 
 
-def _expected(path: Path) -> object:
+def _expected_checksum(path: Path) -> object:
     # The caller that opens the study reports a damaged complete.json.
     with suppress(OSError, ValueError, AttributeError):
         return json.loads((path.parent / COMPLETE).read_bytes()).get(TABLES_KEY, {}).get(path.name)

@@ -51,7 +51,7 @@ def downtime_by_cause(directory: Path, summaries: Sequence[DesignSummary] = ()) 
 def _read_breakdown(
     directory: Path, table: str, part: str, summaries: Sequence[DesignSummary]
 ) -> pd.DataFrame:
-    """Return the breakdown of a table that has seconds by ``part``."""
+    """Return the downtime by ``part`` (stage or cause), from the table that records it."""
     import pandas as pd
 
     totals = {
@@ -60,7 +60,7 @@ def _read_breakdown(
         if summary.numbers
     }
     places = {name: read_row_ranges(directory, name) for name in ("runs", "incidents", table)}
-    # Stages cover class down alone; the sample charges the remainder to the split brain.
+    # Stages cover only the class "down"; the sample attributes the rest to the split brain.
     unserved = "downtime_s" if part == "stage" else DOWNTIME.column
     rows: list[tuple[Any, ...]] = []
     for point in places["runs"]:
@@ -85,7 +85,7 @@ def _read_breakdown(
 
 
 def _breakdown_rows(sample: Sample, part: str) -> Iterator[tuple[str, float, bool, bool, str]]:
-    """Yield the name and all `COLUMNS` but the last for each observed part of the downtime."""
+    """Yield a row for each observed stage or cause: its name, and all but the last of `COLUMNS`."""
     by_part = minutes_by_cause(sample, DOWNTIME.column)
     means = {name: mean for name, mean in by_part.items() if mean.estimate}
     first = next(iter(means), "")

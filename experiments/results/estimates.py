@@ -33,7 +33,7 @@ FAILOVERS: Final = ("true", "false", "missed", "needless")
 PERCENTILES: Final = (0.5, 0.95, 0.99)
 
 FEW_YEARS: Final = 30
-"""A smaller sample may miss the long outages that dominate the mean; see `unserved_minutes`."""
+"""A sample of fewer years may miss the long outages that dominate the mean (`unserved_minutes`)."""
 
 HarmByCause = dict[str, dict[str, Interval]]
 """Contributions by metric name and cause."""
@@ -79,13 +79,13 @@ def uptime(minutes: Interval) -> Interval:
 def to_nines(share: Interval) -> Interval:
     """Convert a share to nines, -log10(1 - share); the result is infinite for a share of 1."""
 
-    def count(value: float | None) -> float | None:
+    def nines(value: float | None) -> float | None:
         if value is None:
             return None
         return math.inf if value >= 1.0 else -math.log10(1.0 - value)
 
-    estimate = count(share.estimate) or 0.0
-    return replace(share, estimate=estimate, low=count(share.low), high=count(share.high))
+    estimate = nines(share.estimate) or 0.0
+    return replace(share, estimate=estimate, low=nines(share.low), high=nines(share.high))
 
 
 def unserved_minutes(sample: Sample) -> Interval:
@@ -101,15 +101,15 @@ def unserved_minutes(sample: Sample) -> Interval:
         with       .999  .998  .997
     """
     is_small = round(float(sample.years.sum())) < FEW_YEARS
-    return _minutes(sample, "unserved_s", sample.longest_incident_s if is_small else 0.0)
+    return _estimate_minutes(sample, "unserved_s", sample.longest_incident_s if is_small else 0.0)
 
 
 def downtime_minutes(sample: Sample) -> Interval:
-    """Estimate the mean minutes a year in class down."""
-    return _minutes(sample, "downtime_s")
+    """Estimate the mean minutes per year in the class "down", which excludes split brain."""
+    return _estimate_minutes(sample, "downtime_s")
 
 
-def _minutes(sample: Sample, column: str, unseen_s: float = 0.0) -> Interval:
+def _estimate_minutes(sample: Sample, column: str, unseen_s: float = 0.0) -> Interval:
     minutes = sample.columns[column] / 60.0 / sample.years
     per_s = sample.per_s / 60.0
     return sample.mean_of_outages(
@@ -118,7 +118,7 @@ def _minutes(sample: Sample, column: str, unseen_s: float = 0.0) -> Interval:
 
 
 def split_brain_s(sample: Sample) -> Interval:
-    """Estimate the mean seconds a year in class split-brain."""
+    """Estimate the mean seconds of split brain per year."""
     return sample.mean_of_outages(
         sample.per_year("split_brain_s"), "split_brain_s", largest=YEAR_S, per_s=sample.per_s
     )
@@ -126,7 +126,9 @@ def split_brain_s(sample: Sample) -> Interval:
 
 def split_brain_unserved_s(sample: Sample) -> Interval:
     """Estimate the mean seconds a year of split brain in which requests are not served."""
-    return _cap_at_total(_seconds("split_brain_unserved_s")(sample), split_brain_s(sample))
+    return _cap_at_total(
+        _seconds_estimator("split_brain_unserved_s")(sample), split_brain_s(sample)
+    )
 
 
 def _cap_at_total(part: Interval, whole: Interval) -> Interval:
@@ -148,16 +150,16 @@ def p_long_split_brain(sample: Sample, longer_than_s: float) -> Interval:
 
 
 def writes_lost(sample: Sample) -> Interval:
-    """Estimate the acknowledged writes lost a year."""
+    """Estimate the number of acknowledged writes that are lost per year."""
     return sample.mean_of_runs(sample.per_year("writes_lost"))
 
 
 def recovery_debt_s(sample: Sample) -> Interval:
     """Estimate the mean seconds a year from the end of an outage until a replica is ready."""
-    return _seconds("recovery_debt_s")(sample)
+    return _seconds_estimator("recovery_debt_s")(sample)
 
 
-def _percentile(column: str, p: float) -> Callable[[Sample], Interval]:
+def _percentile_estimator(column: str, p: float) -> Callable[[Sample], Interval]:
     def percentile(sample: Sample) -> Interval:
         minutes = sample.columns[column] / 60.0
         if sample.period == "year":
@@ -167,7 +169,7 @@ def _percentile(column: str, p: float) -> Callable[[Sample], Interval]:
     return percentile
 
 
-def _count(column: str) -> Callable[[Sample], Interval]:
+def _rate_estimator(column: str) -> Callable[[Sample], Interval]:
     def rate(sample: Sample) -> Interval:
         interval = count_rate(sample.columns[column].astype(np.int64), sample.years)
         return allow_for_lives(interval, sample.per_year(column), sample.life_runs)
@@ -175,7 +177,7 @@ def _count(column: str) -> Callable[[Sample], Interval]:
     return rate
 
 
-def _seconds(column: str) -> Callable[[Sample], Interval]:
+def _seconds_estimator(column: str) -> Callable[[Sample], Interval]:
     def seconds(sample: Sample) -> Interval:
         values = sample.per_year(column)
         return sample.mean_of_runs(values, largest=YEAR_S, per_s=sample.per_s)
@@ -187,16 +189,22 @@ NUMBERS: Final[Mapping[str, Callable[[Sample], Interval]]] = {
     "availability": availability,
     "nines": lambda sample: replace(to_nines(availability(sample)), period="year"),
     "downtime_minutes_per_year": downtime_minutes,
-    **{f"downtime_minutes_p{100 * p:.0f}": _percentile("downtime_s", p) for p in PERCENTILES},
-    **{f"failovers_{k}_per_year": _count(f"failovers_{k}") for k in FAILOVERS},
+    **{
+        f"downtime_minutes_p{100 * p:.0f}": _percentile_estimator("downtime_s", p)
+        for p in PERCENTILES
+    },
+    **{f"failovers_{k}_per_year": _rate_estimator(f"failovers_{k}") for k in FAILOVERS},
     "split_brain_s_per_year": split_brain_s,
     "p_split_brain": p_split_brain,
     "writes_lost_per_year": writes_lost,
-    **{f"{name}_per_year": _count(name) for name in WORK_COUNTS},
-    **{f"{name}_per_year": _seconds(name) for name in STATE_DURATIONS},
+    **{f"{name}_per_year": _rate_estimator(name) for name in WORK_COUNTS},
+    **{f"{name}_per_year": _seconds_estimator(name) for name in STATE_DURATIONS},
     "split_brain_unserved_s_per_year": split_brain_unserved_s,
     "unserved_minutes_per_year": unserved_minutes,
-    **{f"unserved_minutes_p{100 * p:.0f}": _percentile("unserved_s", p) for p in PERCENTILES},
+    **{
+        f"unserved_minutes_p{100 * p:.0f}": _percentile_estimator("unserved_s", p)
+        for p in PERCENTILES
+    },
 }
 """The estimator of each number of a summary; a sample needs at least one run."""
 
@@ -221,7 +229,7 @@ def seconds_by_class(sample: Sample) -> dict[str, Interval]:
             interval = sample.mean_of_outages(seconds, column, largest=YEAR_S, per_s=sample.per_s)
             classes[name] = interval
         else:
-            classes[name] = _seconds(column)(sample)
+            classes[name] = _seconds_estimator(column)(sample)
     return classes
 
 
@@ -230,7 +238,7 @@ def minutes_by_cause(sample: Sample, column: str) -> dict[str, Interval]:
 
     No upper bound exceeds that of the total.
     """
-    whole = _minutes(sample, column)
+    whole = _estimate_minutes(sample, column)
     by_cause = {}
     for cause in sorted(sample.causes[column]):
         minutes = sample.causes[column][cause] / 60.0 / sample.years
@@ -242,11 +250,11 @@ def minutes_by_cause(sample: Sample, column: str) -> dict[str, Interval]:
 
 
 def harm_by_cause(sample: Sample) -> HarmByCause:
-    """Return each cause's contribution to the mean split brain and to the lost writes."""
-    return _by_cause(sample, sample.causes)
+    """Return each cause's contribution to the mean split-brain time and to the lost writes."""
+    return _estimate_by_cause(sample, sample.causes)
 
 
-def _by_cause(sample: Sample, causes: Causes) -> HarmByCause:
+def _estimate_by_cause(sample: Sample, causes: Causes) -> HarmByCause:
     return {
         f"{column}_per_year": {
             cause: sample.mean_of_runs(charged / sample.years)
@@ -277,7 +285,7 @@ class StoreHarm:
 
 
 def harm_by_store(sample: Sample) -> dict[str, StoreHarm]:
-    """Return the harm to each data store; empty unless all years have recorded it."""
+    """Return the split brain and lost writes of each data store; empty if any run lacks them."""
 
     def yearly(causes: Causes, column: str) -> Interval:
         values = sum(causes[column].values(), np.zeros(sample.runs)) / sample.years
@@ -288,7 +296,7 @@ def harm_by_store(sample: Sample) -> dict[str, StoreHarm]:
     return {
         store: StoreHarm(
             {f"{column}_per_year": yearly(causes, column) for column in CHARGED},
-            _by_cause(sample, causes),
+            _estimate_by_cause(sample, causes),
         )
         for store, causes in sample.stores.items()
     }

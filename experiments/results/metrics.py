@@ -69,13 +69,13 @@ DOWNTIME: Final = Metric(
     *("unserved_s", "downtime, min/year", 60.0, "unserved_minutes_per_year"),
     *("downtime", "downtime", " min"),
 )
-"""The headline downtime: all time in which users are not served, also during a split brain."""
+"""The headline downtime: all time in which users are not served, including split brain."""
 
 CLASS_DOWN: Final = Metric(
     *("downtime_s", "downtime outside split brain, min/year", 60.0, "downtime_minutes_per_year"),
     *("downtime", "downtime outside split brain", " min"),
 )
-"""Time in class down only, as in the columns and JSON keys named ``downtime_*``."""
+"""The time in the class "down" only, as in the columns and JSON keys named ``downtime_*``."""
 
 SPLIT_BRAIN: Final = Metric(
     *("split_brain_s", "split brain, s/year", 1.0, "split_brain_s_per_year"),
@@ -84,10 +84,13 @@ SPLIT_BRAIN: Final = Metric(
 SPLIT_BRAIN_RISK: Final = Metric(
     *("", "split-brain risk", 1.0, "p_long_split_brain", "split-brain-risk", "split-brain risk"),
 )
-"""The probability of a year with a long split brain. Summaries have it; it has no column."""
+"""The probability that a year has a long split brain. It appears in summaries, but has no column.
+"""
 
 LONG_SPLIT_BRAIN_S: Final = 60.0
-"""Chosen: an old master that returns accepts writes for about 10 s even in a good design."""
+"""The threshold of a long split brain (a design choice). Even in a good design, an old master that
+returns accepts writes for about 10 s.
+"""
 
 WRITES_LOST: Final = Metric(
     *("writes_lost", "acked writes lost/year", 1.0, "writes_lost_per_year"),
@@ -113,7 +116,7 @@ NAME_WRONG: Final = Metric(
 )
 
 HARM: Final = (DOWNTIME, SPLIT_BRAIN, WRITES_LOST)
-"""The harm that users suffer."""
+"""The metrics that measure the impact on users."""
 
 HARM_COLUMNS: Final = {metric.word: metric.column for metric in HARM}
 """Column names by command-line name; they are the same in ``runs`` and ``incidents``."""

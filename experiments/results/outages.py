@@ -23,7 +23,7 @@ Ints = NDArray[np.int64]
 Columns = tuple[str, ...]
 
 CLASSES_THAT_FAIL: Final = ("downtime_s", "split_brain_s")
-"""The classes of seconds in which requests may fail."""
+"""The columns of the availability classes in which requests may fail."""
 
 _WEIGHTS: Final[tuple[Columns, ...]] = (
     *(("downtime_s",), ("split_brain_s",), ("unserved_s",)),

@@ -27,7 +27,7 @@ _UNSERVED_FROM: Final = ("downtime_s", "split_brain_s", "split_brain_unserved_s"
 """The columns from which ``unserved_s`` is derived in a table that lacks it."""
 
 ROWS_PER_GROUP: Final = 1 << 15
-"""About 6 MB of incidents in memory."""
+"""The number of rows in a row group; that many incidents take about 6 MB of memory."""
 
 
 @cache
@@ -196,7 +196,7 @@ def _open_table(directory: Path, name: str) -> Iterator[Any]:
         if is_intact:
             raise ResultsError(f"{path}: cannot be read: {reason}") from None
         raise ResultsError(
-            f"{path}: is damaged or was not written by sengu: {reason}; run the study again, "
+            f"{path}: is damaged or was not written by sengu: {reason}; run the study again "
             "with --force"
         ) from None
 

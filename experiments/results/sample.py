@@ -69,7 +69,7 @@ CHARGED: Final = ("split_brain_s", "writes_lost")
 """The columns, besides downtime, that are attributed to causes and to data stores."""
 
 IN_SPLIT_BRAIN: Final = "split-brain"
-"""The stage or cause that is charged with unserved time of a split brain, if no other is known."""
+"""The stage or cause to which unserved split-brain time is attributed if no other is known."""
 
 
 class Sample:
@@ -130,7 +130,7 @@ class Sample:
 
     @cached_property
     def longest_s(self) -> float | None:
-        """The most seconds that any run spent outside class good, or None if no run left it.
+        """The longest time that any run spent outside the class "good"; None if no run left it.
 
         When few outages were observed, this serves as their assumed length: had redundancy failed,
         the outage would have lasted until full recovery.
@@ -185,7 +185,7 @@ class Sample:
         return allow_for_lives(interval, values, self.life_runs, (0.0, largest))
 
     def probability(self, occurred: NDArray[np.bool_]) -> Interval:
-        """Return the probability of a run in which something has ``occurred``."""
+        """Estimate the probability that an event occurs in a run, from one flag per run."""
         interval = proportion(int(occurred.sum()), self.runs)
         return allow_for_lives(interval, occurred.astype(np.float64), self.life_runs, (0.0, 1.0))
 
@@ -243,12 +243,12 @@ def read_sample(
         longest_s = _to_numpy(batch["duration_s"], np.float64).max(initial=longest_s)
         for column in CHARGED:
             harmful = batch.filter(compute.greater(batch[column], 0))
-            _charge(charged, harmful, outages, column)
+            _add_by_cause(charged, harmful, outages, column)
     for batch in causes:
-        _charge(charged, batch, outages, "downtime_s")
-        _charge(charged, _fill_unserved(batch), outages, "unserved_s")
+        _add_by_cause(charged, batch, outages, "downtime_s")
+        _add_by_cause(charged, _fill_unserved(batch), outages, "unserved_s")
     if "split_brain_unserved_s" in columns:
-        _charge_remainder(charged["unserved_s"], columns)
+        _attribute_remainder(charged["unserved_s"], columns)
     return Sample(
         failed, columns, outages, charged, _read_stores(stores, outages), float(longest_s)
     )
@@ -262,7 +262,7 @@ def _fill_unserved(batch: Any) -> Any:
     return batch.drop_columns("unserved_s").append_column("unserved_s", filled)
 
 
-def _charge_remainder(by_cause: dict[str, Floats], columns: dict[str, Floats]) -> None:
+def _attribute_remainder(by_cause: dict[str, Floats], columns: dict[str, Floats]) -> None:
     """Attribute to `IN_SPLIT_BRAIN` any unserved split-brain time that has no cause."""
     remainder_s = columns["unserved_s"] - sum(by_cause.values())
     remainder_s = np.minimum(remainder_s, columns["split_brain_unserved_s"])
@@ -283,7 +283,7 @@ def _read_stores(pieces: Iterable[Any], outages: Outages) -> dict[str, Causes]:
             store_rows = batch.filter(compute.equal(batch["store"], store))
             for column in CHARGED:
                 harmful = store_rows.filter(compute.greater(store_rows[column], 0))
-                _charge(
+                _add_by_cause(
                     stores.setdefault(store, {name: {} for name in CHARGED}),
                     harmful,
                     outages,
@@ -320,7 +320,7 @@ def _to_numpy(column: Any, kind: Any) -> Any:
     return column.to_numpy().astype(kind, copy=False)
 
 
-def _charge(charged: Causes, batch: Any, outages: Outages, column: str) -> None:
+def _add_by_cause(charged: Causes, batch: Any, outages: Outages, column: str) -> None:
     """Add a batch's values to the per-run sums of each cause."""
     coded = batch["cause"].combine_chunks().dictionary_encode()
     indices, is_known = outages.places(_to_numpy(batch["replication"], np.int64))

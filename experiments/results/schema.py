@@ -52,7 +52,7 @@ def _seconds(name: str, description: str) -> Column:
 POINT = (
     _text("design", "name of the design"),
     _text("profile", "name of the profile"),
-    Column("replication", "integer", "", "run number; with the seed, it fixes all random numbers"),
+    Column("replication", "integer", "", "run number; it and the seed determine all draws"),
 )
 """The columns that identify a run; every table starts with them."""
 
@@ -76,23 +76,25 @@ RUNS = (
         "share",
         "share of the requests to the applications that succeeded",
     ),
-    _seconds("good_s", "class good: all requests succeed, and a replica is ready"),
-    _seconds("unprotected_s", "class unprotected: all requests succeed, and no replica is ready"),
-    _seconds("degraded_s", "class degraded: some requests fail or wait"),
-    _seconds("downtime_s", "class down: too many requests fail"),
-    _seconds("split_brain_s", "class split-brain: two or more masters would accept writes"),
+    _seconds("good_s", "time in class good: all requests succeed, and a replica is ready"),
+    _seconds(
+        "unprotected_s", "time in class unprotected: all requests succeed, but no replica is ready"
+    ),
+    _seconds("degraded_s", "time in class degraded: some requests fail or wait"),
+    _seconds("downtime_s", "time in class down: too many requests fail"),
+    _seconds("split_brain_s", "time in class split-brain: two or more masters would accept writes"),
     _seconds("split_brain_unserved_s", "part of split_brain_s in which too many requests fail"),
     _seconds("split_brain_written_s", "time in which two or more masters received writes"),
     _count("failovers_true", "promotions while no other master accepted writes"),
     _count("failovers_false", "promotions while another master accepted writes"),
-    _count("failovers_missed", "times that no server accepted writes for too long"),
+    _count("failovers_missed", "write outages that lasted longer than a failover should"),
     _count(
         "failovers_needless",
         "promotions after a transient fault that ended within 2 min",
     ),
     _count("swaps", "planned switchovers that were carried out"),
     _count("swaps_skipped", "planned switchovers that were postponed or aborted"),
-    _count("swaps_wrong", "planned switchovers that went wrong"),
+    _count("swaps_wrong", "planned switchovers in which the operator missed a step"),
     _count("split_brains", "split brains that began"),
     Column("writes_acked", "number", "writes", "writes that were acknowledged"),
     Column("writes_lost", "number", "writes", "acknowledged writes that no longer exist"),
@@ -116,36 +118,36 @@ RUNS = (
     _count("kernel_events", "events that were simulated"),
     _seconds("unserved_s", "the headline downtime: downtime_s plus split_brain_unserved_s"),
     Column(
-        "service_year", "integer", "year", "year of the service life, from 1; 1 is a fresh start"
+        "service_year", "integer", "year", "year of the service life; year 1 starts from the design"
     ),
 )
 
 CAUSES = (
     *POINT,
-    _text("cause", "name of the fault to which the seconds are charged"),
-    _seconds("downtime_s", "time of class down charged to the cause"),
-    _seconds("split_brain_s", "time of class split-brain charged to the cause"),
-    _count("incidents", "incidents that the cause began"),
-    _seconds("unserved_s", "time in which users were not served, also during a split brain"),
+    _text("cause", "name of the fault to which the time is attributed"),
+    _seconds("downtime_s", "time in class down that is attributed to the cause"),
+    _seconds("split_brain_s", "time in class split-brain that is attributed to the cause"),
+    _count("incidents", "incidents that began with this cause"),
+    _seconds("unserved_s", "time in which users were not served, including during a split brain"),
 )
 
 LOADS = (
     *POINT,
     _text("application", "name of the application that was called"),
-    _text("backend", "its instance, such as web1@foo-app01"),
+    _text("backend", "name of the instance, such as web1@foo-app01"),
     Column("requests", "number", "requests", "requests that arrived at this instance"),
     Column(
         "share",
         "number",
         "share",
-        "its share of the application's requests, according to name resolution",
+        "the instance's share of the application's requests, according to name resolution",
     ),
-    _seconds("overloaded_s", "time in which more requests arrived than it can serve"),
+    _seconds("overloaded_s", "time in which more requests arrived than the instance can serve"),
     Column(
         "takeover_per_s",
         "number",
         "requests/s",
-        "its highest load while another instance of the application was dead; 0 if none died",
+        "the instance's peak load while another instance was down; 0 if none was down",
     ),
 )
 
@@ -153,28 +155,28 @@ INCIDENTS = (
     *POINT,
     _count("incident", "number of the incident in its run, from 0"),
     _text("id", "design/profile/replication/incident"),
-    _seconds("start_s", "when its first fault began, from the start of the run"),
-    _seconds("end_s", "when recovery was complete, from the start of the run"),
-    _seconds("duration_s", "how long it lasted"),
+    _seconds("start_s", "time at which the first fault began, since the start of the run"),
+    _seconds("end_s", "time at which recovery was complete, since the start of the run"),
+    _seconds("duration_s", "duration of the incident"),
     _text("cause", "name of the first fault"),
     _text("target", "target of the first fault"),
     _count("faults", "faults that began in the incident"),
-    _seconds("downtime_s", "time of class down in the incident"),
-    _seconds("split_brain_s", "time of class split-brain in the incident"),
-    _seconds("degraded_s", "time of class degraded in the incident"),
-    _seconds("unprotected_s", "time of class unprotected in the incident"),
-    Column("writes_lost", "number", "writes", "acknowledged writes that the incident lost"),
+    _seconds("downtime_s", "time in class down during the incident"),
+    _seconds("split_brain_s", "time in class split-brain during the incident"),
+    _seconds("degraded_s", "time in class degraded during the incident"),
+    _seconds("unprotected_s", "time in class unprotected during the incident"),
+    Column("writes_lost", "number", "writes", "acknowledged writes that were lost in the incident"),
     _count("failovers_true", "promotions while no other master accepted writes"),
     _count("failovers_false", "promotions while another master accepted writes"),
-    _seconds("unserved_s", "time in which users were not served, also during a split brain"),
+    _seconds("unserved_s", "time in which users were not served, including during a split brain"),
 )
 
 STAGES = (
     *POINT,
     _count("incident", "number of the incident in its run, from 0"),
     _text("stage", "stage of the outage"),
-    Column("downtime_ns", "integer", "ns", "time of class down in the stage, exact"),
-    _seconds("downtime_s", "the same in seconds"),
+    Column("downtime_ns", "integer", "ns", "exact time in class down during the stage"),
+    _seconds("downtime_s", "downtime_ns converted to seconds"),
 )
 
 CONTROLS = (
@@ -188,9 +190,11 @@ CONTROLS = (
 STORES = (
     *POINT,
     _text("store", "name of the data store"),
-    _text("cause", "name of the fault to which the harm is charged; empty if there was none"),
-    _seconds("split_brain_s", "time in which two or more of its masters would accept writes"),
-    Column("writes_lost", "number", "writes", "acknowledged writes that it no longer has"),
+    _text("cause", "name of the fault that caused the impact; empty if there was no impact"),
+    _seconds(
+        "split_brain_s", "time in which two or more of the store's masters would accept writes"
+    ),
+    Column("writes_lost", "number", "writes", "acknowledged writes that the store has lost"),
 )
 
 TABLES: dict[str, tuple[Column, ...]] = {
@@ -229,9 +233,9 @@ ADDED: Final[Mapping[tuple[str, str], float | str | None]] = {
 """The value of each added column in studies that were stored without it, by table and column.
 
 Every column that is added to a table needs an entry, so that earlier studies can still be read.
-With None it is missing there, and so is its number in their summaries. `unserved_s` is derived
-from the other columns where they determine it: in every run, and in the incidents and causes
-without a split brain.
+None means that the value is missing from those studies, and the metric from their summaries.
+`unserved_s` is derived from the other columns where they determine it: in every run, and in the
+incidents and causes without a split brain.
 """
 
 

@@ -25,7 +25,7 @@ if TYPE_CHECKING:
     from rich.table import Table
 
 SIDE_BY_SIDE = 3
-"""The most designs that fit side by side in 100 columns."""
+"""The maximum number of designs that fit side by side in 100 columns."""
 
 _RATE_UNCERTAINTY_KEYS = ("unknown", "least_known", "range_told", "harm_by_cause")
 

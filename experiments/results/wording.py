@@ -41,16 +41,21 @@ METRICS: Final = {
         "nines", "3 nines are 99.9 %, or 526 minutes a year; 4 nines are 53 minutes"
     ),
     "unserved_minutes_per_year": Number(
-        "downtime, min/year", "too few of the requests succeed, also during a split brain"
+        "downtime, min/year",
+        "time in which too few requests succeed, including during a split brain",
     ),
     "unserved_minutes_per_year_with_unknown_rates": Number(
         "downtime, uncertain rates, min/year", is_seldom=True
     ),
     "unserved_minutes_p50": Number(
-        "downtime, median {period}, min", "every second {period} has more"
+        "downtime, median {period}, min", "half of all {period}s have more downtime"
     ),
-    "unserved_minutes_p95": Number("downtime, p95 {period}, min", "1 {period} in 20 has more"),
-    "unserved_minutes_p99": Number("downtime, p99 {period}, min", "1 {period} in 100 has more"),
+    "unserved_minutes_p95": Number(
+        "downtime, p95 {period}, min", "1 {period} in 20 has more downtime"
+    ),
+    "unserved_minutes_p99": Number(
+        "downtime, p99 {period}, min", "1 {period} in 100 has more downtime"
+    ),
     "downtime_minutes_per_year": Number("downtime outside split brain, min/year"),
     "availability": Number("availability (of requests)", "the share of the requests that succeed"),
     "nines": Number("nines (of requests)"),
@@ -62,7 +67,7 @@ METRICS: Final = {
         "failovers/year, missed", "the master had failed, and no replica was promoted in time"
     ),
     "failovers_needless_per_year": Number(
-        "failovers/year, needless", "the master would have been back by itself within 2 min"
+        "failovers/year, needless", "the master would have recovered on its own within 2 min"
     ),
     "split_brain_s_per_year": Number(
         "split brain, s/year", "two servers of one store accept writes"
@@ -71,7 +76,9 @@ METRICS: Final = {
         "split brain, uncertain rates, s/year", is_seldom=True
     ),
     "split_brain_unserved_s_per_year": Number(
-        "split brain while down, s/year", "and too few of the requests succeed", is_seldom=True
+        "split brain while down, s/year",
+        "a split brain in which too few requests succeed",
+        is_seldom=True,
     ),
     "split_brain_written_s_per_year": Number(
         "split brain, both written to, s/year", is_seldom=True
@@ -80,7 +87,9 @@ METRICS: Final = {
         "P(long split brain in a {period})", "the share of {period}s with such an incident"
     ),
     "p_split_brain": Number("P(any split brain in a {period})"),
-    "writes_lost_per_year": Number("acked writes lost/year", "the client saw them acknowledged"),
+    "writes_lost_per_year": Number(
+        "acked writes lost/year", "writes that were acknowledged to the client and then lost"
+    ),
     "writes_lost_per_year_with_unknown_rates": Number(
         "acked writes lost/year, uncertain rates", is_seldom=True
     ),
@@ -99,7 +108,7 @@ METRICS: Final = {
     ),
     "recovery_debt_s_per_year": Number(
         "no replica after outage, s/year",
-        "the service works, and the next failure would take it down",
+        "the service works, but the next failure would take it down",
     ),
     "hosts_rewrites_per_year": Number("hosts files written/year", is_seldom=True),
     "dnsmasq_restarts_per_year": Number("dnsmasq restarts/year", is_seldom=True),
@@ -147,7 +156,7 @@ _FAULTS: Final = {
 """Display names of the faults in the shipped profiles."""
 
 _MAX_BOUND_RATIO: Final = 100.0
-"""Chosen: an interval whose bounds differ by this factor is too wide to act on."""
+"""An interval whose bounds differ by this factor is too wide to act on (a design choice)."""
 
 
 def cause_label(cause: str) -> str:
@@ -156,7 +165,7 @@ def cause_label(cause: str) -> str:
 
 
 def metric_title(name: str) -> str:
-    """Return the title of a metric with its unit; a period in it is a year."""
+    """Return the title of a metric with its unit, for runs of one year."""
     return METRICS.get(name, Number(name)).label.format(period="year")
 
 

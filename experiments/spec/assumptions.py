@@ -68,25 +68,25 @@ class Rule(NamedTuple):
 Rules = Mapping[type[StrictModel], Mapping[str, Rule]]
 
 
-def _title(context: BlockContext) -> str:
+def _default_title(context: BlockContext) -> str:
     stores = [
         name if name == block else f"{name} in {block}" for name, block in context.stores.items()
     ]
     return ", ".join([*context.under("applications"), *stores]) or "a design"
 
 
-def _site(context: BlockContext) -> str:
+def _default_site(context: BlockContext) -> str:
     """Return the first site that any host names; adding a new site would change the design."""
     sites = (host.get("site") for _, host in context.each("hosts"))
     return next((site for site in sites if isinstance(site, str)), SITE)
 
 
-def _between_sites(context: BlockContext) -> str | None:
+def _default_site_latency(context: BlockContext) -> str | None:
     sites = {str(host.get("site")) for _, host in context.each("hosts")}
     return NETWORK["between-sites"] if len(sites) > 1 else None
 
 
-def _majority(context: BlockContext) -> int:
+def _default_quorum(context: BlockContext) -> int:
     return (len(block_at(context.block, "processes")) or 3) // 2 + 1
 
 
@@ -156,7 +156,7 @@ def _relies_on_read_only(context: BlockContext) -> bool:
     return any(context.name in context.under(key) for key in ("orchestrator", "proxysql"))
 
 
-def _gtids(context: BlockContext) -> str | None:
+def _default_gtid_mode(context: BlockContext) -> str | None:
     return (
         "yes"
         if context.monitors_of(context.name) or context.name in context.under("orchestrator")
@@ -187,7 +187,7 @@ def _monitor_version(context: BlockContext) -> str | None:
 # Consul, HAProxy and keepalived ---------------------------------------------------------------
 
 
-def _services(context: BlockContext) -> Any:
+def _default_services(context: BlockContext) -> Any:
     """Register a service for each called application and each Redis that is resolved by Consul."""
     services: dict[str, Any] = {}
     for _, application in context.each("applications"):
@@ -211,7 +211,7 @@ def _default_check(context: BlockContext, block: str, other: str) -> Any:
     return {} if is_target and other not in context.block else None
 
 
-def _sections(context: BlockContext) -> Any:
+def _default_listen_sections(context: BlockContext) -> Any:
     """Add a listen section for each data store or, if there are none, each called application."""
     used = {
         port
@@ -236,7 +236,7 @@ def _master_check(context: BlockContext) -> str | None:
     return None if kind is None else "tcp-check" if kind == "redis" else "httpchk"
 
 
-def _uri(context: BlockContext) -> str | None:
+def _default_check_uri(context: BlockContext) -> str | None:
     """Return the URI that only the master answers: Patroni's, or that of a check script."""
     name = str(context.block.get("of"))
     if context.block.get("check") != "httpchk":
@@ -279,8 +279,8 @@ def _etcd_endpoints(context: BlockContext) -> Any:
 # Applications ---------------------------------------------------------------------------------
 
 
-def _all_stores(context: BlockContext) -> Any:
-    """An application without stated dependencies uses every data store."""
+def _default_stores(context: BlockContext) -> Any:
+    """Make an application that states no dependencies use every data store."""
     if block_at(context.block, "calls") or context.name in context.called:
         return None
     return {store: {} for store in context.stores} or None
@@ -374,8 +374,8 @@ def _hosts_entries(context: BlockContext) -> dict[str, list[str]] | None:
     return {name: hosts for name, hosts in entries.items() if hosts} or None
 
 
-def _hosts_file(context: BlockContext) -> Any:
-    """Without service discovery, callers find their backends in a hand-written hosts file."""
+def _default_hosts_file(context: BlockContext) -> Any:
+    """Add a hosts file if callers need one because the design has no service discovery."""
     has_discovery = any(context.design.get(key) is not None for key in ("consul", "names"))
     is_needed = not context.called.isdisjoint(_hosts_entries(context) or ())
     return {} if is_needed and not has_discovery else None
@@ -383,19 +383,19 @@ def _hosts_file(context: BlockContext) -> Any:
 
 REQUIRED: Final[Rules] = {
     DesignSpec: {
-        "title": Rule(_title),
+        "title": Rule(_default_title),
         "network": Rule({}),
         "etcd": Rule(_etcd_members),
-        "hosts-file": Rule(_hosts_file),
+        "hosts-file": Rule(_default_hosts_file),
         "endpoint": Rule(_cnpg_services),
     },
-    HostSpec: {"site": Rule(_site), "boot": Rule(BOOT)},
+    HostSpec: {"site": Rule(_default_site), "boot": Rule(BOOT)},
     NetworkSpec: {
         "within-site": Rule(NETWORK["within-site"]),
-        "between-sites": Rule(_between_sites),
+        "between-sites": Rule(_default_site_latency),
     },
-    SentinelSpec: {"quorum": Rule(_majority, "the majority")},
-    MySqlSpec: {"gtid-mode": Rule(_gtids, "its failover needs it")},
+    SentinelSpec: {"quorum": Rule(_default_quorum, "the majority")},
+    MySqlSpec: {"gtid-mode": Rule(_default_gtid_mode, "its failover needs it")},
     MonitorSpec: {
         "of": Rule(lambda context: context.watched_by(context.name)),
         "master": Rule(
@@ -403,7 +403,7 @@ REQUIRED: Final[Rules] = {
         ),
         "slaves": Rule(_monitored_replicas),
     },
-    ConsulSpec: {"services": Rule(_services)},
+    ConsulSpec: {"services": Rule(_default_services)},
     ConsulServiceSpec: {
         "of": Rule(lambda context: context.name),
         "check": Rule(lambda context: _default_check(context, "redis", "http-check")),
@@ -419,21 +419,21 @@ REQUIRED: Final[Rules] = {
     DnsmasqSpec: {"init": Rule("systemd")},
     HaproxySpec: {
         **{key: Rule(value) for key, value in PROXY_TIMEOUTS.items()},
-        "listen": Rule(_sections),
+        "listen": Rule(_default_listen_sections),
     },
     ListenSpec: {
         "of": Rule(lambda context: context.name),
         "expect": Rule(
             lambda context: "role:master" if context.block.get("check") == "tcp-check" else None
         ),
-        "uri": Rule(_uri),
+        "uri": Rule(_default_check_uri),
     },
     VipManagerSpec: {
         "dcs-type": Rule(_dcs_type),
         "trigger-key": Rule(_leader_key),
         "dcs-endpoints": Rule(_etcd_endpoints),
     },
-    ApplicationGroupSpec: {"stores": Rule(_all_stores)},
+    ApplicationGroupSpec: {"stores": Rule(_default_stores)},
     StoreUseSpec: {
         **{key: _discovery_rule(key) for key in ("haproxy", "lookup", "resolver")},
         "write-rate": Rule(RATE),
@@ -489,7 +489,7 @@ def required_defaults(model: type[StrictModel]) -> Mapping[str, Rule]:
 
 
 def placement_defaults(model: type[StrictModel]) -> Mapping[str, Rule]:
-    """Return the defaults of a complete design: restart for a Consul or etcd with only hosts.
+    """Return the defaults of a complete design: `restart`, if Consul or etcd lists only hosts.
 
     `consul: {servers: [a, b, c]}` says no more than `consul: [a, b, c]`, so its meaning must not
     depend on whether the rest of the design is complete. Other blocks are taken literally, because
@@ -506,7 +506,7 @@ def placement_defaults(model: type[StrictModel]) -> Mapping[str, Rule]:
 
 
 def typical_defaults(model: type[StrictModel]) -> Mapping[str, Rule]:
-    """Return the defaults of a block in a short design. Every program that can restart does."""
+    """Return the defaults of a block in a short design, where every program has a supervisor."""
     rules = dict(TYPICAL.get(model, {}))
     if "restart" in model.model_fields:
         rules.setdefault("restart", Rule(RESTART_DELAY, "as systemd does"))

@@ -182,7 +182,7 @@ def _describe_unknown(kind: Kind, word: str, names: Sequence[str]) -> str:
     local_specs = sorted(path.name for suffix in _SUFFIXES for path in Path().glob(f"*{suffix}"))
     hint = did_you_mean(word, names) or did_you_mean(word, local_specs[:_MAX_SUGGESTED_FILES])
     looked_for = word if Path(word[:_MAX_FILE_NAME_LENGTH]).suffix else f"{word}.yaml"
-    not_found = f", nor a file {format_value(looked_for)} here; choose from {', '.join(names)}"
+    not_found = f", and no file {format_value(looked_for)}; choose from {', '.join(names)}"
     return f"there is no such {kind}{hint or not_found}"
 
 

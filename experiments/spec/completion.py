@@ -29,10 +29,10 @@ Path = tuple[str, ...]
 _QUANTITY: Final = re.compile(r"[0-9.]+([a-z]+|/s)")
 
 _SAFEGUARDS: Final = ("track-script",)
-"""Assumed blocks that hide a weakness if the real system lacks them."""
+"""The assumed blocks that would hide a weakness if the real system lacks them."""
 
 _TITLE_PATH: Final = ("title",)
-"""The path that affects no result, so a design that omits it is still complete."""
+"""The path of the title. It affects no result, so a design that omits it is still complete."""
 
 
 class Assumption(NamedTuple):

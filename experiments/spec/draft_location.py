@@ -1,7 +1,8 @@
-"""Find a draft by the path that it had in sengu 0.4.0.
+"""Find a drafted design by the path that sengu 0.4.0 would have saved it under.
 
 That release saved ``my-design.yaml`` beside the configuration files, and scripts may still use this
-path. Drafts now go to the current or a temporary directory, and name the directory of their files.
+path. Drafts are now saved in the current or a temporary directory, and record the directory of
+their configuration files in a comment.
 """
 
 from __future__ import annotations

@@ -13,7 +13,7 @@ def resolve_aliases(document: MappingNode, path: list[str], value: Node) -> tupl
     aliases = _collect_aliases(document)
     if not aliases:
         return path, value
-    # Under `hosts` a value is a site, a time or an alias itself; at the top level it is prose.
+    # Values under `hosts` are sites, times or aliases, and top-level values are free text.
     may_name_hosts = path[0] != "hosts" and len(path) > 1
     resolved = [path[0], *_resolve_path(path[1:], aliases)]
     return resolved, _resolve_value(value, aliases) if may_name_hosts else value

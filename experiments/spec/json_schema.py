@@ -80,7 +80,9 @@ def _describe_assumed(block: JsonSchemaValue, rules: Mapping[str, Rule]) -> None
     if still_required := [key for key in required if key not in rules]:
         block["required"] = still_required
     elif required:
-        block.pop("anyOf", None)  # the timeouts of a store or its client
+        block.pop(
+            "anyOf", None
+        )  # Drop the rule that a store needs either its timeouts or a client.
 
 
 def _read_field_docstrings(model: type[BaseModel]) -> dict[str, str]:

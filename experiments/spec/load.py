@@ -94,7 +94,7 @@ def _reject_conflicts(overrides: Sequence[str], versions: Sequence[MappingNode])
         mark = override_mark(override)
         for later, remaining in zip(overrides[number + 1 :], sources[number + 2 :], strict=True):
             if mark.source not in remaining:
-                conflict = f"conflicts with {override_mark(later).source}; leave one of them out"
+                conflict = f"conflicts with {override_mark(later).source}; remove one of them"
                 raise mark.error(conflict)
 
 
@@ -177,7 +177,7 @@ def _first_error(error: ValidationError, root: Place) -> SpecError:
         for detail in details
         # A typo is one error: report the key as unknown, not also as missing.
         if not (detail["type"] == "missing" and detail["loc"] in mistyped)
-        # Pydantic counts only valid items: with a fault inside, "too short" may be untrue.
+        # Pydantic counts only valid items, so "too short" may be wrong if an item is invalid.
         and not (detail["type"] == "too_short" and detail["loc"] in paths)
     ]
     problems = sorted(

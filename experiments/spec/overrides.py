@@ -142,7 +142,7 @@ def _is_in_draft(place: Place) -> bool:
 
 
 def _is_assumed(key: str, entry: Entry) -> bool:
-    """Return whether an entry is a timeout that a draft assumes; a client's own replaces it."""
+    """Return whether an entry is a timeout that a draft assumed, which `client` overrides."""
     is_from_file = not entry.node.mark.source.startswith(_SET)
     return is_from_file and key in TIMEOUTS and plain(entry.node) == TIMEOUTS[key]
 
@@ -168,7 +168,7 @@ def _drop_superseded(shape: Shape, entries: Mapping[str, Entry], key: str) -> Ma
 def _replace_in_list(
     place: Place, node: ListNode, parts: list[str], value: Node, mark: Mark
 ) -> ListNode:
-    names = {_name(item): index for index, item in reversed(list(enumerate(node.items)))}
+    names = {_item_name(item): index for index, item in reversed(list(enumerate(node.items)))}
     names.pop("", None)
     key, rest = _match_key(names, parts)
     index = names.get(key, int(key) if key.isdecimal() and len(key) < 10 else -1)
@@ -176,9 +176,8 @@ def _replace_in_list(
     if child is None:
         if key.isdecimal():
             parent, count = path_text(place), len(node.items)
-            raise mark.error(
-                f"no item {format_value(key)[1:-1]} under '{parent}', which has {count}"
-            )
+            number = format_value(key)[1:-1]
+            raise mark.error(f"no item {number} under '{parent}', which has {count}")
         raise _unknown_key_error(place, key, list(names), mark)
     items = list(node.items)
     items[index] = _replace(child, rest, value, mark)
@@ -229,7 +228,7 @@ def _walk_blocks(place: Place) -> Iterator[Place]:
         yield from blocks
 
 
-def _name(item: Node) -> str:
+def _item_name(item: Node) -> str:
     entry = item.entries.get("name") if isinstance(item, MappingNode) else None
     if entry is None or not isinstance(entry.node, ScalarNode) or entry.node.value is None:
         return ""

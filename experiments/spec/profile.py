@@ -26,7 +26,7 @@ from sengu.sim.distributions import ConflictingKeysError, distribution_to_text
 
 _SELECTORS: Final = (
     *("hosts", "busy-hosts", "sites", "site-paths", "stores"),
-    *(word for one in SYSTEMS for word in (one.selector, one.host_selector) if word),
+    *(word for system in SYSTEMS for word in (system.selector, system.host_selector) if word),
 )
 
 if TYPE_CHECKING:
@@ -109,22 +109,22 @@ class FaultSpec(StrictModel):
     """The kind of fault."""
     on: Selector | tuple[TargetName, ...]
     """The targets: a group, or a list of hosts (`a01`), processes (`mysql@db02`) or pairs
-    (`east-west`, `a01-a02`). A group that the design does not have is skipped, and so is a name
-    that only another of the compared designs has.
+    (`east-west`, `a01-a02`). A group that the design does not have is skipped. In a comparison, so
+    is a name that exists only in another design.
     """
     together: YesNo = False
-    """Fail all targets at the same time, as a common-cause failure."""
+    """Whether all targets fail at the same time, as in a common-cause failure."""
     every: DistributionField | None = None
-    """Time from the end of one fault to the start of the next, for each target; the mean must be at
-    least 1 s. `every: 90d` is exactly 90 days. With the alias `mtbf`, a plain duration is a mean:
-    `mtbf: 90d` is exponential, and `--set` changes the mean of the existing distribution. In any
-    distribution, `distribution` is an alias of `law`.
+    """The time from the end of one fault to the start of the next, for each target; the mean must
+    be at least 1 s. `every: 90d` is exactly 90 days. With the alias `mtbf`, a plain duration is a
+    mean: `mtbf: 90d` is exponential, and `--set` changes the mean of the existing distribution. In
+    any distribution, `distribution` is an alias of `law`.
     """
     at_boot: Probability | None = None
-    """Probability that the fault occurs when the target's host boots."""
+    """The probability that the fault occurs when the target's host boots."""
     lasts: DistributionField | None = None
-    """Duration of the fault. For a `reboot`, it defaults to the host's boot time. With the alias
-    `mttr`, a plain duration is a mean, as with `mtbf`.
+    """The duration of the fault. For a `reboot`, it defaults to the host's boot time. With the
+    alias `mttr`, a plain duration is a mean, as with `mtbf`.
     """
     felt_from: PositiveDuration | None = None
     """With `hang`: the shortest hang that is simulated. Shorter ones only delay requests, so they
@@ -132,12 +132,13 @@ class FaultSpec(StrictModel):
     it has scripts, every hang is simulated. Default: every hang is simulated
     """
     repaired_by: Literal["crew"] | None = None
-    """Page the profile's `people`; the fault ends when they have repaired it."""
+    """With `crew`, the profile's `people` are paged, and the fault ends when they have repaired it.
+    """
     fix: DistributionField | None = None
     """The crew's repair time for this fault. Default: `fix` of `people`"""
     noticed: Literal["at-once", "when-used"] | None = None
-    """When the crew is paged for a `latent` fault: at its start, or when the replica fails to serve
-    after a promotion. Default: `when-used`
+    """The moment at which the crew is paged for a `latent` fault: when it starts (`at-once`), or
+    when the replica fails to serve after a promotion (`when-used`). Default: `when-used`
     """
     refuse: YesNo = False
     """With `isolate` and `cut`: refuse connections immediately instead of dropping packets."""
@@ -244,9 +245,8 @@ class FaultSpec(StrictModel):
                 ("at-boot",), f"'{self.fault}' is instantaneous, so it cannot occur at boot"
             )
         if self.on == "site-paths" or tuple(kind.rows) == ("pair",):
-            raise FieldError(
-                ("at-boot",), f"'{self.fault}' affects links here, and links do not boot"
-            )
+            message = f"'at-boot' does not apply here, because '{self.fault}' targets links"
+            raise FieldError(("at-boot",), message)
         if self.on == "sites":
             raise FieldError(
                 ("at-boot",), "a site does not boot; use 'hosts' for the hosts of all sites"
@@ -263,13 +263,13 @@ class PlannedSpec(StrictModel):
 
     kind: ClassVar[str] = "planned"
     on: Selector | tuple[TargetName, ...] = "hosts"
-    """The targets: hosts are rebooted, and programs (`patroni`, `redis`) are restarted. A group
+    """The targets. Hosts are rebooted, and programs (`patroni`, `redis`) are restarted. A group
     that the design does not have is skipped.
     """
     every: PositiveDuration
     """The maintenance interval, at least 1 d. The first window is one interval after the start."""
     at: Duration = 0
-    """The time of day, such as `3h` for 03:00."""
+    """The time of day at which the work starts, such as `3h` for 03:00."""
     care: YesNo = True
     """Whether operators follow the runbook of `sengu plan`: replicas first, a switchover for each
     master, and a wait until the system is healthy. With `no`, the master's host goes first, and
@@ -280,7 +280,8 @@ class PlannedSpec(StrictModel):
     program
     """
     counts: YesNo = True
-    """Whether its downtime counts against an SLO. Use `no` if the SLO excludes maintenance windows.
+    """Whether the resulting downtime counts against an SLO. Use `no` if the SLO excludes
+    maintenance windows.
     """
     source: str = Field(default="assumed", min_length=1)
     """The source of the numbers, or a note that they are assumed."""
@@ -312,15 +313,17 @@ class PeopleSpec(StrictModel):
     crew: int = Field(ge=1)
     """The number of people in each crew."""
     acknowledge: DistributionField
-    """Time from the page until an operator starts work."""
+    """The time from the page until an operator starts work."""
     fix: DistributionField
-    """Time to repair a machine, or any fault with `repaired-by: crew` and no `fix` of its own."""
+    """The time to repair a machine, or any fault that has `repaired-by: crew` and no `fix` of its
+    own.
+    """
     restart: DistributionField
-    """Time to fix a program, such as resetting a stuck connection pool or repairing a planned swap.
+    """The time to fix a software problem, such as a stuck connection pool or a failed planned swap.
     """
     manual_failover: DistributionField
-    """Time to choose the master and act on it: promote a replica manually, or demote one of two
-    masters.
+    """The time to decide which server should be the master, and then to promote a replica manually
+    or to demote one of two masters.
     """
     source: str = Field(default="assumed", min_length=1)
     """The source of the numbers, or a note that they are assumed."""
@@ -335,13 +338,13 @@ class ProfileSpec(StrictModel):
     description: str = ""
     """Free-form notes on the profile."""
     extends: str | None = Field(default=None, examples=["evidence-2026"])
-    """A base profile: a name from `sengu list`, or a YAML file. Its faults, planned work and people
-    are inherited; an entry with the same name in this profile replaces the inherited one.
+    """The base profile, as a name from `sengu list` or a YAML file. Its faults, planned work and
+    people are inherited; an entry with the same name in this profile replaces the inherited one.
     """
     faults: dict[Name, FaultSpec] = Field(default={})
     """The faults, by name. Results report this name as the *cause*."""
     planned: dict[Name, PlannedSpec] = Field(default={})
-    """Planned work, by name. Results report this name as the *cause*."""
+    """The planned work, by name. Results report this name as the *cause*."""
     people: PeopleSpec | None = None
     """The on-call staff. Without this block, nobody is on call."""
 

@@ -97,7 +97,7 @@ class _RangeExpander:
         if len(values) != len(names):
             raise value.mark.error(
                 f"{format_value(value.value)} expands to {len(values)} names, "
-                f"but its key to {len(names)}"
+                f"but its key expands to {len(names)}"
             )
         return [ScalarNode(name, value.mark) for name in values]
 

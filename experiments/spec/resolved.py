@@ -156,7 +156,7 @@ def law_mapping(law: Distribution) -> Any:
 
 
 _DEPRECATED = {"deprecated": True}
-"""Marks a deprecated key. Drafts leave it out; `sengu show` keeps it for scripts."""
+"""The marker of a deprecated key. Drafts omit such keys; `sengu show` keeps them for scripts."""
 
 
 def _format_seconds(seconds: float) -> str:

@@ -74,7 +74,7 @@ def _parse_integer(text: str) -> int:
     if len(digits) > 1 and digits.startswith("0"):
         hint = digits.lstrip("0")[:20] or "0"
         raise ValueError(
-            f"number {text[:20]} begins with 0; write {hint}, or quote it if it is text"
+            f"number {text[:20]} has a leading zero; write {hint}, or quote it if it is text"
         )
     # Checked before int(), which takes quadratic time and refuses above 4,300 digits.
     return _check_size(int(text)) if len(digits) <= 19 else _raise_too_large(len(digits))

@@ -25,7 +25,9 @@ from sengu.models.base.spec.shapes import (
 )
 
 HOST_LIST_TABLES: Final = ("instances", "processes", "priority")
-"""Tables that accept a list of hosts, which get numbered processes or descending priorities."""
+"""The tables that also accept a list of hosts, which is expanded to numbered processes or to
+descending priorities.
+"""
 
 _PRIORITY: Final = 100
 """The default priority of keepalived (``VRRP_PRIO_DFL`` in its ``vrrp.h``)."""
@@ -50,7 +52,7 @@ def is_mean(written: str, key: str, value: Node) -> bool:
 
 def exponential(mean: Node) -> MappingNode:
     """Return the node of an exponential distribution with this mean."""
-    return _mapping(["law", "mean"], [ScalarNode("exponential", mean.mark), mean], mean)
+    return _make_mapping(["law", "mean"], [ScalarNode("exponential", mean.mark), mean], mean)
 
 
 def _expand_entries(
@@ -79,7 +81,7 @@ def _expand(node: Node, shape: Shape, path: tuple[str, ...], unnamed: Mapping[st
             node = ListNode((node,), node.mark)
     if is_table(shape):
         if _is_unnamed(node, shape):
-            node = _mapping([unnamed.get(path[-1], path[-1])], [node], node)
+            node = _make_mapping([unnamed.get(path[-1], path[-1])], [node], node)
         node = _expand_table(node, shape, path)
     elif models := models_of(shape):
         node = _expand_block(node, models[0].short_form)
@@ -120,15 +122,15 @@ def _expand_table(node: Node, shape: Shape, path: tuple[str, ...]) -> Node:
     if path[-1] != "priority":
         return _number_processes("s" if path[-1] == "processes" else path[-2], node)
     numbers = [ScalarNode(_PRIORITY - index, item.mark) for index, item in enumerate(node.items)]
-    return _mapping([_name(item) for item in node.items], numbers, node)
+    return _make_mapping([_read_node_name(item) for item in node.items], numbers, node)
 
 
 def _number_processes(prefix: str, hosts: ListNode) -> MappingNode:
     """Expand `[b, a]` to `{s2: b, s1: a}`: numbered by host name, in the listed order."""
     indices = range(len(hosts.items))
-    by_name = sorted(indices, key=lambda index: natural_key(_name(hosts.items[index])))
+    by_name = sorted(indices, key=lambda index: natural_key(_read_node_name(hosts.items[index])))
     numbers = {index: number for number, index in enumerate(by_name, 1)}
-    return _mapping([f"{prefix}{numbers[index]}" for index in indices], hosts.items, hosts)
+    return _make_mapping([f"{prefix}{numbers[index]}" for index in indices], hosts.items, hosts)
 
 
 def _names_to_mapping(names: ListNode) -> MappingNode:
@@ -138,8 +140,8 @@ def _names_to_mapping(names: ListNode) -> MappingNode:
         if isinstance(item, MappingNode):
             pairs += [(key, entry.node) for key, entry in item.entries.items()]
         else:
-            pairs.append((_name(item), ScalarNode(None, item.mark)))
-    return _mapping([key for key, _ in pairs], [value for _, value in pairs], names)
+            pairs.append((_read_node_name(item), ScalarNode(None, item.mark)))
+    return _make_mapping([key for key, _ in pairs], [value for _, value in pairs], names)
 
 
 def _invert_sites(hosts: MappingNode) -> MappingNode:
@@ -154,7 +156,9 @@ def _invert_sites(hosts: MappingNode) -> MappingNode:
         for site, entry in hosts.entries.items()
         for host in (entry.node.items if isinstance(entry.node, ListNode) else [entry.node])
     ]
-    return _mapping([_name(host) for host, _ in pairs], [site for _, site in pairs], hosts)
+    return _make_mapping(
+        [_read_node_name(host) for host, _ in pairs], [site for _, site in pairs], hosts
+    )
 
 
 def _fill_empty_blocks(table: MappingNode) -> MappingNode:
@@ -173,13 +177,13 @@ def _expand_block(node: Node, keys: tuple[str, ...] | None) -> Node:
     if not keys or isinstance(node, MappingNode):
         return node
     if isinstance(node, ScalarNode):
-        return node if node.value is None else _mapping(keys[:1], [node], node)
+        return node if node.value is None else _make_mapping(keys[:1], [node], node)
     if len(keys) == 1 or not node.items:
-        return _mapping(keys[:1], [node], node)
-    return _mapping(keys, [node.items[0], ListNode(node.items[1:], node.mark)], node)
+        return _make_mapping(keys[:1], [node], node)
+    return _make_mapping(keys, [node.items[0], ListNode(node.items[1:], node.mark)], node)
 
 
-def _mapping(keys: Sequence[str], values: Sequence[Node], short: Node) -> MappingNode:
+def _make_mapping(keys: Sequence[str], values: Sequence[Node], short: Node) -> MappingNode:
     entries: dict[str, Entry] = {}
     for key, value in zip(keys, values, strict=True):
         if key in entries:
@@ -188,7 +192,7 @@ def _mapping(keys: Sequence[str], values: Sequence[Node], short: Node) -> Mappin
     return MappingNode(entries, short.mark)
 
 
-def _name(node: Node) -> str:
+def _read_node_name(node: Node) -> str:
     try:
         return read_name(node.value if isinstance(node, ScalarNode) else [])
     except ValueError as error:

@@ -83,7 +83,10 @@ class BlockContext(NamedTuple):
         return [host for key in _SERVERS.get(block, ()) for host in names_in(group.get(key))]
 
     def watched_by(self, monitor: str) -> str | None:
-        """Return the MySQL group of a mysqlfailover: its ``of``, its namesake, or the only one."""
+        """Return the MySQL group that a mysqlfailover monitors.
+
+        This is its ``of``, or else the group with the same name, or else the only group.
+        """
         groups = [*self.under("mysql")]
         default = monitor if monitor in groups else groups[0] if len(groups) == 1 else None
         group = self.under("mysqlfailover", monitor).get("of", default)

@@ -89,7 +89,7 @@ def parse_value(text: str, name: str) -> Node | None:
 
 
 class _Builder:
-    """Builds nodes from parser events and enforces the size limits."""
+    """A builder of nodes from parser events, which enforces the size limits."""
 
     def __init__(self, name: str, events: Iterator[Any]) -> None:
         self.name = name
@@ -120,7 +120,7 @@ class _Builder:
         if event.tag is not None:
             raise mark.error(f"tag {format_value(_short_tag(event.tag))} is not allowed")
         if depth > MAX_DEPTH:
-            raise mark.error(f"nested more than {MAX_DEPTH} deep")
+            raise mark.error(f"nested more than {MAX_DEPTH} levels deep")
         self.count(1, len(event.value) if isinstance(event, yaml.ScalarEvent) else 0, mark)
         node: Node
         if isinstance(event, yaml.SequenceStartEvent):
@@ -185,7 +185,7 @@ class _Builder:
         size = extent(node)
         self.count(size.values, size.characters, mark)
         if depth + size.height - 1 > MAX_DEPTH:
-            raise mark.error(f"nested more than {MAX_DEPTH} deep by alias '*{anchor}'")
+            raise mark.error(f"nested more than {MAX_DEPTH} levels deep through alias '*{anchor}'")
         return node
 
     def count(self, values: int, characters: int, mark: Mark) -> None:

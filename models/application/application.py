@@ -16,8 +16,8 @@ from sengu.sim.engine import Kernel
 from sengu.sim.network import Route
 from sengu.sim.state import Entity, computed, state
 
-# Three shares of one third do not sum to exactly 1.
-_ALL = 1.0 - 1e-9
+# The threshold for "all requests": three shares of one third do not sum to exactly 1.
+_FULL_SHARE = 1.0 - 1e-9
 
 
 class Application(Entity):
@@ -55,23 +55,23 @@ class Application(Entity):
 
     @computed
     def pools(self) -> tuple[Pool, ...]:
-        """The pools for all of its stores."""
+        """The connection pools to all of the instance's data stores."""
         return tuple(pool for pools in self.by_store for pool in pools)
 
     # As seen by users --------------------------------------------------------------------------
 
     @computed
     def is_asked(self) -> bool:
-        """Whether it is in rotation, that is, gets any requests."""
+        """Whether the instance is in rotation, that is, receives any requests."""
         return self.request_weight > 0.0
 
     @computed
     def request_weight(self) -> float:
-        """Its share of the application's requests, relative to the other instances.
+        """The instance's share of the application's requests, relative to the other instances.
 
         The implicit load balancer spreads requests evenly over the instances that are alive and
-        reachable. An internal application gets only what its callers send to each instance, unless
-        they send nothing to any live one.
+        reachable. An instance of an internal application receives only what its callers send to it,
+        unless no caller sends anything to a live instance.
         """
         if not self.process.alive or (self.to_users is not None and not self.to_users.open):
             return 0.0
@@ -84,21 +84,21 @@ class Application(Entity):
         """The share of its requests that succeed. Each request needs all dependencies."""
         return self.success_for(())
 
-    def success_for(self, waiting: tuple[str, ...]) -> float:
-        """Return the success share for requests from the call stack ``waiting`` (instance paths).
+    def success_for(self, call_stack: tuple[str, ...]) -> float:
+        """Return the share of requests that succeed, given the paths of the calling instances.
 
         This is the minimum over the dependencies, not their product, because simultaneous failures
         usually have one cause. Calls may form a cycle; the recursion stops at an instance that is
-        already on the stack.
+        already on ``call_stack``.
         """
         share = self.served_share
-        if share == 0.0 or self.path in waiting:
+        if share == 0.0 or self.path in call_stack:
             return share
         for pools in self.by_store:
             share = min(share, sum(pool.success_share for pool in pools) / len(pools))
         for call in self.calls:
-            share = min(share, call.success_for((*waiting, self.path)))
-        return 1.0 if share > _ALL else share
+            share = min(share, call.success_for((*call_stack, self.path)))
+        return 1.0 if share > _FULL_SHARE else share
 
     @property
     def holds_back(self) -> bool:
@@ -114,9 +114,9 @@ class Application(Entity):
 
     @property
     def overloaded(self) -> bool:
-        """Whether more requests arrive than it can serve."""
+        """Whether more requests arrive than the instance can serve."""
         capacity_per_s = self.spec.capacity
-        return capacity_per_s is not None and self.load_per_s > capacity_per_s / _ALL
+        return capacity_per_s is not None and self.load_per_s > capacity_per_s / _FULL_SHARE
 
     @property
     def served_share(self) -> float:
@@ -128,7 +128,7 @@ class Application(Entity):
         return 1.0
 
     def health(self) -> Literal["passing", "critical", "hung"]:
-        """The result of an HTTP health check: an overloaded instance answers too late."""
+        """Return the result of an HTTP health check. An overloaded instance counts as hung."""
         if not self.process.alive:
             return "critical"
         if not self.process.running or self.overloaded:

@@ -23,8 +23,8 @@ class ApplicationGroupSpec(ApplicationSpec):
 
     short_form: ClassVar[tuple[str, ...] | None] = ("instances",)
     down_below: Probability = 0.95
-    """A second counts as *down* if the share of successful requests is below this. The default is
-    an assumption; no published threshold is known.
+    """A second counts as *down* if the share of successful requests is below this value. The
+    default is an assumption; no published threshold is known.
     """
     restart: SupervisorDelay = None
 
@@ -41,13 +41,17 @@ class ApplicationGroupSpec(ApplicationSpec):
         hosts = [*self.instances.values()]
         for instance, host in self.instances.items():
             if called and hosts.count(host) > 1:
-                message = f"'{name}' is called by address, but has two instances on '{host}'"
+                message = (
+                    f"'{name}' has two instances on '{host}'; "
+                    "an application that others call can have only one per host"
+                )
                 raise FieldError((*place, "instances", instance), message)
         if name in design.stores:
-            raise FieldError(place, f"a data store is called '{name}' too; rename one of them")
+            message = f"'{name}' is already the name of a data store; rename one of them"
+            raise FieldError(place, message)
         if not self.stores and not self.calls and not called:
             hint = "" if design.stores else "; add a data store, such as redis: [a, b]"
-            message = f"application '{name}' needs stores or calls: it depends on nothing{hint}"
+            message = f"application '{name}' has no dependencies; it needs stores or calls{hint}"
             raise FieldError(place, message)
         for store, use in self.stores.items():
             _check_store(design, (*place, "stores", store), store, use)
@@ -56,7 +60,7 @@ class ApplicationGroupSpec(ApplicationSpec):
             if callee not in design.applications or callee == name:
                 others = listed(other for other in design.applications if other != name)
                 raise FieldError(
-                    call_place, f"no application '{callee}' to call; the others are {others}"
+                    call_place, f"cannot call '{callee}'; the other applications are: {others}"
                 )
             if call.resolver in get_args(Mover):
                 _check_address(design, call_place, call)
@@ -67,7 +71,7 @@ def _check_store(design: DesignSpec, place: Place, store: str, use: StoreUseSpec
     """Raise FieldError unless the store exists and supports the chosen resolver."""
     if store not in design.used_stores:
         known = listed(design.used_stores)
-        raise FieldError(place, f"unknown data store '{store}'; there is {known}")
+        raise FieldError(place, f"unknown data store '{store}'; available: {known}")
     if (use.resolver == "cluster") != (store in design.redis_cluster):
         message = "resolver 'cluster' and a redis-cluster store require each other"
         raise FieldError((*place, "resolver"), message)
@@ -75,7 +79,7 @@ def _check_store(design: DesignSpec, place: Place, store: str, use: StoreUseSpec
         raise FieldError((*place, "resolver"), "resolver 'sentinel' needs a sentinel block")
     for resolver, block in (("router", "mysql-router"), ("proxysql", "proxysql")):
         if use.resolver == resolver and store not in getattr(design, block.replace("-", "_")):
-            raise FieldError((*place, "resolver"), f"'{store}' has no {block}")
+            raise FieldError((*place, "resolver"), f"'{store}' has no {block} block")
     if use.reads is not None and use.reads.haproxy is not None:
         _check_listen(design, (*place, "reads", "haproxy"), use.reads.haproxy, store)
     if use.resolver in get_args(Mover):
@@ -94,7 +98,8 @@ def _check_lookup(
     """Raise FieldError unless a store or application can be reached by its proxy or name."""
     if use.resolver == "system" and design.has_hosts_entry(use.lookup or name):
         if use.lookup not in (None, name):
-            raise FieldError((*place, "lookup"), f"'{use.lookup}' is another service than '{name}'")
+            message = f"the lookup '{use.lookup}' refers to a different service than '{name}'"
+            raise FieldError((*place, "lookup"), message)
         return
     if use.resolver == "system" and design.names is None:
         message = f"resolver 'system' needs a hosts-file entry for '{name}', or a names block"
@@ -106,7 +111,7 @@ def _check_lookup(
             message = f"resolver '{use.resolver}' needs a consul block, such as consul: [a, b, c]"
             raise FieldError((*place, "resolver"), message)
         if design.service_of(name) is None:
-            message = f"consul has no service of '{name}'; add one, or set lookup"
+            message = f"consul has no service for '{name}'; add one, or set lookup"
             raise FieldError((*place, "resolver"), message)
 
 
@@ -116,7 +121,7 @@ def _check_listen(design: DesignSpec, place: Place, listen: str, name: str) -> N
     }
     if listen not in sections:
         raise FieldError(
-            place, f"unknown HAProxy listen section '{listen}'; there is {listed(sections)}"
+            place, f"unknown HAProxy listen section '{listen}'; available: {listed(sections)}"
         )
     if sections[listen].of != name:
         raise FieldError(place, f"'{listen}' routes to '{sections[listen].of}', not to '{name}'")
@@ -127,10 +132,12 @@ def _check_address(design: DesignSpec, place: Place, use: StoreUseSpec | CallSpe
     known = listed(addresses)
     if use.lookup is None and len(addresses) != 1:
         raise FieldError(
-            (*place, "resolver"), f"set lookup to choose a {use.resolver} address; there is {known}"
+            (*place, "resolver"),
+            f"set lookup to choose a {use.resolver} address; available: {known}",
         )
     if use.lookup is not None and use.lookup not in addresses:
-        raise FieldError((*place, "lookup"), f"no {use.resolver} '{use.lookup}'; there is {known}")
+        message = f"unknown {use.resolver} address '{use.lookup}'; available: {known}"
+        raise FieldError((*place, "lookup"), message)
     address = addresses[use.lookup or next(iter(addresses))]
     for proxy in design.haproxy.values():
         missing = [host for host in address.hosts if host not in proxy.hosts]

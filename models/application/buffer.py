@@ -1,9 +1,9 @@
-"""A buffer for requests while the store is unreachable, instead of an immediate error.
+"""A buffer in which requests wait while the store is unreachable, instead of failing at once.
 
 The idea is from kenjiskywalker's talk at YAPC::Asia Tokyo 2015, slide 92, where it was proposed but
 not built. Requests arrive at a steady rate. The first one fails when the buffer is full or the
 oldest request times out, whichever comes first. After that, requests fail as fast as they arrive.
-Those that are still waiting when the store returns succeed.
+Requests that are still waiting when the store recovers succeed.
 """
 
 from __future__ import annotations
@@ -68,19 +68,19 @@ class Buffer(Entity):
         return min(self.spec.timeout, from_seconds(self.spec.size / self.rate_per_s))
 
     @property
-    def holds(self) -> bool:
+    def is_buffering(self) -> bool:
         """Whether requests are waiting and none has failed yet."""
         return self.demand() == "unserved" and self.filling and not self.exhausted.due
 
     @property
     def failed_late(self) -> float:
         """The number of requests so far that waited and then failed."""
-        return self.past_cost.failed_late + self._cost().failed_late
+        return self.past_cost.failed_late + self._current_cost().failed_late
 
     @property
     def waited_s(self) -> float:
         """The total waiting time so far, in request-seconds; each occupies a thread."""
-        return self.past_cost.waited_s + self._cost().waited_s
+        return self.past_cost.waited_s + self._current_cost().waited_s
 
     def _on_demand_change(self, demand: Demand) -> None:
         """Start or end an outage. A hung instance keeps its waiting requests."""
@@ -88,13 +88,13 @@ class Buffer(Entity):
             self.since_ns, self.filling = self.kernel.now, True
             self.exhausted.arm(self.kernel.now + self.lasts_ns)
         elif demand == "served" and self.filling:
-            cost = self._cost()
+            cost = self._current_cost()
             self.saved += cost.waiting
             self._close_outage(cost.failed_late, cost.waited_s)
 
     def drop(self) -> None:
         """Fail all waiting requests, because the process has died."""
-        cost = self._cost()
+        cost = self._current_cost()
         self._close_outage(cost.waiting + cost.failed_late, cost.waited_s)
 
     def _close_outage(self, failed_late: float, waited_s: float) -> None:
@@ -105,18 +105,18 @@ class Buffer(Entity):
         self.filling = False
         self.exhausted.disarm()
 
-    def _cost(self) -> OutageCost:
+    def _current_cost(self) -> OutageCost:
         """Return the cost of the current outage so far."""
         if not self.filling:
             return OutageCost()
         outage_s = to_seconds(self.kernel.now - self.since_ns)
         depth_s = to_seconds(self.lasts_ns)
-        failed = self._admitted(outage_s - to_seconds(self.spec.timeout))
+        failed = self._count_admitted(outage_s - to_seconds(self.spec.timeout))
         filling_s = min(outage_s, depth_s)
         waited_s = self.rate_per_s * (filling_s**2 / 2 + depth_s * (outage_s - filling_s))
-        return OutageCost(self._admitted(outage_s) - failed, failed, waited_s)
+        return OutageCost(self._count_admitted(outage_s) - failed, failed, waited_s)
 
-    def _admitted(self, after_s: float) -> float:
+    def _count_admitted(self, after_s: float) -> float:
         """Return how many requests were admitted in the first ``after_s`` of the outage.
 
         A full buffer stays full, because each request that times out makes room for another. The

@@ -1,7 +1,7 @@
 """Calls from one instance to the instances of another application.
 
-Requests are not simulated individually. The resolver's answer gives the share that goes to each
-instance first, and each instance serves as much as it can.
+Requests are not simulated individually. The resolver's answer determines the share of requests that
+try each instance first, and each instance serves as many as it can.
 """
 
 from __future__ import annotations
@@ -31,7 +31,7 @@ class Addressed(NamedTuple):
 
 
 class Call(Entity):
-    """The requests of one instance to one application."""
+    """The calls that one instance makes to another application."""
 
     process: Final[Process]
     callee: Final[str]
@@ -86,7 +86,7 @@ class Call(Entity):
         return any(target.share > 0.0 and target.backend.process.alive for target in targets)
 
     def rate_to(self, backend: Application) -> float:
-        """Return the requests per second that are sent to ``backend``, arriving or not."""
+        """Return the requests per second that are sent to ``backend``, even if they are lost."""
         targets = self.shares if self.process.running else ()
         share = sum(target.share for target in targets if target.backend is backend)
         return share * self.spec.request_rate
@@ -100,10 +100,10 @@ class Call(Entity):
         ]
         return sum(target.share for target in targets) * self.spec.request_rate
 
-    def success_for(self, waiting: tuple[str, ...]) -> float:
+    def success_for(self, call_stack: tuple[str, ...]) -> float:
         """Return the share of requests that are answered in time and without an error."""
         return sum(
-            target.share * target.backend.success_for(waiting)
+            target.share * target.backend.success_for(call_stack)
             for target in self.shares
             if self._reaches(target)
         )

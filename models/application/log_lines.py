@@ -52,8 +52,8 @@ ANY_DRIVER: Final = (
     "read-only",
     "read only",
 )
-"""Chosen: typical words in the errors of unlisted drivers. They count only while the servers also
-log a fault.
+"""Typical words in the errors of drivers that are not listed here (a heuristic). They count only
+while the servers also log a fault.
 """
 
 NAMES_CAUSE: Final[Mapping[str, Meaning]] = {
@@ -66,7 +66,7 @@ NAMES_CAUSE: Final[Mapping[str, Meaning]] = {
     "MISCONF ": "full disk",
     "OOM command not allowed": "full memory",
 }
-"""Error messages in which a server names its own problem."""
+"""Error messages in which a server states the cause of the failure."""
 
 COULD_NOT_WRITE: Final = (
     *NAMES_CAUSE,

@@ -28,20 +28,21 @@ from sengu.sim.ticker import Ticker
 from sengu.sim.watch import Watch
 
 MIN_LATE_SHARE: Final = 0.001
-"""Assumed: a share of late replies below one in a thousand is ignored."""
+"""Late replies are ignored if their share is below this (an assumption)."""
 
 
 class Pool(Entity):
     """The connection pool of one application instance to one data store.
 
     Attributes:
-        connection: Represents all open connections; None if there are none.
+        connection: Stands for all open connections; None if there are none.
         abandoned: The connections on which requests still wait for an unresponsive server, while
         later requests use new ones.
         reads: The pool through which the same instance reads from replicas, if any.
         awaits_slots: Whether requests are blocked until a cluster client has its slot map.
         held_ns: How long the store blocks a request that arrives just before a planned swap.
-        alike: The servers that replicate the same writes as a given server.
+        co_writers: Returns the servers that replicate the same writes as a given server.
+        passed_silent: Whether the current attempt has already waited for unresponsive hosts.
     """
 
     store: Final[str]
@@ -77,7 +78,7 @@ class Pool(Entity):
         resolve: Callable[[], Resolution],
         place: tuple[int, int] = (0, 1),
     ) -> None:
-        """Create a pool. ``place`` is its index and the instance's pool count for the store."""
+        """Create a pool. ``place`` is (its index, the instance's number of pools for the store)."""
         number, _ = self.place = place
         suffix = f".{number + 1}" if number else ""
         super().__init__(kernel, f"{process.path}/{store}{suffix}")
@@ -103,7 +104,7 @@ class Pool(Entity):
             name, expiries = f"{self.path}/lifetime", Regular(age_ns, spec.max_lifetime)
             self.ageing = Ticker(kernel, name, expiries, self._should_replace, self._replace)
         self.waiters = (
-            WaitingRequests(kernel, self.path, self._is_served_elsewhere, self._open_another)
+            WaitingRequests(kernel, self.path, self._is_served_elsewhere, self._open_new_connection)
             if spec.pool_size > 1
             else None
         )
@@ -124,13 +125,13 @@ class Pool(Entity):
 
     @computed
     def writes_to(self) -> Server | None:
-        """The server that acknowledges its writes now, or None."""
+        """The server that currently acknowledges the pool's writes, or None."""
         server = self.attempts_at
         return server if server is not None and server.accepts_writes else None
 
     @computed
     def attempts_at(self) -> Server | None:
-        """The server that its writes reach now, acknowledged or not, or None."""
+        """The server that the pool's writes currently reach, acknowledged or not, or None."""
         connection = self.connection
         if connection is None or not self.process.running or self.awaits_slots:
             return None
@@ -138,7 +139,7 @@ class Pool(Entity):
 
     @computed
     def write_shares(self) -> tuple[tuple[Server, float], ...]:
-        """The servers that its writes reach now, each with its share.
+        """The servers that the pool's writes currently reach, each with its share.
 
         With ``spreads_requests``, these are all servers behind the name or the proxy. An instance
         with several pools for a store already spreads its writes over those pools.
@@ -157,7 +158,7 @@ class Pool(Entity):
         )
 
     def offered_per_s(self, server: Server) -> float:
-        """Return the rate at which its writes reach a server, acknowledged or not."""
+        """Return the rate at which the pool's writes reach a server, acknowledged or not."""
         shares = (share for reached, share in self.write_shares if reached is server)
         return self.spec.write_rate * sum(shares)
 
@@ -174,12 +175,12 @@ class Pool(Entity):
         """The share of its requests that succeed, weighting reads and writes by their rates."""
         reads = self.reads
         if reads is None:
-            return self._timely_share()
+            return self._on_time_share()
         writes_per_s, reads_per_s = self.spec.write_rate, reads.spec.write_rate
-        served_per_s = writes_per_s * self._timely_share() + reads_per_s * reads.success_share
+        served_per_s = writes_per_s * self._on_time_share() + reads_per_s * reads.success_share
         return served_per_s / (writes_per_s + reads_per_s)
 
-    def _timely_share(self) -> float:
+    def _on_time_share(self) -> float:
         """Return the share of requests answered in time. Packet loss delays some replies."""
         if not self.serves:
             return 0.0
@@ -197,7 +198,7 @@ class Pool(Entity):
     @property
     def holds_back(self) -> bool:
         """Whether requests are waiting in the buffer and none has failed yet."""
-        return self.buffer is not None and self.buffer.holds
+        return self.buffer is not None and self.buffer.is_buffering
 
     def _buffer_demand(self) -> Demand:
         if not self.process.running:
@@ -206,7 +207,7 @@ class Pool(Entity):
 
     @property
     def silent(self) -> bool:
-        """Whether it is waiting for a reply that does not arrive."""
+        """Whether the pool is waiting for a reply from an unresponsive server."""
         connection = self.connection
         if connection is None or not self.process.running:
             return False
@@ -218,7 +219,7 @@ class Pool(Entity):
 
     @property
     def patience_ns(self) -> int:
-        """The timeout for the missing reply, ns; 0 if no reply is missing."""
+        """The timeout of the outstanding reply in ns, or 0 if no reply is outstanding."""
         connection, spec = self.connection, self.spec
         if connection is None or not self.silent:
             return 0
@@ -226,7 +227,7 @@ class Pool(Entity):
 
     @property
     def broken(self) -> bool:
-        """Whether it has noticed the loss of its connection, by a close or a timeout."""
+        """Whether the pool has noticed that its connection is closed or has timed out."""
         connection = self.connection
         if connection is None or not self.process.running:
             return False
@@ -250,10 +251,10 @@ class Pool(Entity):
         """
         shared = self.spec.pipeline > 1 and self.spec.workers != 1
         return (shared or not self.silent) and (
-            self._resolves_elsewhere() or self._is_reconnect_different()
+            self._resolves_elsewhere() or self._could_reconnect_change_outcome()
         )
 
-    def _is_reconnect_different(self) -> bool:
+    def _could_reconnect_change_outcome(self) -> bool:
         """Return whether a new connection could fail, or behave differently from this one."""
         server = self.attempts_at
         if server is None:
@@ -267,14 +268,14 @@ class Pool(Entity):
         return not all(self._is_equivalent(server, other) for other in self.resolution.servers)
 
     def _is_equivalent(self, server: Server, other: Server) -> bool:
-        """Return whether ``other`` would accept the writes into the same data as ``server``."""
+        """Return whether ``other`` accepts writes and shares its data set with ``server``."""
         return other is server or (other.accepts_writes and other in self.alike(server))
 
     @property
     def _is_rejected(self) -> bool:
-        """Whether it leaves its server because of a read-only error.
+        """Whether the pool drops its connection because of a read-only error.
 
-        It stays if every new connection would reach a read-only server too.
+        It keeps the connection if every new one would reach a read-only server too.
         """
         server = self.attempts_at if self.spec.leaves_on_read_only else None
         if server is None or not server.read_only:
@@ -296,14 +297,14 @@ class Pool(Entity):
             return False
         return self._best_attempt(self.resolution).succeeds
 
-    def _open_another(self) -> None:
+    def _open_new_connection(self) -> None:
         abandoned = self.connection
         self.disconnect("silent")
         self.abandoned = abandoned
         self.retry.regrid(Regular(self.kernel.now + 1, self.spec.retry_interval))
 
     def _recovered_connection(self) -> Connection | None:
-        """Return the abandoned connections if their server replies before the requests time out."""
+        """Return the abandoned connection if its server replies before the requests time out."""
         abandoned, waiters = self.abandoned, self.waiters
         if (
             abandoned is None
@@ -349,7 +350,7 @@ class Pool(Entity):
 
     @computed
     def outlook(self) -> NextAttempt:
-        """The outcome of a connection attempt that starts now; empty if none is needed."""
+        """The outcome of a connection attempt that starts now; empty if no attempt is needed."""
         if self.connection is not None or not self.process.running:
             return NextAttempt()
         resolution = self.resolution
@@ -445,14 +446,18 @@ class Pool(Entity):
             # A proxy retries after its own, shorter timeout: about one SYN a second.
             tries = range(started_ns, times_out_ns, NS_PER_S)
         arrives_ns = next(
-            (at_ns for at_ns in tries if at_ns >= self._open_since(resolution)), times_out_ns
+            (at_ns for at_ns in tries if at_ns >= self._reachable_since_ns(resolution)),
+            times_out_ns,
         )
         if arrives_ns >= times_out_ns:
             return next_attempt_ns
         return max(arrives_ns, now + 1) + (0 if outlook.attempt.succeeds else retry_ns)
 
-    def _open_since(self, resolution: Resolution) -> int:
-        """Return since when packets get through, ns. Routes report a healed link slightly late."""
+    def _reachable_since_ns(self, resolution: Resolution) -> int:
+        """Return the time, in ns, since which packets get through.
+
+        A route reports a healed link slightly late, so this can be earlier than now.
+        """
         now = self.kernel.now
         next_hops = [hop.process for hop in resolution.relays] or [
             hop.process for hop in resolution.servers
@@ -466,7 +471,7 @@ class Pool(Entity):
         if broken:
             reason = "read-only" if self._is_rejected else "closed"
             self.disconnect("timeout" if self.stalled.due else reason)
-            # A pool that had spare connections to try has opened new ones in the meantime.
+            # A pool that had idle connections to try has opened new ones in the meantime.
             self.passed_silent = (self.spec.workers or self.spec.min_idle) < self.spec.min_idle
             if reason == "read-only" and self.spec.pool_size == 1:
                 self._await_blocked_request()
@@ -487,7 +492,7 @@ class Pool(Entity):
             self.stalled.disarm()
 
     def disconnect(self, reason: str) -> None:
-        """Drop the connection, and look the master up again after the retry interval."""
+        """Drop the connection, and look up the master again after the retry interval."""
         self.stalled.disarm()
         self.abandoned = None
         if self.connection is not None:

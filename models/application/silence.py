@@ -26,13 +26,13 @@ VALIDATION_BYPASS_NS: Final = from_seconds(0.5)
 class Silence(NamedTuple):
     """The times at which a pool times out and reconnects, in ns after its server went silent.
 
-    ``room`` is the number of requests that can connect at once while the others are blocked. They
-    start ``every_ns`` apart, and each occupies its slot for ``connect_ns``.
+    ``free_slots`` is the number of requests that can connect at once while the others are blocked.
+    They start ``every_ns`` apart, and each occupies its slot for ``connect_ns``.
     """
 
     ends_ns: int
     opens_ns: int
-    room: int
+    free_slots: int
     every_ns: int
     connect_ns: int
 
@@ -41,7 +41,7 @@ class Silence(NamedTuple):
         """Compute the times for a pool whose requests wait ``patience_ns`` for a reply."""
         request_ns = spec.request_interval_ns
         waiting = min(spec.pool_size, spec.workers or spec.pool_size)
-        in_use = _recently_used(spec)
+        in_use = _count_recently_used(spec)
         open_count = min(max(spec.min_idle, in_use), spec.pool_size)
         # Only an idle connection is validated before use.
         idle_ns = min(patience_ns, spec.validation_timeout or patience_ns)
@@ -62,16 +62,16 @@ class Silence(NamedTuple):
 
     def openings(self, now_ns: int) -> Grid:
         """Return when new connections are opened if the silence starts now."""
-        if self.room <= 0:
+        if self.free_slots <= 0:
             return Regular(now_ns + self.ends_ns + NS_PER_S, NS_PER_S)
         first_ns = now_ns + self.opens_ns
-        if self.room * self.every_ns >= self.connect_ns:
+        if self.free_slots * self.every_ns >= self.connect_ns:
             return Regular(first_ns, self.every_ns)
-        offsets_ns = range(0, self.room * self.every_ns, self.every_ns)
+        offsets_ns = range(0, self.free_slots * self.every_ns, self.every_ns)
         return Stepped(first_ns, tuple(offsets_ns), self.connect_ns)
 
 
-def _recently_used(spec: StoreUseSpec) -> int:
+def _count_recently_used(spec: StoreUseSpec) -> int:
     """Return the number of connections that are used too often to be validated."""
     if spec.request_interval_ns - spec.request_time >= VALIDATION_BYPASS_NS:
         return 0
@@ -91,16 +91,18 @@ class WaitingRequests:
         self,
         kernel: Kernel,
         owner: str,
-        served_elsewhere: Callable[[], bool],
-        open_another: Callable[[], object],
+        is_served_elsewhere: Callable[[], bool],
+        open_new_connection: Callable[[], object],
     ) -> None:
         self.kernel = kernel
         self.timed_out = Alarm(kernel, f"{owner}/gone")
         never = Regular(0, NS_PER_S)
-        self.opening = Ticker(kernel, f"{owner}/another", never, served_elsewhere, open_another)
+        self.opening = Ticker(
+            kernel, f"{owner}/another", never, is_served_elsewhere, open_new_connection
+        )
 
     def start(self, silence: Silence) -> None:
-        """Start waiting."""
+        """Start the timeout of the blocked requests, and schedule the new connections."""
         now = self.kernel.now
         self.timed_out.arm(now + silence.ends_ns)
         self.opening.regrid(silence.openings(now))

@@ -56,7 +56,13 @@ class SlotMap(Entity):
         self.rank = kernel.claim_rank(f"{self.path}/answer")
         grid = Regular(0, _SLEEP_NS)
         self.fetching = Ticker(kernel, f"{self.path}/fetch", grid, self._should_fetch, self._fetch)
-        Watch(kernel, f"{self.path}/down", lambda: self.is_cluster_down, self._sleep, initial=False)
+        Watch(
+            kernel,
+            f"{self.path}/down",
+            lambda: self.is_cluster_down,
+            self._on_cluster_down,
+            initial=False,
+        )
 
     @property
     def is_cluster_down(self) -> bool:
@@ -70,7 +76,7 @@ class SlotMap(Entity):
             return False
         return connection.server.is_master and not connection.server.accepts_writes
 
-    def _sleep(self, is_cluster_down: bool) -> None:
+    def _on_cluster_down(self, is_cluster_down: bool) -> None:
         if is_cluster_down:
             self.down_since_ns = self.kernel.now
             self.fetching.regrid(Regular(self.kernel.now + _SLEEP_NS, _SLEEP_NS))

@@ -102,29 +102,31 @@ class StoreUseSpec(StrictModel):
     model_config = ConfigDict(json_schema_extra=_require_client_or_timeouts)
     kind: ClassVar[str] = "store"
     resolver: Resolver
-    """How the master is found. `consul`: DNS of the local Consul agent. `system`: the C library;
-    needs `names` or `hosts-file`. `sentinel`: the Sentinels. `cluster`: the nodes of a
-    `redis-cluster`. `router`, `proxysql`: the local `mysql-router` or `proxysql`, or else the first
-    one. `hosts`: try each server until one accepts writes, like libpq's
-    `target_session_attrs=read-write` and pgjdbc's `targetServerType=primary`. `first-host`: the
-    first server by name that responds, whatever its role, like Connector/J with
-    `failOverReadOnly=false`. `keepalived`, `vip-manager`, `address`: the holder of a virtual IP.
-    `endpoint`: the store's managed address. `fixed`: always the initial master.
+    """The method by which the client finds the master. `consul` queries the DNS of the local Consul
+    agent. `system` uses the C library's resolver, and needs `names` or `hosts-file`. `sentinel`
+    asks the Sentinels, and `cluster` the nodes of a `redis-cluster`. `router` and `proxysql`
+    connect to the local `mysql-router` or `proxysql`, or else to the first one. `hosts` tries each
+    server until one accepts writes, like libpq's `target_session_attrs=read-write` and pgjdbc's
+    `targetServerType=primary`. `first-host` uses the first server in name order that responds,
+    whatever its role, like Connector/J with `failOverReadOnly=false`. `keepalived`, `vip-manager`
+    and `address` connect to a virtual IP, and `endpoint` to the store's managed address. `fixed`
+    always uses the initial master.
     """
     lookup: str | None = Field(default=None, pattern=r"^[A-Za-z0-9][A-Za-z0-9_.-]*$")
-    """The name to look up; required for MySQL. `shop-db-master` is read from the hosts file, while
-    `shop-db-master.node.dc1.consul` and any name with a tag go to Consul. With `keepalived`,
-    `vip-manager` and `address`, this names the virtual IP. Default: the name of the store's
-    service, or the only address
+    """The name to look up, which is required for MySQL. A plain name such as `shop-db-master` is
+    read from the hosts file; `shop-db-master.node.dc1.consul` and any name with a tag are resolved
+    by Consul. With `keepalived`, `vip-manager` and `address`, this is the name of the virtual IP.
+    Default: the name of the store's service, or the only address
     """
     runtime: Runtime = "libc"
-    """The DNS caching of `system` and `endpoint` names, as for calls. Use `nginx` also for a JVM
-    with `networkaddress.cache.ttl=-1`. Default: from `client`, or a lookup for each connection
+    """The runtime that caches DNS answers for the resolvers `system` and `endpoint`; the values are
+    the same as for calls. Use `nginx` also for a JVM with `networkaddress.cache.ttl=-1`. Default:
+    from `client`, or a lookup for each connection
     """
     keeps_slots: YesNo = False
-    """With resolver `cluster`: fetch the slot map only at start-up, like lettuce before 7.0 without
-    topology refresh. The client then finds a new master only when the old one returns and redirects
-    it
+    """Whether a client with resolver `cluster` fetches the slot map only at start-up, like lettuce
+    before 7.0 without topology refresh. Such a client finds a new master only when the old one
+    returns and redirects it.
     """
     haproxy: Name | None = None
     """The HAProxy `listen` section to connect to, instead of the servers. Resolver `fixed` uses the
@@ -136,8 +138,8 @@ class StoreUseSpec(StrictModel):
     connect_timeout: PositiveDuration
     """The timeout of a connection attempt. Default: from `client`, or `1s`, assumed"""
     read_timeout: PositiveDuration
-    """How long the store may stay silent before the connection is dropped. Default: from `client`,
-    or `1s`, assumed. `924600ms` means that the client has no such timeout
+    """How long the client waits for a reply before it drops the connection. `924600ms` means that
+    the client has no such timeout. Default: from `client`, or `1s`, assumed
     """
     tcp_user_timeout: PositiveDuration = TCP_DEFAULT_TIMEOUT_NS
     """How long packets may stay unacknowledged before Linux drops the connection. It does not apply
@@ -146,14 +148,16 @@ class StoreUseSpec(StrictModel):
     retry_interval: PositiveDuration
     """The time between two connection attempts. Default: from `client`, or `1s`, assumed"""
     retry_factor: float = Field(default=1.0, ge=1.0, le=100.0)
-    """The factor by which the retry interval grows after each failure (exponential backoff)"""
+    """The factor by which the retry interval grows after each failure (exponential backoff)."""
     longest_retry_interval: PositiveDuration | None = None
-    """The upper limit of the backoff. Default: unlimited"""
+    """The maximum retry interval with exponential backoff. Default: unlimited"""
     connects_on_demand: YesNo = False
-    """Retry only when a request needs a connection, even if the retry interval is shorter"""
+    """Whether the client retries only when a request needs a connection, even if the retry interval
+    is shorter.
+    """
     client: ClientName | None = None
-    """The client library whose defaults apply to the timeouts, the retries, and the options below
-    down to `leaves-on-read-only`. The application model card lists them
+    """The client library that supplies the defaults of the timeouts, the retries, and the options
+    from here to `leaves-on-read-only`. The application model card lists the libraries.
     """
     pool_size: int = Field(default=1, ge=1)
     """The maximum number of connections per instance. Once all are blocked on a silent server, no
@@ -162,27 +166,27 @@ class StoreUseSpec(StrictModel):
     """
     min_idle: int = Field(default=1, ge=1)
     """The number of idle connections that stay open. Requests try each of them before opening a new
-    one
+    one.
     """
     pipeline: int = Field(default=1, ge=1)
-    """The number of concurrent requests per connection before the pool opens another"""
+    """The number of concurrent requests per connection before the pool opens another connection."""
     newest_first: YesNo = False
-    """Reuse the most recently returned connection (LIFO). Otherwise a single worker cycles through
-    all open connections
+    """Whether the pool reuses the most recently returned connection (LIFO). Otherwise even a single
+    worker cycles through all open connections.
     """
     validation_timeout: PositiveDuration | None = None
-    """The timeout for validating a connection that has been idle for 0.5 s. Default: no validation.
-    Only `hikaricp` validates
+    """The timeout for validating a connection that has been idle for 0.5 s. Of the known clients,
+    only `hikaricp` validates connections. Default: no validation
     """
     notices_closed: YesNo = True
-    """Notice immediately when the server closes idle connections. Otherwise each of them fails one
-    request, as with `psycopg`
+    """Whether the client notices immediately when the server closes its idle connections. Otherwise
+    each closed connection fails one request, as with `psycopg`.
     """
     connects_in_turn: YesNo = False
-    """Open connections one at a time, instead of one for each waiting request."""
+    """Whether the pool opens connections one at a time, instead of one for each waiting request."""
     workers: int | None = Field(default=None, ge=1)
-    """The maximum number of concurrent requests per instance: its threads or processes. Default:
-    unlimited
+    """The maximum number of concurrent requests per instance, that is, its number of threads or
+    processes. Default: unlimited
     """
     request_time: PositiveDuration = from_seconds(0.005)
     """How long a request occupies a connection. It matters only for `validation-timeout`, because
@@ -194,17 +198,21 @@ class StoreUseSpec(StrictModel):
     unlimited
     """
     passes_silent_hosts: YesNo = True
-    """With resolver `hosts`, try the next host after `connect-timeout`. `asyncpg` does not, because
-    it has one timeout for all hosts
+    """Whether a client with resolver `hosts` tries the next host after `connect-timeout`. `asyncpg`
+    does not, because it has one timeout for all hosts.
     """
     leaves_on_read_only: YesNo = False
-    """Drop the connection after a read-only error, and look the master up again. `node-postgres`
-    does this (`pool.query`), as does `redis-py` with resolver `sentinel`
+    """Whether the client drops its connection after a read-only error and looks up the master
+    again. `node-postgres` does this (`pool.query`), as does `redis-py` with resolver `sentinel`.
     """
     reads: ReadsSpec | None = None
-    """Reads from replicas. Without it, an instance only writes, or reads from the master."""
+    """The reads that are sent to replicas. Without this block, an instance only writes, or reads
+    from the master.
+    """
     buffer: BufferSpec | None = None
-    """Let requests wait while the store is unreachable. Without it, they fail at once."""
+    """A buffer in which requests wait while the store is unreachable. Without it, they fail at
+    once.
+    """
 
     @model_validator(mode="before")
     @classmethod
@@ -229,7 +237,7 @@ class StoreUseSpec(StrictModel):
         return self.model_copy(update={"write_rate": self.write_rate / parts, "reads": reads})
 
     def of_shards(self, shards: int) -> StoreUseSpec:
-        """Return the spec for one of ``shards`` shards.
+        """Return the spec for the connection to one shard of a cluster with ``shards`` shards.
 
         Clients follow the MOVED reply of a server that has lost its slots.
         """
@@ -270,11 +278,11 @@ class StoreUseSpec(StrictModel):
 
     @property
     def attempts_at_once(self) -> int:
-        """The number of connections that it opens concurrently."""
+        """The number of connections that the pool opens concurrently."""
         return 1 if self.connects_in_turn else min(self.pool_size, self.workers or self.pool_size)
 
     def next_attempt_ns(self, takes_ns: int) -> int:
-        """Return the time from the start of an attempt that fails after ``takes_ns`` to the next.
+        """Return the time between two connection attempts, if the first fails after ``takes_ns``.
 
         If the client connects on demand, the next request is already waiting.
         """
@@ -324,7 +332,9 @@ class CallSpec(StrictModel):
     kind: ClassVar[str] = "call"
     short_form: ClassVar[tuple[str, ...] | None] = ("resolver",)
     resolver: Literal["consul", "system", "fixed", Mover]
-    """How the backends are found, as for a store. `fixed` needs `haproxy`."""
+    """The method by which the caller finds the backends; the values are the same as for a store.
+    `fixed` needs `haproxy`.
+    """
     haproxy: Name | None = None
     """The HAProxy `listen` section to call. Resolver `fixed` uses the local HAProxy, or else the
     first one; a virtual IP uses the one on the host that holds the address.
@@ -336,11 +346,14 @@ class CallSpec(StrictModel):
     request_rate: PerSecond = Field(gt=0)
     """The request rate of one calling instance."""
     runtime: Runtime = "libc"
-    """When a `system` name is looked up again: for each connection (`libc`), when a connection
-    breaks (`pool`), after 5 s (`go`), after 30 s (`jvm`), or only at the next start (`nginx`).
+    """The runtime, which determines when a `system` name is looked up again: for each connection
+    (`libc`), when a connection breaks (`pool`), after 5 s (`go`), after 30 s (`jvm`), or only at
+    the next start (`nginx`).
     """
     tries_next_address: YesNo = False
-    """Try the next address if the first one refuses the connection or does not respond."""
+    """Whether the caller tries the next address if the first one refuses the connection or does not
+    respond.
+    """
 
     @model_validator(mode="after")
     def _validate_resolver(self) -> CallSpec:
@@ -367,16 +380,18 @@ class ApplicationSpec(StrictModel):
 
     kind: ClassVar[str] = "application"
     instances: dict[Name, Name] = Field(min_length=1, examples=[["a", "b"]])
-    """The host of each instance. A called application can have only one instance per host."""
+    """The host of each instance. An application that others call can have only one instance per
+    host.
+    """
     traffic: Literal["public", "internal"] = "public"
-    """Where requests come from. A `public` instance gets an equal share while its host can reach
+    """The source of the requests. A `public` instance gets an equal share while its host can reach
     the public network. An `internal` instance gets the requests that its callers send to it.
     """
     stores: dict[Name, StoreUseSpec] = Field(default={})
-    """The data stores that it writes to. Every request needs all of them."""
+    """The data stores that the application writes to. Every request needs all of them."""
     calls: dict[Name, CallSpec] = Field(default={})
-    """The applications that it calls."""
+    """The other applications that this one calls."""
     capacity: PerSecond | None = Field(default=None, gt=0)
-    """The request rate that one instance can serve for its callers; above it, all requests queue.
-    Default: unlimited
+    """The maximum rate of requests from callers that one instance can serve. Above this rate, all
+    requests queue. Default: unlimited
     """

@@ -1,4 +1,4 @@
-"""System record of an application: labels and timeline lanes, and proposed changes."""
+"""The system record of applications: labels, timeline lanes and proposed changes."""
 
 from __future__ import annotations
 
@@ -17,7 +17,7 @@ if TYPE_CHECKING:
     from sengu.models.assembly.design.design import DesignSpec
 
 _ADVISED_TIMEOUT_NS: Final = 30 * NS_PER_S
-"""The timeout for a silent host that `sengu check` advises."""
+"""The timeout for an unresponsive host that `sengu check` recommends."""
 
 
 def propose_master_discovery(design: DesignSpec, system: System) -> Iterator[ProposedChange]:
@@ -31,10 +31,10 @@ def propose_master_discovery(design: DesignSpec, system: System) -> Iterator[Pro
                 text = f"Let the clients of {name} ask the Sentinels for the master"
                 yield ProposedChange(text, (f"{path}=sentinel",))
             elif store in design.postgresql and design.postgresql[store].replicas:
-                driver = _driver(design, store, use.client)
+                driver = _find_driver(design, store, use.client)
                 role = ("target_session_attrs", "read-write") if driver is None else driver.role
                 if role is not None:
-                    text = f"Give the clients of {name} all hosts, and {'='.join(role)}"
+                    text = f"Give the clients of {name} a list of all hosts, with {'='.join(role)}"
                     yield ProposedChange(text, (f"{path}=hosts",))
 
 
@@ -43,7 +43,7 @@ def propose_client_timeout(design: DesignSpec, system: System) -> Iterator[Propo
     for name, application in design.applications.items():
         for store, use in application.stores.items():
             if min(use.read_timeout, use.tcp_user_timeout) > _ADVISED_TIMEOUT_NS:
-                option, key = _timeout_option(_driver(design, store, use.client))
+                option, key = _timeout_option(_find_driver(design, store, use.client))
                 if key:
                     path = f"applications.{name}.stores.{store}.{key}=30s"
                     yield ProposedChange(f"Set {option} in the clients of {name}", (path,))
@@ -61,11 +61,11 @@ def propose_reconnect(design: DesignSpec, system: System) -> Iterator[ProposedCh
         yield ProposedChange("Make the clients reconnect after a read-only error", tuple(paths))
 
 
-def _driver(design: DesignSpec, store: str, client: str | None) -> Driver | None:
-    """Return the known options of a client library for a store.
+def _find_driver(design: DesignSpec, store: str, client: str | None) -> Driver | None:
+    """Return the description of a client library's driver for a store, if it is known.
 
-    They depend on both: HikariCP's ``socketTimeout=30`` is 30 s with PostgreSQL, and 30 ms with
-    MySQL.
+    The options depend on the kind of store: HikariCP's ``socketTimeout=30`` is 30 s with
+    PostgreSQL, and 30 ms with MySQL.
     """
     is_redis = store in design.redis or store in design.redis_cluster
     kind = "postgresql" if store in design.postgresql else "redis" if is_redis else "mysql"
@@ -96,12 +96,12 @@ APPLICATION: Final = System(
     evidence=Evidence(
         "database clients",
         Level.FITTED,
-        "Compared with real clients whose server moved; Connector/J was never run.",
+        "Compared with real clients during a failover. Connector/J was not tested.",
     ),
     omits=(
-        "Single requests, retries, latency and queues are not simulated: an application is a "
-        "request rate, of which a share succeeds. Every request needs all of the application's "
-        "dependencies."
+        "Individual requests, retries, latency and queues are not simulated: an application is "
+        "modelled as a request rate and the share of requests that succeed. Every request needs "
+        "all of the application's dependencies."
     ),
     selector="applications",
     lanes={

@@ -1,1 +1,1 @@
-"""The packages that know all systems: their registry, whole designs, faults and configuration."""
+"""Code that combines all systems: their registry, the design schema, faults and config import."""

@@ -1,4 +1,4 @@
-"""All simulated systems. A new one is registered here, and its block in a design file's spec."""
+"""The registry of all simulated systems. A new system also needs a block in `DesignSpec`."""
 
 from __future__ import annotations
 

@@ -16,20 +16,20 @@ if TYPE_CHECKING:
     from sengu.models.assembly.design.design import DesignSpec
 
 _NEW_SITES: Final = {1: "second-site", 2: "third-site"}
-_ANOTHER: Final = "another-site"
-_ZONE: Final = "topology.kubernetes.io/zone"
+_ANOTHER_SITE: Final = "another-site"
+_ZONE_LABEL: Final = "topology.kubernetes.io/zone"
 
 
 def free_site(design: DesignSpec) -> str:
     """Return a site name that the design does not use."""
-    return _NEW_SITES.get(len(design.sites), _ANOTHER)
+    return _NEW_SITES.get(len(design.sites), _ANOTHER_SITE)
 
 
 def at_site(design: DesignSpec, site: str) -> str:
-    """Describe a placement: ``at east``, ``at a third site``."""
+    """Describe a location, such as ``at east`` or ``at a third site``."""
     if site in design.sites:
         return f"at {site}" if len(design.sites) > 1 else "at the same site"
-    return f"at {'' if site == _ANOTHER else 'a '}{site.replace('-', ' ')}"
+    return f"at {'' if site == _ANOTHER_SITE else 'a '}{site.replace('-', ' ')}"
 
 
 def new_host(site: str) -> tuple[str, str]:
@@ -73,28 +73,28 @@ def is_voter(system: System) -> bool:
 
 
 def propose_voter_move(design: DesignSpec, system: System) -> Iterator[ProposedChange]:
-    """Propose moving a voter to another site, if the loss of one site would take the majority.
+    """Propose moving a voter to another site, if losing one site would lose the majority.
 
-    A host that only votes is moved. Otherwise a new host takes over one vote.
+    A host that runs only a voter is moved. Otherwise one voter moves to a new host.
     """
     groups: dict[tuple[str | int, ...], list[PlacedProgram]] = {}
     for program in programs_of(design, system):
         groups.setdefault(program.place[:-1], []).append(program)
-    working = {
+    busy_hosts = {
         program.host
         for program in design.programs()
         if program.text and not is_voter(program.system)
     }
     for place, group in groups.items():
-        number_at = Counter(design.hosts[program.host].site for program in group)
-        site, most = number_at.most_common(1)[0]
+        count_by_site = Counter(design.hosts[program.host].site for program in group)
+        site, most = count_by_site.most_common(1)[0]
         if 2 * (len(group) - most) > len(group) or len(group) < 3:
             continue
         crowded = [program for program in group if design.hosts[program.host].site == site]
-        free = [name for name in design.sites if name not in number_at] or [free_site(design)]
-        idle = [program for program in crowded if program.host not in working]
+        free = [name for name in design.sites if name not in count_by_site] or [free_site(design)]
+        idle = [program for program in crowded if program.host not in busy_hosts]
         for program in idle[:1]:
-            for other in (*free[:1], *(used for used in number_at if used != site)):
+            for other in (*free[:1], *(used for used in count_by_site if used != site)):
                 text = f"Put {program.host} {at_site(design, other)}"
                 yield ProposedChange(
                     text, (f"hosts.{program.host}.site={other}",), "down_s", (site,)
@@ -104,9 +104,9 @@ def propose_voter_move(design: DesignSpec, system: System) -> Iterator[ProposedC
             moved = crowded[-1]
             text = f"Put the {system.singular} of {moved.host} on a new host"
             settings = (setting, _move_setting(place, group, moved, host))
-            where = at_site(design, free[0])
+            location = at_site(design, free[0])
             yield ProposedChange(
-                f"{text} {where}", settings, "down_s", (site,), note=system.leaving
+                f"{text} {location}", settings, "down_s", (site,), note=system.leaving
             )
 
 
@@ -129,11 +129,19 @@ def propose_more_voters(design: DesignSpec, system: System) -> Iterator[Proposed
         missing, used = 3 - len(hosts), {design.hosts[host].site for host in hosts}
         others = [host for host in sorted(design.hosts) if host not in hosts]
         others.sort(key=lambda host: design.hosts[host].site in used)
-        added, host_settings, where = others[:missing], list[str](), " and ".join(others[:missing])
+        added, host_settings, location = (
+            others[:missing],
+            list[str](),
+            " and ".join(others[:missing]),
+        )
         if missing == 1 and not added:
             site = free_site(design) if len(used) == 2 else design.hosts[hosts[0]].site
             host, setting = new_host(site)
-            added, host_settings, where = [host], [setting], f"a new host {at_site(design, site)}"
+            added, host_settings, location = (
+                [host],
+                [setting],
+                f"a new host {at_site(design, site)}",
+            )
         if added and len(added) == missing:
             name = system.singular if missing == 1 else system.plural
             if isinstance(members, dict):
@@ -142,30 +150,34 @@ def propose_more_voters(design: DesignSpec, system: System) -> Iterator[Proposed
             else:
                 joined = [_list_setting(f"{path}.{key}", (*hosts, *added))]
             article = "" if missing > 1 else "an " if name[0] in "aeiou" else "a "
-            yield ProposedChange(f"Add {article}{name} on {where}", (*host_settings, *joined))
+            yield ProposedChange(f"Add {article}{name} on {location}", (*host_settings, *joined))
 
 
 def propose_replica(design: DesignSpec, system: System) -> Iterator[ProposedChange]:
-    """Propose one more replica: at a site that has none, or beside the only one."""
+    """Propose one more replica, at a site that has none or at the site of the only replica."""
     for path, name, block in groups_of(design, system):
-        first, others = block.short_form[:2]
-        master, copies = getattr(block, first), getattr(block, others)
+        master_key, replicas_key = block.short_form[:2]
+        master, replicas = getattr(block, master_key), getattr(block, replicas_key)
         used = {design.hosts[host].site for host in block.hosts}
         kind = _replica_term(block)
         if design.hosts[master].pod:
-            yield from _propose_pod_changes(design, name, f"{path}.{others}", master, copies)
+            yield from _propose_pod_changes(
+                design, name, f"{path}.{replicas_key}", master, replicas
+            )
             continue
         sites = [site for site in design.sites if site not in used] or [free_site(design)]
-        for site in (*sites, *(design.hosts[host].site for host in copies if len(copies) == 1)):
-            host, where, host_settings = _host_for_replica(design, site)
-            text = f"Add a {kind} of {name} {where}"
-            added = _list_setting(f"{path}.{others}", (*copies, host))
+        for site in (*sites, *(design.hosts[host].site for host in replicas if len(replicas) == 1)):
+            host, location, host_settings = _host_for_replica(design, site)
+            text = f"Add a {kind} of {name} {location}"
+            added = _list_setting(f"{path}.{replicas_key}", (*replicas, host))
             yield ProposedChange(text, (*host_settings, added), "down_s", (*used, *block.hosts))
-        if not copies:
+        if not replicas:
             site = design.hosts[master].site
             host, setting = new_host(site)
             text = f"Add a {kind} of {name} on a new host {at_site(design, site)}"
-            yield ProposedChange(text, (setting, f"{path}.{others}=[{host}]"), "down_s", (master,))
+            yield ProposedChange(
+                text, (setting, f"{path}.{replicas_key}=[{host}]"), "down_s", (master,)
+            )
 
 
 def _replica_term(block: Any) -> str:
@@ -174,21 +186,28 @@ def _replica_term(block: Any) -> str:
 
 
 def _propose_pod_changes(
-    design: DesignSpec, name: str, path: str, master: str, copies: Sequence[str]
+    design: DesignSpec, name: str, path: str, master: str, replicas: Sequence[str]
 ) -> Iterator[ProposedChange]:
     """Propose what a manifest can express: more pods, and spreading them over zones."""
-    pods, first = (master, *copies), design.hosts[master]
-    number_at = Counter(design.hosts[pod].site for pod in pods)
-    site = min(design.sites, key=lambda name: number_at[name]) if len(number_at) > 1 else first.site
+    pods, first = (master, *replicas), design.hosts[master]
+    count_by_site = Counter(design.hosts[pod].site for pod in pods)
+    site = (
+        min(design.sites, key=lambda name: count_by_site[name])
+        if len(count_by_site) > 1
+        else first.site
+    )
     new = f"{name}-new"
     hands_over = f", hands-over: {first.hands_over}" if first.hands_over else ""
     host_setting = f"hosts.{new}={{site: {site}, pod: yes{hands_over}}}"
     key = "instances" if name in design.cloudnative_pg else "the number of pods"
     text = f"Set {key} of {name} to {len(pods) + 1}"
     yield ProposedChange(
-        text, (host_setting, _list_setting(path, (*copies, new))), "down_s", (*number_at, *pods)
+        text,
+        (host_setting, _list_setting(path, (*replicas, new))),
+        "down_s",
+        (*count_by_site, *pods),
     )
-    if copies and len(number_at) == 1:
+    if replicas and len(count_by_site) == 1:
         zones = (
             first.site,
             *(name for name in design.sites if name != first.site),
@@ -205,18 +224,18 @@ def _propose_pod_changes(
             if design.hosts[host].site == first.site
         }
         yield ProposedChange(
-            f"Spread the pods of {name} over three zones (topologyKey: {_ZONE})",
+            f"Spread the pods of {name} over three zones (topologyKey: {_ZONE_LABEL})",
             tuple(
                 f"hosts.{host}.site={zone}" for host, zone in moved.items() if zone != first.site
             ),
             struck=(first.site,),
-            note="control plane and applications must be spread, too; a disk stays in its zone, "
-            "so each replica must be recreated",
+            note="the control plane and the applications must be spread too; a volume stays in "
+            "its zone, so each replica must be recreated",
         )
 
 
 def propose_host_move(design: DesignSpec, system: System) -> Iterator[ProposedChange]:
-    """Propose another site for a host that has neither data nor a vote.
+    """Propose moving a host to another site, if it runs neither a data store nor a voter.
 
     An application that is spread over several sites keeps an instance at each of them.
     """
@@ -227,9 +246,9 @@ def propose_host_move(design: DesignSpec, system: System) -> Iterator[ProposedCh
     }
     for application in design.applications.values():
         hosts = [*application.instances.values()]
-        number_at = Counter(design.hosts[host].site for host in hosts)
-        if len(number_at) > 1:
-            pinned |= {host for host in hosts if number_at[design.hosts[host].site] == 1}
+        count_by_site = Counter(design.hosts[host].site for host in hosts)
+        if len(count_by_site) > 1:
+            pinned |= {host for host in hosts if count_by_site[design.hosts[host].site] == 1}
     for host in dict.fromkeys(program.host for program in programs_of(design, system)):
         current = design.hosts[host].site
         for site in design.sites:
@@ -243,31 +262,36 @@ def propose_host_move(design: DesignSpec, system: System) -> Iterator[ProposedCh
 def propose_fewer_replicas(design: DesignSpec, system: System) -> Iterator[ProposedChange]:
     """Propose removing one of several replicas, and its host if nothing else runs there."""
     for path, name, block in groups_of(design, system):
-        others = block.short_form[1]
-        copies = getattr(block, others)
+        replicas_key = block.short_form[1]
+        replicas = getattr(block, replicas_key)
         needed = {
             program.host
             for program in design.programs()
             if program.text and (program.group != name or is_voter(program.system))
         }
-        spare = [host for host in copies if host not in needed]
-        if len(copies) > 1 and spare:
-            remaining = [host for host in copies if host != spare[-1]]
+        spare = [host for host in replicas if host not in needed]
+        if len(replicas) > 1 and spare:
+            remaining = [host for host in replicas if host != spare[-1]]
             text = f"Remove the {_replica_term(block)} of {name} on {spare[-1]}"
             if design.hosts[spare[-1]].pod:
-                text = f"Set the number of pods of {name} to {len(copies)}"
-            yield ProposedChange(text, (_list_setting(f"{path}.{others}", remaining),), "hosts")
+                text = f"Set the number of pods of {name} to {len(replicas)}"
+            yield ProposedChange(
+                text, (_list_setting(f"{path}.{replicas_key}", remaining),), "hosts"
+            )
 
 
 def _host_for_replica(design: DesignSpec, site: str) -> tuple[str, str, tuple[str, ...]]:
-    """Return a voter-only or new host at a site, its description, and the settings to add it."""
-    working = {
+    """Choose a host for a new replica at a site: one that runs only voters, or else a new one.
+
+    Returns its name, its description, and the settings that add it.
+    """
+    busy_hosts = {
         program.host
         for program in design.programs()
         if program.text and not is_voter(program.system)
     }
     for host, spec in design.hosts.items():
-        if spec.site == site and host not in working:
+        if spec.site == site and host not in busy_hosts:
             return host, f"on {host}", ()
     host, setting = new_host(site)
     return host, f"on a new host {at_site(design, site)}", (setting,)
@@ -288,7 +312,7 @@ def propose_supervisor(design: DesignSpec, system: System) -> Iterator[ProposedC
 
 
 def propose_local_proxies(design: DesignSpec, system: System) -> Iterator[ProposedChange]:
-    """Propose a proxy on each application host, so that its loss affects no other host."""
+    """Propose a proxy on each application host, so that a proxy failure affects only its host."""
     for path, name, block in groups_of(design, system):
         sections = getattr(block, "listen", None)
         stores = {section.of for section in sections.values()} if sections else {name}

@@ -18,7 +18,7 @@ class Level(StrEnum):
 
 
 class Evidence(NamedTuple):
-    """The evidence for a program's model; ``basis`` describes what was and was not compared."""
+    """The evidence for a program's model; ``basis`` describes what was and was not validated."""
 
     program: str
     level: Level

@@ -49,35 +49,7 @@ Meaning = Literal[
     # A timeline event without further meaning.
     "",
 ]
-"""What a line says about an outage.
-
-noticed      the primary is reported as down
-agreed       a quorum agrees that it is
-elected      the failover's leader, or the next primary, is chosen
-promoted     a server accepts writes
-published    clients are routed to it
-leads        the program, or the ``leader`` that it names, is primary
-follows      it is a replica
-steps down   the primary gives up its role
-withdrawn    clients are no longer routed to a server
-ordered      an operator requested a switchover or a stop
-killed       a process was killed, or crashed
-refused      a program does not start with its configuration
-crashed      a server recovers after an unclean shutdown
-hung         the program, or its host, did not run for a while
-slow disk    a write to disk took too long
-full disk    a disk is full
-full memory  a server has reached its memory limit
-overloaded   a server has no free connection
-cut off      another host does not answer
-held back    a failover is blocked; the line's ``setting`` governs that
-shuts down   the host is shut down or rebooted cleanly
-boots        the host starts
-starts       the program starts
-restarts     a supervisor restarts it
-reloads      it reloads its configuration
-found        an unreachable host answers again
-"""
+"""The meaning of a log line for the analysis of an outage."""
 
 
 class LogLine(NamedTuple):

@@ -17,7 +17,7 @@ _Identity = tuple[int, int]
 _OUTPUTS: Final = ContextVar[tuple[tuple[_Identity, str, Path], ...]]("outputs", default=())
 
 _REPORT_SUFFIXES: Final = (".md", ".html", ".csv", ".patch", ".diff", ".png", ".svg", ".pdf")
-"""No configuration has these; scanning a directory opens earlier reports only to skip them."""
+"""Suffixes of reports. No configuration file has them, so a directory scan skips such files."""
 
 
 class InputIsOutput(Exception):

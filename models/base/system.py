@@ -90,7 +90,7 @@ def leads_to(event: str, fields: Fields) -> str:
 
 
 Harm = Literal["down_s", "split_brain_s", "writes_lost", "hosts"]
-"""A harm that a change may reduce, named as in ``YearlyHarm``; or ``hosts``, for savings."""
+"""The metric that a change may reduce, named as in ``YearlyHarm``; ``hosts`` for cost savings."""
 
 
 class ProposedChange(NamedTuple):
@@ -116,7 +116,7 @@ class ProposedChange(NamedTuple):
 
 
 Changes = Callable[["DesignSpec", "System"], Iterable[ProposedChange]]
-"""Yields one kind of candidate change for a system in a design."""
+"""A function that yields one kind of candidate change for a system in a design."""
 
 
 @dataclass(frozen=True, eq=False)
@@ -133,10 +133,10 @@ class System:
         process: its name in ``process@host``; empty if the design names its processes.
         selector: the word that selects all its programs in a profile (``on: redis``).
         host_selector: the word that selects their hosts.
-        stores_data: it is a data store.
-        has_role_check: a Consul script check can ask its servers which is the master.
+        stores_data: whether it is a data store.
+        has_role_check: whether a Consul script check can ask its servers for their role.
         leader: its documentation's term for a master.
-        all_write: all its servers accept writes.
+        all_write: whether all its servers accept writes.
         unit: its systemd unit, if that differs from ``process``.
         package: its Debian package, if that differs from ``unit``.
         runs: a process on the same host that it starts and stops itself.
@@ -153,10 +153,10 @@ class System:
         lanes: the kinds of its timeline lanes, each with its possible states.
         beliefs: the lanes that show an observer's view, with their titles.
         marks: the log events that are marked on the lane of the process that logs them.
-        milestones: columns of a table of trials, each with the event whose first time it holds.
+        milestones: the columns of a table of trials, each with the event that it times.
         log: the messages of the real program's log about an outage.
         changes: the changes that are tried as fixes (see ``models/base/changes.py``).
-        option_releases: the release that introduced an option; no older one is offered it.
+        option_releases: the release that introduced each option; older ones are not offered it.
     """
 
     singular: str

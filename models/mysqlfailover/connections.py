@@ -17,7 +17,7 @@ from collections.abc import Callable
 from typing import Final, Literal, NamedTuple
 
 from sengu.models.base.hosts.thread import Wait, Work
-from sengu.models.base.network.arp import CONFIRMED_NS, PROBED_NS
+from sengu.models.base.network.arp import PROBE_TIME_NS, REACHABLE_TIME_NS
 from sengu.models.base.network.connection import call_now
 from sengu.models.mysql.server import MySqlServer
 from sengu.models.mysqlfailover.spec import ECHOES, MysqlFailoverSpec
@@ -66,7 +66,7 @@ class Link(Entity):
     def heard(self, at_ns: int) -> None:
         """Record a reply from the host, which confirms its ARP entry for a while."""
         self.arp_stale_ns = at_ns + self.kernel.stream(self.path, "confirmed").between(
-            *CONFIRMED_NS
+            *REACHABLE_TIME_NS
         )
 
     def close(self) -> None:
@@ -245,7 +245,7 @@ class Connections:
                     (at_ns for at_ns in tries_ns if at_ns >= arp_stale_ns), fails_ns
                 )
                 unknown_ns = tuple(
-                    at_ns for at_ns in tries_ns if at_ns > probe_starts_ns + PROBED_NS
+                    at_ns for at_ns in tries_ns if at_ns > probe_starts_ns + PROBE_TIME_NS
                 )
             if unknown_ns:
                 arp_request_ns = unknown_ns[0]
@@ -257,7 +257,7 @@ class Connections:
     def _expire_arp_entry(self, link: Link) -> None:
         """Drop the ARP entry if it has turned stale and its probes have failed."""
         arp_stale_ns = link.arp_stale_ns
-        if arp_stale_ns is not None and self.kernel.now >= arp_stale_ns + PROBED_NS:
+        if arp_stale_ns is not None and self.kernel.now >= arp_stale_ns + PROBE_TIME_NS:
             link.arp_stale_ns = None
 
     def _syns_ns(self, server: MySqlServer) -> tuple[int, ...]:

@@ -17,7 +17,10 @@ ZERO_EVENTS_COUNT: Final = 0.5
 
 @dataclass(frozen=True, slots=True)
 class Counted(Exponential):
-    """A rate estimated from `events` in `years` of exposure. Raises ValueError if events < 0."""
+    """An exponential distribution whose rate is estimated from `events` in `years` of exposure.
+
+    Raises ValueError if `events` is negative.
+    """
 
     events: float
     years: float
@@ -36,7 +39,10 @@ class Counted(Exponential):
 
 @dataclass(frozen=True, slots=True)
 class Ranged(Exponential):
-    """A mean with the 95 % interval `low_s` to `high_s`. Raises ValueError if it is outside."""
+    """An exponential distribution whose mean has the 95 % interval `low_s` to `high_s`.
+
+    Raises ValueError if the mean is outside the interval.
+    """
 
     low_s: float
     high_s: float

@@ -139,8 +139,8 @@ def _family_name(data: Mapping[str, object]) -> str:
         return "exponential"
     if "law" not in data:
         close = [str(key) for key in data if _did_you_mean(str(key), ("law", "distribution"))]
-        hint = f' (is "{close[0]}" meant?)' if close else ""
-        raise ValueError(f'no key "law"{hint}; write for example {{law: exponential, mean: 4h}}')
+        hint = f' (did you misspell it as "{close[0]}"?)' if close else ""
+        raise ValueError(f'missing key "law"{hint}; for example {{law: exponential, mean: 4h}}')
     name = data["law"]
     if isinstance(name, str) and name in _FAMILIES:
         return name
@@ -198,7 +198,7 @@ def _parse_mixture(items: Sequence[object], base: Path | None) -> Distribution:
         _reject_unknown_keys(context, [str(key) for key in entry], ("weight", "law"))
         for key in ("weight", "law"):
             if key not in entry:
-                raise ValueError(f'{context}: no key "{key}"; it takes weight + law')
+                raise ValueError(f'{context}: missing key "{key}"; it takes weight + law')
         weights.append(_parse_number(entry["weight"], f"{context} weight"))
         try:
             components.append(

@@ -41,7 +41,7 @@ def test_each_client_is_advised_a_tested_setting(store: str, client: str) -> Non
         *propose_master_discovery(design, APPLICATION),
     ):
         option = change.text.removeprefix("Set ").removesuffix(" in the clients of app")
-        assert option.rpartition("all hosts, and ")[2] in words, change.text
+        assert option.rpartition("all hosts, with ")[2] in words, change.text
 
 
 def test_advice_works_only_if_applied_in_full() -> None:

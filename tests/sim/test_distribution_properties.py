@@ -231,7 +231,7 @@ def test_documented_forms_are_parsed(
     [
         ({"law": "lognorml"}, 'did you mean "lognormal"'),
         ({"law": 3}, "unknown distribution 3"),
-        ({"Law": "fixed", "value": "1s"}, 'no key "law" (is "Law" meant?)'),
+        ({"Law": "fixed", "value": "1s"}, 'missing key "law" (did you misspell it as "Law"?)'),
         (
             {"law": "lognormal", "median": "1h", "log_sd": 1.4},
             'lognormal: unknown key "log_sd" (did you mean "log-sd"?); it takes median + log-sd',
@@ -253,7 +253,7 @@ def test_documented_forms_are_parsed(
         ({"law": "mixture", "of": []}, "at least one distribution"),
         ({"law": "mixture", "of": [{"weight": 0, "law": "1s"}]}, "weight 1 must be above 0"),
         ({"law": "mixture", "of": [{"wieght": 1}]}, 'mixture entry 1: unknown key "wieght"'),
-        ({"law": "mixture", "of": [{"weight": 1}]}, 'mixture entry 1: no key "law"'),
+        ({"law": "mixture", "of": [{"weight": 1}]}, 'mixture entry 1: missing key "law"'),
         ({"law": "mixture", "of": ["1s"]}, "mixture entry 1: must be {weight"),
         ({"law": "mixture", "of": [{"weight": 1, "law": "1"}]}, "mixture entry 1: law: "),
         ({"law": "empirical", "values": []}, "empirical: needs at least one value"),

@@ -116,8 +116,8 @@ def test_a_recorded_fault_that_came_with_a_boot_needs_that_boot(bench: Bench) ->
     """Shrinking would drop the crash that led to the boot, and keep its consequence."""
     source = bench.recorded_source((5, 6), (10, 12))
     bench.kernel.run_until(10)
-    source.occasion()
-    source.occasion()
+    source.on_trigger()
+    source.on_trigger()
     bench.kernel.run_until(100)
     assert bench.log == [("begin", 10), ("end", 12)]
 

@@ -170,7 +170,7 @@ def test_between_stays_below_its_end(monkeypatch: pytest.MonkeyPatch) -> None:
 def test_an_empty_range_is_rejected() -> None:
     """An empty list of candidates would cause an IndexError far from its origin."""
     stream = Streams(1, 0).stream("a")
-    with pytest.raises(ValueError, match="no integer from 3 to below 3"):
+    with pytest.raises(ValueError, match="the range \\[3, 3\\) is empty"):
         stream.between(3, 3)
     with pytest.raises(ValueError, match="empty sequence"):
         stream.choice([])

@@ -1,8 +1,9 @@
 """Widen an interval for the correlation between the years of one service life.
 
-A master that has moved stays where it is for years, so these years are more alike than independent
-ones. The *design effect* is the factor by which that raises the variance of their mean (L. Kish,
-"Survey Sampling", 1965, section 5.4). It is estimated from the sums of the service lives.
+A *service life* is a series of consecutive years in one world. A master that has moved stays where
+it is for years, so these years are correlated. The *design effect* is the factor by which that
+raises the variance of their mean (L. Kish, "Survey Sampling", 1965, section 5.4). It is estimated
+from the sums of the service lives.
 """
 
 from __future__ import annotations

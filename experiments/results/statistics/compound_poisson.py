@@ -217,5 +217,5 @@ def _validate_parts(sample: Floats, parts: Sequence[float] | Floats | Parts | No
     if sample.min() < 0 or smallest <= 0:
         raise ValueError("values must not be below 0, and parts must be above 0")
     if not math.isclose(sample.sum(), outages.total, rel_tol=1e-6):
-        raise ValueError(f"parts add up to {outages.total} and not to the values' {sample.sum()}")
+        raise ValueError(f"the parts sum to {outages.total}, but the values to {sample.sum()}")
     return outages

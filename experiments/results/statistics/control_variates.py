@@ -36,10 +36,10 @@ MIN_OBSERVATIONS: Final = 30
 """The minimum sample size; below it the interval undercovers for little gain."""
 
 FOLDS: Final = 5
-"""The usual number for cross-fitting: the weights are fitted to four fifths of the sample."""
+"""The number of cross-fitting folds: the weights are fitted to four fifths of the sample."""
 
 RUNS_PER_CONTROL: Final = 10
-"""Observations for each weight: the usual rule of thumb of regression."""
+"""The number of observations required per weight, following the rule of thumb for regression."""
 
 _MIN_STANDARD_ERRORS: Final = 3.0
 """The minimum correlation of a selected variate with the residuals, in standard errors (1 / sqrt
@@ -59,7 +59,7 @@ def adjusted(values: Floats, controls: Floats, folds: Ints | None = None) -> Flo
     Raises ValueError if the shapes do not match.
     """
     if values.ndim != 1 or controls.ndim != 2 or len(values) != len(controls):
-        raise ValueError(f"values {values.shape} and controls {controls.shape} do not fit")
+        raise ValueError(f"incompatible shapes: values {values.shape}, controls {controls.shape}")
     fold = np.arange(values.size) % FOLDS if folds is None else folds
     residuals = values.astype(np.float64, copy=True)
     if values.size < MIN_OBSERVATIONS:

@@ -54,7 +54,7 @@ from sengu.experiments.results.statistics.means import finite_sample, never_seen
 Floats = NDArray[np.float64]
 
 UNSEEN_SCALE: Final = 0.7
-"""Fitted: the lowest coverage is .957 with this factor, and .92 with 0.5."""
+"""A fitted scale for the unseen outage: the lowest coverage is .957 with it, and .92 with 0.5."""
 
 
 def difference(
@@ -217,7 +217,7 @@ def _unseen_difference(scaled: Floats, seen: int) -> float:
 
 
 _ROUNDING: Final = 1e-9
-"""The relative error of summing a year of seconds in a different order is below this."""
+"""An upper bound on the relative error from summing a year of seconds in a different order."""
 
 _MIN_SKEWNESS: Final = 1e-3
 """Below this skewness, the gamma distribution is replaced by a normal one."""

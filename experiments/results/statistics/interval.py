@@ -12,7 +12,10 @@ from dataclasses import dataclass, replace
 from sengu.experiments.results.formatting import Formatter, format_range, short_number
 
 THIN_EVENTS = 30
-"""Chosen: a mean of fewer events is marked "rough", because repair times are heavily skewed."""
+"""A mean of fewer events than this is marked "rough", because repair times are heavily skewed.
+
+The value is a design choice.
+"""
 
 KNOWN_LONGEST = "the longest known of beside them"
 """Marker in `Interval.method`: the bound assumes a longer outage than any observed."""
@@ -27,7 +30,7 @@ INCIDENT = "incident"
 """The `Interval.period` of a mean that was estimated in incident mode."""
 
 _USELESS_FACTOR = 100.0
-"""Chosen: nobody can act on an upper bound that is this many times the estimate."""
+"""An upper bound that is this many times the estimate is too wide to act on (a design choice)."""
 
 _NEGLIGIBLE = 1e-4
 """A lower bound below this share of the upper bound is written as 0."""
@@ -146,7 +149,7 @@ class Interval:
         return bounds if brief else f"{100 * self.confidence:g} % CI {bounds}"
 
     def never_seen(self, number: Formatter = short_number) -> str:
-        """Format the upper bound of a sample of zeros; return "" for any other sample."""
+        """Format the upper bound of a sample of zeros; empty for any other sample."""
         if self.p_any_high is None:
             return ""
         # Without these methods, `high` only says that a year has at most a year of downtime.

@@ -35,9 +35,9 @@ def occupancy(rates: Floats, horizon: float) -> Floats:
 
 
 def occupancy_gradient(rates: Floats, horizon: float) -> Floats:
-    """Return the derivative of `occupancy` by each rate: ``[x, y, z]`` is d z / d rate(x, y).
+    """Return the gradient of `occupancy`: ``[x, y, z]`` is d occupancy(z) / d rate(x, y).
 
-    One more transition from x to y at time t replaces the future of x by that of y.
+    An extra transition from x to y at time t replaces the remaining path from x with that from y.
     """
     moves, times = _advance(rates, horizon / _STEPS)
     half_times = time_in_states(rates, horizon / _STEPS / 2)

@@ -101,7 +101,7 @@ def count_rate(
     observed = np.asarray(counts, dtype=np.int64)
     lengths = np.asarray(years, dtype=np.float64)
     if observed.size == 0 or observed.shape != lengths.shape:
-        raise ValueError(f"need as many counts as years, got {observed.shape} and {lengths.shape}")
+        raise ValueError(f"need one count per run, got shapes {observed.shape} and {lengths.shape}")
     total = int(observed.sum())
     exact = replace(poisson_rate(total, float(lengths.sum()), confidence), n=int(observed.size))
     if total == 0 or observed.size < 2:

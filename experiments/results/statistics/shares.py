@@ -74,7 +74,7 @@ def _effective_sample(counts: Counts, each: int) -> tuple[float, float]:
     """Return the share of periods with the event, and the effective sample size."""
     observed = np.asarray(counts, dtype=np.int64)
     if observed.size == 0 or observed.min() < 0 or observed.max() > each:
-        raise ValueError(f"need counts from 0 to {each} of at least one run")
+        raise ValueError(f"need at least one run, and counts from 0 to {each}")
     number = float(observed.size * each)
     share = float(observed.sum()) / number
     if observed.size < 2 or share in (0.0, 1.0):

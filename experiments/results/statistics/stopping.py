@@ -46,7 +46,9 @@ FIRST_LOOK: Final = 100
 """The first sample size. Law uses 10; annual downtime is skewed and needs more."""
 
 GROWTH: Final = math.sqrt(2.0)
-"""Chosen: the size doubles every second check, so a study overshoots by at most 1.4 times."""
+"""The growth of the sample between two checks. The size doubles at every second check, so a study
+overshoots by a factor of at most 1.4.
+"""
 
 MIN_EVENTS: Final = THIN_EVENTS
 """The minimum number of events for a mean that is not rough."""

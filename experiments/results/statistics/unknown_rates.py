@@ -221,7 +221,7 @@ def _sample_error(difference: Interval) -> Floats:
 
 
 def _sample_missed_harm(unknown: RateUncertainty) -> Floats:
-    """Sample the harm that undersampled causes may add, from the share of faults that do it."""
+    """Sample the impact that undersampled causes may add, via the share of harmful faults."""
     from scipy.special import betaincinv
 
     missed = np.zeros(DRAWS)

@@ -1,4 +1,4 @@
-"""Background log lines that running hosts and programs write on any day."""
+"""Routine log lines that running hosts and programs write, regardless of any outage."""
 
 from __future__ import annotations
 
@@ -10,7 +10,7 @@ Span = tuple[float, float]
 
 
 class BackgroundLine(NamedTuple):
-    """A line unrelated to any outage: its seconds since the start of the script, and writer."""
+    """A routine log line: its time since the start of the script, its writer and its text."""
 
     at_s: float
     tag: str

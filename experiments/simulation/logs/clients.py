@@ -14,7 +14,7 @@ Style = Literal["line", "traceback", "json"]
 
 WORKERS: Final = 3
 EVERY_S: Final = 0.5
-"""The retry interval of a worker that is refused; one that times out retries at once."""
+"""The retry interval of a worker whose write is refused. After a timeout it retries at once."""
 
 
 class Failure(NamedTuple):

@@ -59,7 +59,7 @@ def entries_of(
 
 
 def silences(trial: Trial, entries: Iterable[Entry], until_s: float) -> dict[str, list[Span]]:
-    """Return the periods in which each process and host logs nothing, being down or hung."""
+    """Return the periods in which each process or host logs nothing because it is down or hung."""
     since: dict[str, float] = {}
     periods: dict[str, list[Span]] = defaultdict(list)
     boots = [(entry.host, entry.at_s) for entry in entries if entry.line.event == "boots"]
@@ -100,8 +100,8 @@ class _EntryWriter:
             host = record.entity.rpartition("@" if program else "/")[2]
             if host not in self._addresses:
                 continue
-            words = {name: _host_in(str(value)) for name, value in record.fields}
-            if record.event == "role" and words["role"] in MASTER and program:
+            fields = {name: _host_in(str(value)) for name, value in record.fields}
+            if record.event == "role" and fields["role"] in MASTER and program:
                 self._leaders[program.group] = host
             is_unit = record.event.startswith(("unit ", "host "))
             log = HOST_LOG if is_unit else program and program.system.log
@@ -110,16 +110,18 @@ class _EntryWriter:
             event_text = " ".join((record.event, *(f"{name}={v}" for name, v in record.fields)))
             story = stories.get(record.entity)
             if story == "refused" and record.event == "unit stopped":
-                yield from self._refusal(record, program, host)
+                yield from self._start_failure_entries(record, program, host)
             if story == "full" and record.event == "hung":
-                yield from self._entries_for(log, "waits-for-space", record, program, host, words)
+                yield from self._entries_for(log, "waits-for-space", record, program, host, fields)
             if story == "slow" and record.event == "resumed":
                 yield from self._entries_for(
                     log, "slow-disk", record, program, host, {"took": "9s"}
                 )
-            yield from self._entries_for(log, event_text, record, program, host, words)
+            yield from self._entries_for(log, event_text, record, program, host, fields)
 
-    def _refusal(self, record: Record, program: PlacedProgram | None, host: str) -> Iterator[Entry]:
+    def _start_failure_entries(
+        self, record: Record, program: PlacedProgram | None, host: str
+    ) -> Iterator[Entry]:
         if program is not None and program.system.log is not None:
             log = program.system.log
             yield from self._entries_for(log, "refuses-file", record, program, host, {})
@@ -139,11 +141,11 @@ class _EntryWriter:
             return
         group = program.group if program else ""
         leader = self._leaders.get(group, "")
-        scene = LogContext(host, group, leader, self._address_of)
+        context = LogContext(host, group, leader, self._address_of)
         fields = {"event": record.event, **words}
         values = {"name": host, "address": self._address_of(host), "pid": "1407", "leader": leader}
         values |= {"left": "1", "unit": unit_of(program) if program else ""}
-        values |= {**fields, **log.values(fields, scene)}
+        values |= {**fields, **log.values(fields, context)}
         for line in lines:
             at_s = to_seconds(record.time_ns)
             yield Entry(at_s, host, record.entity, log, line, values, leader == host)

@@ -91,7 +91,7 @@ def write_logs(trial: Trial, listener: Listener, directory: Path, layout: LogLay
             files[name].append(text)
         elif layout.form == "journal" and not record.file.endswith(record.host):
             files[f"{record.host}.export"].append(in_journal(record))
-        elif record.file and record.own_head:
+        elif record.file and record.has_timestamp:
             files[f"{record.host}/{record.file}"].append(record.text)
         else:
             text = in_syslog(record, zone, old=layout.old)
@@ -118,7 +118,7 @@ def write_drill(order: TrialConfig, directory: Path, form: Form) -> list[Path]:
 
 
 class _LogGenerator:
-    """All lines of a trial, with the background lines of the day around it."""
+    """A generator of all log lines of a trial, including routine lines before and after it."""
 
     def __init__(self, trial: Trial, listener: Listener, layout: LogLayout) -> None:
         self._trial, self._listener, self._layout = trial, listener, layout
@@ -128,7 +128,7 @@ class _LogGenerator:
         self._downtimes = silences(trial, self._entries, self._end_s)
 
     @property
-    def _within(self) -> Span:
+    def _time_span(self) -> Span:
         return -self._layout.before_s, self._end_s
 
     def lines(self) -> Iterator[LogRecord]:
@@ -136,7 +136,7 @@ class _LogGenerator:
         for entry in (*self._entries, *self._repeated_entries()):
             yield self._format(entry)
         for host in self._trial.world.hosts:
-            for line in host_lines(host, self._within, self._downtimes[host]):
+            for line in host_lines(host, self._time_span, self._downtimes[host]):
                 yield LogRecord(self._time(line.at_s, host), host, line.tag, line.pid, line.text)
         yield from self._server_lines()
         yield from self._application_lines()
@@ -164,14 +164,14 @@ class _LogGenerator:
                     ends_s = min(
                         (start for start, _ in downtimes if start > current.at_s), default=until_s
                     )
-                    hangs = any(start == ends_s for start, _ in self._hung(process))
+                    hangs = any(start == ends_s for start, _ in self._hang_starts(process))
                     until_s = until_s if hangs else min(until_s, ends_s)
                     for at_s in periodic_times(
                         _REPEAT_S, "", (start_s + _REPEAT_S / 2, until_s), downtimes
                     ):
                         yield current._replace(at_s=at_s)
 
-    def _hung(self, process: str) -> Iterator[Span]:
+    def _hang_starts(self, process: str) -> Iterator[Span]:
         """Yield the start of each hang of a process."""
         for record in self._trial.world.trace.records:
             if record.entity == process and record.event == "hung":
@@ -184,8 +184,8 @@ class _LogGenerator:
                 downtimes = [*self._downtimes[address], *self._downtimes[host]]
                 tenures = self._trial.servers[address].accepting
                 for every_s, text in SERVERS.get(name, ()):
-                    log = _logs(self._trial)[name]
-                    for at_s in periodic_times(every_s, address, self._within, downtimes):
+                    log = _logs_by_process(self._trial)[name]
+                    for at_s in periodic_times(every_s, address, self._time_span, downtimes):
                         at_ns = self._trial.start_ns + max(at_s, 0.0) * 1e9
                         is_master = any(start <= at_ns < end for start, end in tenures)
                         yield self._format(
@@ -198,15 +198,15 @@ class _LogGenerator:
                 host, process = application.process.host.name, application.process.path
                 downtimes = [*self._downtimes[process], *self._downtimes[host]]
                 own_failures = [fail for fail in self._failures if fail.process == process]
-                down = [*self._unserved(process)]
+                down = [*self._failure_spans(process)]
                 for every_s, level, text in APPLICATION:
                     quiet = [*downtimes, *(down if level == "INFO" else ())]
-                    for at_s in periodic_times(every_s, process, self._within, quiet):
+                    for at_s in periodic_times(every_s, process, self._time_span, quiet):
                         yield self._application_line(name, host, at_s, level, text, "MainThread")
                 for fail in own_failures:
                     yield self._failure_line(name, fail)
 
-    def _unserved(self, process: str) -> Iterator[Span]:
+    def _failure_spans(self, process: str) -> Iterator[Span]:
         start_ns = self._trial.start_ns
         for symptom in self._listener.failing:
             if symptom.process == process:
@@ -240,7 +240,7 @@ class _LogGenerator:
         return LogRecord(at, host, name, 777, text, f"{name}.log", True, name)
 
 
-def _logs(trial: Trial) -> dict[str, ProgramLog]:
+def _logs_by_process(trial: Trial) -> dict[str, ProgramLog]:
     """Return the message table of each program in a design, by process name."""
     programs = trial.world.service.design.programs()
     return {

@@ -27,8 +27,8 @@ class Zone(NamedTuple):
 class LogRecord(NamedTuple):
     """A log line: its time, host, writer (``pid`` 0 is the kernel) and text.
 
-    ``file``: the program's own log file, if it has one. ``own_head``: whether the text starts with
-    its own timestamp. ``service``: the container; empty for the host itself.
+    ``file`` is the program's own log file, if it has one. ``has_timestamp`` is true if the text
+    starts with its own timestamp. ``service`` is the container, and is empty for the host itself.
     """
 
     at: datetime
@@ -37,7 +37,7 @@ class LogRecord(NamedTuple):
     pid: int
     text: str
     file: str = ""
-    own_head: bool = False
+    has_timestamp: bool = False
     service: str = ""
 
 
@@ -70,7 +70,7 @@ def format_line(entry: Entry, at: datetime, zone: Zone) -> LogRecord:
 
 
 def in_syslog(record: LogRecord, zone: Zone, *, old: bool = False) -> str:
-    """Format a line as rsyslog does; ``old``: in local time and without the year."""
+    """Format a line as rsyslog does. With ``old``, use local time and omit the year."""
     local = record.at + timedelta(hours=zone.ahead_h)
     minutes = round(zone.ahead_h * 60)
     offset = f"{'-' if minutes < 0 else '+'}{abs(minutes) // 60:02d}:{abs(minutes) % 60:02d}"

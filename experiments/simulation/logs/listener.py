@@ -1,4 +1,4 @@
-"""Record the symptoms that programs notice and the trace lacks: failed writes and lost peers."""
+"""Record symptoms that programs notice but that are not traced: failed writes and lost peers."""
 
 from __future__ import annotations
 
@@ -33,14 +33,15 @@ class Symptom(NamedTuple):
 
 
 class Listener:
-    """Records the symptoms of a trial, in the order in which they end.
+    """A recorder of the symptoms in a trial, in the order in which they end.
 
-    ``failing`` has the `FailingWrites` of applications, ``aware`` each `Notice` of other programs.
+    ``failing`` holds the `FailingWrites` of applications, and ``notices`` the `Notice` tuples of
+    all other programs.
     """
 
     def __init__(self) -> None:
         self.failing: list[Symptom] = []
-        self.aware: list[Symptom] = []
+        self.notices: list[Symptom] = []
         self._meters: list[StateMeter[object]] = []
 
     def attach(self, trial: Trial) -> None:
@@ -49,18 +50,20 @@ class Listener:
         design = world.service.design
         kinds = {name: block for block in SAYS for name in design.stores_in(block)}
         for instance in world.instances:
-            self._follow(instance.process, partial(_failing, instance, kinds), self.failing)
+            self._record_symptoms(
+                instance.process, partial(_find_failing_writes, instance, kinds), self.failing
+            )
         for program in design.programs():
             if (
                 program.system.log is not None
                 and (notices := program.system.log.notices) is not None
             ):
                 process = world.processes[f"{program.process}@{program.host}"]
-                self._follow(
-                    process, partial(_current_notices, notices, process.program), self.aware
+                self._record_symptoms(
+                    process, partial(_current_notices, notices, process.program), self.notices
                 )
 
-    def _follow(
+    def _record_symptoms(
         self, process: Process, read: Callable[[], object], symptoms: list[Symptom]
     ) -> None:
         meter: StateMeter[object] = StateMeter(process.kernel, f"logs/{process.path}", read, None)
@@ -86,7 +89,7 @@ def _current_notices(
     return tuple(notices(program))
 
 
-def _failing(instance: Application, kinds: dict[str, str]) -> FailingWrites | None:
+def _find_failing_writes(instance: Application, kinds: dict[str, str]) -> FailingWrites | None:
     for pool in instance.pools if instance.process.running else ():
         if not pool.serves and (mode := _failure_mode(pool)) and pool.store in kinds:
             resolution = pool.resolution

@@ -23,7 +23,7 @@ HUNG_TASK_NS: Final = from_seconds(120)
 """The default of ``kernel.hung_task_timeout_secs``."""
 
 _SLOW_FSYNC_NS: Final = from_seconds(1)
-"""The duration from which etcd reports a slow fsync (``warnSyncDuration`` in ``wal.go``)."""
+"""The fsync duration above which etcd logs a warning (``warnSyncDuration`` in ``wal.go``)."""
 
 ENDS: Final = frozenset({"killed", "lost", "stopped", "exited", "crashed"})
 """The trace events that end a process."""
@@ -49,24 +49,24 @@ def collect_events(trial: Trial, listener: Listener) -> list[Record]:
     records = [
         *_initial_roles(trial, programs),
         *trace,
-        *_units(trial, trace),
-        *_hosts(trial, trace),
-        *_servers(trace, programs),
-        *_voters(trace, programs),
-        *_candidates(trace, programs),
-        *_proxies(trial, trace),
-        *_notices(trial, listener),
-        *_slow_disks(trial, programs),
+        *_systemd_events(trial, trace),
+        *_host_events(trial, trace),
+        *_server_events(trace, programs),
+        *_election_events(trace, programs),
+        *_leader_race_events(trace, programs),
+        *_proxy_events(trial, trace),
+        *_notice_events(trial, listener),
+        *_slow_disk_events(trial, programs),
     ]
     return sorted(records, key=lambda record: record.time_ns)
 
 
-def _record(at_ns: int, entity: str, event: str, **words: Any) -> Record:
-    return Record(at_ns, entity, event, tuple(words.items()))
+def _make_record(at_ns: int, entity: str, event: str, **fields: Any) -> Record:
+    return Record(at_ns, entity, event, tuple(fields.items()))
 
 
 def _initial_roles(trial: Trial, programs: Programs) -> Iterator[Record]:
-    """Yield Patroni's routine status lines from before the first fault."""
+    """Yield the routine status lines that Patroni logs before the first fault."""
     masters = {
         name: store.first_master.process.host.name for name, store in trial.world.stores.items()
     }
@@ -77,27 +77,27 @@ def _initial_roles(trial: Trial, programs: Programs) -> Iterator[Record]:
                 if masters[program.group] == program.host
                 else "a secondary"
             )
-            yield _record(0, process, f"no action. I am {role}")
+            yield _make_record(0, process, f"no action. I am {role}")
 
 
-def _units(trial: Trial, trace: Iterable[Record]) -> Iterator[Record]:
-    """Yield systemd's messages on the programs that it manages."""
+def _systemd_events(trial: Trial, trace: Iterable[Record]) -> Iterator[Record]:
+    """Yield systemd's messages about the programs that it manages."""
     ended: dict[str, str] = {}
     for record in trace:
         process = trial.world.processes.get(record.entity)
         if process is None or process.boot is None:
             continue
         if record.event in ("killed", "stopped", "start-limit-hit"):
-            yield _record(record.time_ns, record.entity, f"unit {record.event}")
+            yield _make_record(record.time_ns, record.entity, f"unit {record.event}")
         if record.event == "started":
             if ended.get(record.entity) == "killed" and process.supervisor is not None:
-                yield _record(record.time_ns, record.entity, "unit started-again")
-            yield _record(record.time_ns, record.entity, "unit started")
+                yield _make_record(record.time_ns, record.entity, "unit started-again")
+            yield _make_record(record.time_ns, record.entity, "unit started")
         if record.event in ENDS:
             ended[record.entity] = record.event
 
 
-def _hosts(trial: Trial, trace: Sequence[Record]) -> Iterator[Record]:
+def _host_events(trial: Trial, trace: Sequence[Record]) -> Iterator[Record]:
     """Yield the messages of a clean shutdown and of a boot."""
     ordered = {
         command.target: "reboots" if command.kind == "reboot" else "powers-off"
@@ -107,18 +107,20 @@ def _hosts(trial: Trial, trace: Sequence[Record]) -> Iterator[Record]:
     for index, record in enumerate(trace):
         host = record.entity.removeprefix("host/")
         if record.event == "down" and host in ordered and record.entity != host:
-            yield _record(record.time_ns - 1, record.entity, f"host {ordered[host]}")
+            yield _make_record(record.time_ns - 1, record.entity, f"host {ordered[host]}")
         if record.event == "up" and record.entity != host:
             starts = (
                 later.time_ns
                 for later in trace[index:]
                 if later.event == "started" and later.entity.endswith(f"@{host}")
             )
-            yield _record(next(starts, record.time_ns + NS_PER_S) - 1, record.entity, "host boots")
+            yield _make_record(
+                next(starts, record.time_ns + NS_PER_S) - 1, record.entity, "host boots"
+            )
 
 
-def _servers(trace: Sequence[Record], programs: Programs) -> Iterator[Record]:
-    """Yield a server's messages on recovery, promotion and accepting connections."""
+def _server_events(trace: Sequence[Record], programs: Programs) -> Iterator[Record]:
+    """Yield a server's messages about recovery, promotion and accepting connections."""
     roles: dict[str, object] = {}
     ended: dict[str, str] = {}
     opened: dict[str, int] = {}
@@ -131,7 +133,7 @@ def _servers(trace: Sequence[Record], programs: Programs) -> Iterator[Record]:
         if record.event == "started":
             opened[record.entity] = record.time_ns
             if ended.get(record.entity) in ("killed", "lost", "crashed"):
-                yield _record(record.time_ns, record.entity, "recovers")
+                yield _make_record(record.time_ns, record.entity, "recovers")
         if record.event == "ready-for-connections":
             opened[record.entity] = record.time_ns
             new_roles = (
@@ -143,16 +145,18 @@ def _servers(trace: Sequence[Record], programs: Programs) -> Iterator[Record]:
             )
             roles[record.entity] = next(new_roles, roles.get(record.entity, "primary"))
             is_primary = roles[record.entity] in ("primary", "master")
-            yield _record(record.time_ns, record.entity, "writable" if is_primary else "readable")
+            yield _make_record(
+                record.time_ns, record.entity, "writable" if is_primary else "readable"
+            )
         if record.event == "role":
             roles[record.entity] = role = dict(record.fields)["role"]
             if role in ("primary", "master") and opened.get(record.entity) != record.time_ns:
-                yield _record(record.time_ns, record.entity, "promoted")
-                yield _record(record.time_ns, record.entity, "writable")
+                yield _make_record(record.time_ns, record.entity, "promoted")
+                yield _make_record(record.time_ns, record.entity, "writable")
 
 
-def _voters(trace: Iterable[Record], programs: Programs) -> Iterator[Record]:
-    """Yield the messages of the other members during an election."""
+def _election_events(trace: Iterable[Record], programs: Programs) -> Iterator[Record]:
+    """Yield the messages that the other members of a cluster log during an election."""
     unavailable: set[str] = set()
     for record in trace:
         if record.event in ENDS or record.event == "hung":
@@ -168,12 +172,12 @@ def _voters(trace: Iterable[Record], programs: Programs) -> Iterator[Record]:
                     and process not in unavailable
                 ):
                     event = "asked" if record.event == "became-leader" else record.event
-                    yield _record(
+                    yield _make_record(
                         record.time_ns, process, event, member=winner.host, **dict(record.fields)
                     )
 
 
-def _candidates(trace: Sequence[Record], programs: Programs) -> Iterator[Record]:
+def _leader_race_events(trace: Sequence[Record], programs: Programs) -> Iterator[Record]:
     """Yield each Patroni's polls of the other members during a leader race."""
     members = {
         name: program for name, program in programs.items() if program.system.name == "patroni"
@@ -195,13 +199,13 @@ def _candidates(trace: Sequence[Record], programs: Programs) -> Iterator[Record]
         for process, decides_ns in candidates.items():
             for other, member in members.items():
                 if other in candidates and other != process:
-                    yield _record(record.time_ns, process, "asks", member=member.host)
+                    yield _make_record(record.time_ns, process, "asks", member=member.host)
                 elif other not in candidates and record.event != "released-lock":
                     asked_ns = max(record.time_ns, decides_ns - NS_PER_S // 20)
-                    yield _record(asked_ns, process, "asks-in-vain", member=member.host)
+                    yield _make_record(asked_ns, process, "asks-in-vain", member=member.host)
 
 
-def _proxies(trial: Trial, trace: Iterable[Record]) -> Iterator[Record]:
+def _proxy_events(trial: Trial, trace: Iterable[Record]) -> Iterator[Record]:
     """Yield an event whenever a HAProxy backend loses its last server."""
     masters = {store.first_master.address for store in trial.world.stores.values()}
     masters |= {  # every node of Galera accepts writes
@@ -217,13 +221,15 @@ def _proxies(trial: Trial, trace: Iterable[Record]) -> Iterator[Record]:
         remaining = up.setdefault((record.entity, section), {*masters})
         (remaining.add if record.event == "UP" else remaining.discard)(server)
         if not remaining:
-            yield _record(record.time_ns, record.entity, "no-server", server=f"{section}/{server}")
+            yield _make_record(
+                record.time_ns, record.entity, "no-server", server=f"{section}/{server}"
+            )
 
 
-def _notices(trial: Trial, listener: Listener) -> Iterator[Record]:
-    """Yield the messages on conditions that have lasted for a while, and on their end."""
+def _notice_events(trial: Trial, listener: Listener) -> Iterator[Record]:
+    """Yield the messages about conditions that have persisted, and about their end."""
     lasted: dict[tuple[str, str], list[tuple[Notice, int, int]]] = defaultdict(list)
-    for process, notices, start_ns, end_ns in listener.aware:
+    for process, notices, start_ns, end_ns in listener.notices:
         for notice in notices:
             spans = lasted[process, notice.record]
             # A peer that first refused and is now silent has not recovered in between.
@@ -240,11 +246,11 @@ def _notices(trial: Trial, listener: Listener) -> Iterator[Record]:
 
 def _parse_record(at_ns: int, entity: str, text: str) -> Record:
     event, *words = text.split()
-    return _record(at_ns, entity, event, **dict(word.split("=", 1) for word in words))
+    return _make_record(at_ns, entity, event, **dict(word.split("=", 1) for word in words))
 
 
-def _slow_disks(trial: Trial, programs: Programs) -> Iterator[Record]:
-    """Yield the warnings of etcd and the kernel on a slow fsync."""
+def _slow_disk_events(trial: Trial, programs: Programs) -> Iterator[Record]:
+    """Yield the warnings that etcd and the kernel log about a slow fsync."""
     for fault in trial.config.faults:
         lasts_ns = fault.lasts_ns or trial.end_ns - trial.start_ns - fault.at_ns
         stall_ns = lasts_ns if fault.kind == "disk-stall" else fault.options.added_fsync_ns or 0
@@ -254,7 +260,9 @@ def _slow_disks(trial: Trial, programs: Programs) -> Iterator[Record]:
         for process, program in programs.items():
             if program.host == fault.target and program.system.name == "etcd":
                 for at_ns in range(fault.at_ns + stall_ns, ends_ns + 1, every_ns):
-                    yield _record(at_ns, process, "slow-disk", took=f"{stall_ns / NS_PER_S:g}s")
+                    yield _make_record(
+                        at_ns, process, "slow-disk", took=f"{stall_ns / NS_PER_S:g}s"
+                    )
         if stall_ns >= HUNG_TASK_NS:
             at_ns = fault.at_ns + HUNG_TASK_NS
-            yield _record(at_ns, f"host/{fault.target}", "host blocks", task="jbd2/sda1-8:214")
+            yield _make_record(at_ns, f"host/{fault.target}", "host blocks", task="jbd2/sda1-8:214")

@@ -24,10 +24,10 @@ from sengu.sim.recorded_faults import RecordedFault
 T = TypeVar("T")
 
 SERVICE_LIFE_YEARS: Final = 10
-"""Chosen: annual figures are means over this many years, from the state in the design file.
+"""The length of a service life, which starts from the state in the design file (a design choice).
 
-A steady state would not do. Some damage only accumulates, and some designs take a century to reach
-theirs.
+Annual figures are means over this many years. Steady-state figures would be misleading: some damage
+only accumulates, and some designs take a century to reach their steady state.
 """
 
 
@@ -35,8 +35,9 @@ theirs.
 class RunOrder:
     """The parameters of a run.
 
-    Each ``life_runs`` replications form one *service life*: a run continues in the world that the
-    one before it has left, with its moved masters and latent faults. With 1, each starts afresh.
+    Every ``life_runs`` consecutive replications form one *service life*: each run continues in the
+    world that the previous one left, with its moved masters and latent faults. If ``life_runs`` is
+    1, every run starts from the design.
     """
 
     design_name: str
@@ -77,7 +78,7 @@ class DrivenWorld(NamedTuple):
         return self.world.kernel
 
     def trigger(self, number: int, quantile: float | None = None) -> None:
-        """Start a fault of a source now, unless its last one is still active.
+        """Start a fault of source ``number`` now, unless its previous fault is still active.
 
         ``quantile`` selects the duration; with None it is drawn at random.
         """
@@ -115,7 +116,7 @@ def build_run(
 class Resettable(Generic[T]):
     """An object that can be reset to the state in which ``build`` returned it.
 
-    ``once``: it will probably be used only once, so no checkpoint is taken.
+    Pass ``once=True`` if it will probably be used only once; no checkpoint is taken then.
     """
 
     def __init__(self, build: Callable[[], T], *, once: bool = False) -> None:

@@ -22,9 +22,9 @@ from sengu.sim.engine import Kernel
 from sengu.sim.faults import Fault
 from sengu.sim.watch import Watch
 
-# A failure counts as missed when nothing accepts writes for this long beyond the detector's own
-# time. After that time a failover takes Sentinel about 2 s, and a repeated election at most 11 s;
-# mysqlfailover takes less than a second without lag, and the time of its scripts.
+# A failover counts as missed if no server accepts writes for this long beyond the detection time.
+# After detection, a failover takes Sentinel about 2 s, and a repeated election at most 11 s;
+# mysqlfailover takes less than a second without lag, plus the time of its scripts.
 _GRACE_NS = from_seconds(60)
 
 
@@ -35,20 +35,23 @@ TRANSIENT_KINDS: Final = (
 """The transient kinds of fault: no process dies, and the system resumes afterwards."""
 
 SHORT_NS: Final = from_seconds(120)
-"""Chosen: a failover was needless if it followed a transient fault no longer than this."""
+"""A failover counts as needless if it follows a transient fault of at most this duration.
+
+The value is a design choice.
+"""
 
 FailoverCallback: TypeAlias = Callable[[Store, Server | None], object]
 """Called for each failover with the store, and the old master if it could still serve."""
 
 
 class FailoverCounter:
-    """Counts promotions as true or false, and failures without one as missed, over all stores."""
+    """A counter of the true, false, missed and needless failovers of all stores."""
 
     def __init__(self, world: World, on_failover: FailoverCallback) -> None:
-        self.silences = Silences(world)
+        self._needless = NeedlessFailovers(world)
 
         def notify(store: Store, old_master: Server | None) -> None:
-            self.silences.failover()
+            self._needless.failover()
             on_failover(store, old_master)
 
         self._counters = [
@@ -58,26 +61,26 @@ class FailoverCounter:
 
     @property
     def needless(self) -> int:
-        """Failovers of a master that would have been back by itself within `SHORT_NS`."""
-        return self.silences.needless
+        """The number of failovers whose master would have recovered within `SHORT_NS`."""
+        return self._needless.needless
 
     @property
     def true(self) -> int:
-        """Failovers of a master that could not serve."""
+        """The number of failovers of a master that could not serve."""
         return sum(counter.true for counter in self._counters)
 
     @property
     def false(self) -> int:
-        """Failovers of a master that could serve."""
+        """The number of failovers of a master that could still serve."""
         return sum(counter.false for counter in self._counters)
 
     @property
     def missed(self) -> int:
-        """Failures that did not lead to a failover in time."""
+        """The number of failures that did not lead to a failover in time."""
         return sum(counter.missed for counter in self._counters)
 
 
-class Silences:
+class NeedlessFailovers:
     """Counter of needless failovers; each failover is attributed to the latest fault.
 
     A fault's duration is known only when it ends, so its failovers are classified then.

@@ -58,9 +58,9 @@ class FaultCount(Entity):
 
 
 class RecoveryDebt(Entity):
-    """Meter of the time in which a design serves again but lacks its redundancy.
+    """A meter of the time in which a design has recovered from an outage but lacks redundancy.
 
-    ``owed`` is true from the end of an outage until the class is good again.
+    ``owed`` is true from the end of an outage until the availability class is "good" again.
     """
 
     owed: bool = state(False)
@@ -151,11 +151,11 @@ class Recorder:
             )
             for name, store in world.stores.items()
         }
-        for name, double in self.two_masters.items():
-            double.listen(partial(self._add_split_time, name))
+        for name, meter in self.two_masters.items():
+            meter.listen(partial(self._add_split_time, name))
         self.success = Integral(kernel, "meter/success", lambda: service.success_share)
         self.loads = backend_loads(world)
-        self.owing = RecoveryDebt(kernel)
+        self.recovery = RecoveryDebt(kernel)
         Watch(
             kernel,
             "meter/second",
@@ -163,7 +163,7 @@ class Recorder:
             self._on_class_change,
             initial=initial_class,
         )
-        self.debt = StateMeter(kernel, "meter/debt", lambda: self.owing.owed, initial=False)
+        self.debt = StateMeter(kernel, "meter/debt", lambda: self.recovery.owed, initial=False)
         self.acked = Integral(kernel, "meter/acked", self._acked_per_s)
         self.counts = FaultCount(kernel, "meter/faults")
         Watch(kernel, "meter/nominal", self._status, self._on_status_change, initial=(True, 0))
@@ -200,7 +200,7 @@ class Recorder:
 
     def totals(self) -> dict[str, float]:
         """Return how much each counter has grown in this run."""
-        # Lost writes can turn up again, when an old MySQL master returns.
+        # The count of lost writes can decrease, when an old MySQL master returns with them.
         return {
             name: max(0, count - self._baseline.get(name, 0))
             for name, count in self._counters().items()
@@ -252,7 +252,7 @@ class Recorder:
             meter.close()
         self._close_incident_meters()
         self._end_incident()
-        self._charge_losses()
+        self._attribute_lost_writes()
 
     def _acked_per_s(self) -> float:
         return sum(
@@ -272,7 +272,7 @@ class Recorder:
         return self._is_nominal(), self.counts.begun
 
     def _on_class_change(self, second: SecondClass) -> None:
-        self.owing.update(second)
+        self.recovery.update(second)
         self.split_brains += second == "split-brain"
 
     def _is_nominal(self) -> bool:
@@ -297,8 +297,8 @@ class Recorder:
         self.classes.close()
         self.stages.close()
         self.unserved.close()
-        for double in self.two_masters.values():
-            double.close()
+        for meter in self.two_masters.values():
+            meter.close()
 
     def _begin_incident(self, cause: str, target: str) -> None:
         self._close_incident_meters()
@@ -306,7 +306,7 @@ class Recorder:
             self.world.kernel.now,
             cause,
             target,
-            self._charge_losses(),
+            self._attribute_lost_writes(),
             self._lost_by_store(),
             self.failovers.true,
             self.failovers.false,
@@ -334,11 +334,11 @@ class Recorder:
         incident.failovers_false = self.failovers.false - incident.false_before
         self.incidents.append(incident)
 
-    def _charge_losses(self) -> float:
-        """Attribute all writes lost since the last incident began to it; return the total.
+    def _attribute_lost_writes(self) -> float:
+        """Attribute all writes lost since the last incident began to that incident.
 
-        Some are lost after it ends, because service resumes before an old master discards its
-        writes.
+        Returns the total lost so far. Some writes are lost after the incident ends, because service
+        resumes before an old master discards them.
         """
         lost = self.writes_lost
         if self.incidents:
@@ -363,8 +363,8 @@ class Recorder:
             totals_ns = self.open.stages_ns
             totals_ns[stage] = totals_ns.get(stage, 0) + end_ns - start_ns
 
-    def _add_split_time(self, store: str, double: bool, start_ns: int, end_ns: int) -> None:
-        if self.open is not None and double:
+    def _add_split_time(self, store: str, is_split: bool, start_ns: int, end_ns: int) -> None:
+        if self.open is not None and is_split:
             totals_ns = self.open.split_ns
             totals_ns[store] = totals_ns.get(store, 0) + end_ns - start_ns
 
@@ -376,7 +376,7 @@ class Recorder:
 
     @property
     def writes_lost(self) -> float:
-        """Acknowledged writes that are absent from what survives."""
+        """The number of acknowledged writes that no surviving server has."""
         return sum(store.lost for store in self.world.stores.values())
 
     @property
@@ -395,7 +395,7 @@ class Recorder:
         return self.seconds("down") + self.split_unserved_s
 
     def name_seconds(self, state: NameState) -> float:
-        """Return how long any published name was in a state, s."""
+        """Return the seconds for which any published name was in this state."""
         durations_ns = (
             duration_ns for states, duration_ns in self.names.totals_ns.items() if state in states
         )

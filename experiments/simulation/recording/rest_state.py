@@ -1,4 +1,4 @@
-"""The state of a world between incidents: what earlier faults have left behind."""
+"""The quiescent state of a world between incidents, which earlier faults have left behind."""
 
 from __future__ import annotations
 
@@ -9,10 +9,10 @@ from sengu.experiments.simulation.world.world import World
 
 
 class RestState(NamedTuple):
-    """The state on which the next incident depends.
+    """The quiescent state of a world, on which the next incident depends.
 
-    It omits what was seen to matter little and would multiply the states: the leaders of Consul and
-    etcd, and errant GTIDs.
+    It omits details that were found to matter little but would multiply the number of states: the
+    leaders of Consul and etcd, and errant GTIDs.
 
     Attributes:
         masters: the addresses of the masters of all data stores, such as ``redis@b``; sorted.

@@ -106,7 +106,7 @@ def _incident_row(point: Point, number: int, incident: Incident, origin_ns: int)
 
 
 def cause_rows(point: Point, recorder: Recorder) -> list[Row]:
-    """Return the rows of ``causes``: seconds charged to the first fault of each incident."""
+    """Return the rows of ``causes``. Each incident is attributed to its first fault."""
     sums: dict[str, Row] = {}
     for incident in recorder.incidents:
         fresh = {"cause": incident.cause, "downtime_s": 0.0, "split_brain_s": 0.0, "incidents": 0}
@@ -119,7 +119,7 @@ def cause_rows(point: Point, recorder: Recorder) -> list[Row]:
 
 
 def store_rows(point: Point, recorder: Recorder) -> list[Row]:
-    """Return the rows of ``stores``: the harm to each store, attributed as in ``causes``."""
+    """Return the rows of ``stores``: the impact on each store, attributed as in ``causes``."""
     rows = []
     for store in recorder.world.stores:
         sums: dict[str, Row] = {}
@@ -148,9 +148,9 @@ def control_rows(point: Point, recorder: Recorder) -> list[Row]:
 
 
 def stage_rows(point: Point, recorder: Recorder) -> list[Row]:
-    """Return the rows of ``stages``: the seconds down of each incident, by stage.
+    """Return the rows of ``stages``: the downtime of each incident, by stage.
 
-    They add up to the seconds down of the incident and of the run, to the nanosecond; raises
+    The rows add up to the downtime of the incident and of the run, to the nanosecond. Raises
     AssertionError if they do not.
     """
     rows: list[Row] = []
@@ -176,4 +176,4 @@ def stage_rows(point: Point, recorder: Recorder) -> list[Row]:
 def _check_sum(label: str, parts_ns: Iterable[int], total_ns: int) -> None:
     sum_ns = sum(parts_ns)
     if sum_ns != total_ns:
-        raise AssertionError(f"{label}: stages of {sum_ns} ns, downtime of {total_ns} ns")
+        raise AssertionError(f"{label}: the stages sum to {sum_ns} ns, not {total_ns} ns")

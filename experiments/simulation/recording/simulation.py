@@ -24,7 +24,7 @@ from sengu.sim.trace import Record
 
 
 class RunRecord(NamedTuple):
-    """The rows of one run by table, and its trace if it was asked for."""
+    """The rows of one run by table, and its trace if one was requested."""
 
     rows: dict[str, list[Row]]
     trace: list[Record]
@@ -54,10 +54,10 @@ def simulate(order: RunOrder, run: DrivenWorld | None = None, *, traced: bool = 
 
 
 def simulate_all(orders: Iterable[RunOrder]) -> Iterator[RunRecord]:
-    """Simulate runs of one point; consecutive runs of a service life share their world.
+    """Simulate runs of one design and profile; runs of the same service life share their world.
 
-    A failure becomes a row of status "failed" with its traceback. Raises CodeError for a mistake in
-    a user's script, which every run would meet.
+    A failure becomes a row with the status "failed" and its traceback. Raises CodeError for an
+    error in a user's script, which would occur in every run.
     """
     run, next_replication = None, 0
     for order in orders:

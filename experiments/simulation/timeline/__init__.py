@@ -1,1 +1,1 @@
-"""Timeline of an incident: true state, beliefs, published names and service, over time."""
+"""The timeline of an incident: the true state, each program's view, DNS names and the service."""

@@ -30,14 +30,7 @@ _MEMBER_EVENTS: Final = {"EventMemberFailed": "failed", "EventMemberJoin": "join
 
 @dataclass(frozen=True)
 class Places:
-    """Maps trace entities to lanes.
-
-    Attributes:
-        of_checks: by (host, check), the lane of the published name or the checked backend.
-        of_nodes: by external node, the lane of its name.
-        of_files: by consul-template process, the lane of the file that it renders.
-        of_stores: by store, the lane of its first server.
-    """
+    """A mapping from trace entities to timeline lanes."""
 
     targets: TargetNames
     of_checks: dict[tuple[str, str], str]
@@ -62,7 +55,7 @@ class Places:
         )
 
     def has_lane(self, target: str) -> bool:
-        """Return whether a fault's target has its own lane; a link borrows that of a host."""
+        """Return whether a fault's target has its own lane. A link uses the lane of a host."""
         return target in self.targets.processes or target in self.targets.site_of
 
     def of_target(self, target: str) -> str:
@@ -132,8 +125,8 @@ def is_marked(record: Record) -> bool:
 Place = tuple[str, str] | None
 
 
-def _fault(record: Record, words: Fields, places: Places) -> Place:
-    kind, target = str(words["kind"]), str(words["target"])
+def _mark_fault(record: Record, fields: Fields, places: Places) -> Place:
+    kind, target = str(fields["kind"]), str(fields["target"])
     begins = record.event == "fault-begin"
     if kind in ("kill", "kill-backend"):
         label = kind if begins else ""
@@ -144,78 +137,78 @@ def _fault(record: Record, words: Fields, places: Places) -> Place:
     return places.of_target(target), label
 
 
-def _synced(record: Record, words: Fields, places: Places) -> Place:
-    if "status" not in words:
+def _mark_check_status(record: Record, fields: Fields, places: Places) -> Place:
+    if "status" not in fields:
         return None
     host = record.entity.partition("@")[2]
-    lane = places.of_checks.get((host, str(words["check"])), "")
+    lane = places.of_checks.get((host, str(fields["check"])), "")
     # A load lane is already named after its backend.
-    status = str(words["status"])
+    status = str(fields["status"])
     return lane, status if lane.startswith("load on ") else f"{host} {status}"
 
 
-def _node(record: Record, words: Fields, places: Places) -> Place:
+def _mark_node(record: Record, fields: Fields, places: Places) -> Place:
     verb = record.event.partition("-")[0]
-    return places.of_nodes.get(str(words["node"]), ""), f"{verb}ed"
+    return places.of_nodes.get(str(fields["node"]), ""), f"{verb}ed"
 
 
-def _rendered(record: Record, words: Fields, places: Places) -> Place:
+def _mark_rendered_file(record: Record, fields: Fields, places: Places) -> Place:
     return places.of_files.get(record.entity, ""), "rewritten"
 
 
-def _leader(record: Record, words: Fields, places: Places) -> Place:
+def _mark_leader_loss(record: Record, fields: Fields, places: Places) -> Place:
     return places.consul, record.event
 
 
-def _member(record: Record, words: Fields, places: Places) -> Place:
-    return places.consul, f"{words['node']} {_MEMBER_EVENTS[record.event]}"
+def _mark_member_event(record: Record, fields: Fields, places: Places) -> Place:
+    return places.consul, f"{fields['node']} {_MEMBER_EVENTS[record.event]}"
 
 
-def _swap(record: Record, words: Fields, places: Places) -> Place:
+def _mark_swap(record: Record, fields: Fields, places: Places) -> Place:
     return places.of_stores.get(record.entity.rpartition("/")[2], ""), record.event
 
 
-def _manual_action(record: Record, words: Fields, places: Places) -> Place:
-    return str(words["server"]), record.event
+def _mark_manual_action(record: Record, fields: Fields, places: Places) -> Place:
+    return str(fields["server"]), record.event
 
 
-def _restored(record: Record, words: Fields, places: Places) -> Place:
-    return str(words["what"]).partition(" ")[0], record.event
+def _mark_restore(record: Record, fields: Fields, places: Places) -> Place:
+    return str(fields["what"]).partition(" ")[0], record.event
 
 
-def _job(record: Record, words: Fields, places: Places) -> Place:
-    """Operator actions go on the users' lane: they end most long outages."""
+def _mark_job(record: Record, fields: Fields, places: Places) -> Place:
+    """Mark an operator's job on the users' lane, because such jobs end most long outages."""
     return CLASS_LANE, "operator paged" if record.event == "page" else "operator's fix done"
 
 
-def _no_fix(record: Record, words: Fields, places: Places) -> Place:
+def _mark_failed_fix(record: Record, fields: Fields, places: Places) -> Place:
     return CLASS_LANE, "operator finds no fix"
 
 
-def _reconnected(record: Record, words: Fields, places: Places) -> Place:
-    return str(words["application"]), record.event
+def _mark_reconnect(record: Record, fields: Fields, places: Places) -> Place:
+    return str(fields["application"]), record.event
 
 
-def _moved(record: Record, words: Fields, places: Places) -> Place:
-    return str(words["stopped"]), "moved"
+def _mark_sentinel_move(record: Record, fields: Fields, places: Places) -> Place:
+    return str(fields["stopped"]), "moved"
 
 
 _READERS: Final[dict[str, Callable[[Record, Fields, Places], Place]]] = {
-    **dict.fromkeys(_SWAP_EVENTS, _swap),
-    **dict.fromkeys(_MEMBER_EVENTS, _member),
-    "fault-begin": _fault,
-    "fault-end": _fault,
-    "synced": _synced,
-    "register-node": _node,
-    "deregister-node": _node,
-    "rendered": _rendered,
-    "leader-lost": _leader,
-    "promotes": _manual_action,
-    "rejoins": _manual_action,
-    "restores": _restored,
-    "page": _job,
-    "fixed": _job,
-    "nothing-helps": _no_fix,
-    "reconnects": _reconnected,
-    "sentinel-moved": _moved,
+    **dict.fromkeys(_SWAP_EVENTS, _mark_swap),
+    **dict.fromkeys(_MEMBER_EVENTS, _mark_member_event),
+    "fault-begin": _mark_fault,
+    "fault-end": _mark_fault,
+    "synced": _mark_check_status,
+    "register-node": _mark_node,
+    "deregister-node": _mark_node,
+    "rendered": _mark_rendered_file,
+    "leader-lost": _mark_leader_loss,
+    "promotes": _mark_manual_action,
+    "rejoins": _mark_manual_action,
+    "restores": _mark_restore,
+    "page": _mark_job,
+    "fixed": _mark_job,
+    "nothing-helps": _mark_failed_fix,
+    "reconnects": _mark_reconnect,
+    "sentinel-moved": _mark_sentinel_move,
 }

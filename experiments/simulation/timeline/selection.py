@@ -67,8 +67,8 @@ def shown_rows(
 
 
 def _is_eventful(rows: Sequence[Row]) -> bool:
-    looks = [STATES[row.kind].get(row.state) for row in rows]
-    is_calm = all(look in CALM for look in looks)
+    styles = [STATES[row.kind].get(row.state) for row in rows]
+    is_calm = all(style in CALM for style in styles)
     return (
         any(row.kind == "class" for row in rows)
         or len({row.state for row in rows}) > 1
@@ -93,7 +93,7 @@ def _drop_duplicate_hosts(
 
 
 def _is_only_partitioned(rows: Sequence[Row]) -> bool:
-    """Return whether this is a healthy host that is at most partitioned from some others."""
+    """Return whether a lane is a host whose only trouble is a partition from some other hosts."""
     return all(row.kind == "host" and row.state in ("up", "cut") for row in rows)
 
 

@@ -1,4 +1,4 @@
-"""The states that timeline lanes can show, and the look of each.
+"""The states that timeline lanes can show, and the visual style of each.
 
 The states of servers and monitors are defined by their systems (``models/*/system.py``).
 """
@@ -37,7 +37,7 @@ _BUILT_IN: Final[dict[str, States]] = {
 }
 
 
-def _states() -> dict[str, dict[str, Look]]:
+def _merge_states() -> dict[str, dict[str, Look]]:
     """Merge the states of all systems by lane kind; several stores share one kind."""
     states_by_kind: dict[str, dict[str, Look]] = {}
     for lanes in (_BUILT_IN, *(system.lanes for system in SYSTEMS)):
@@ -46,5 +46,5 @@ def _states() -> dict[str, dict[str, Look]]:
     return states_by_kind
 
 
-STATES: Final[Mapping[str, States]] = _states()
-"""The look of each state, by lane kind."""
+STATES: Final[Mapping[str, States]] = _merge_states()
+"""The visual style of each state, by lane kind."""

@@ -59,7 +59,10 @@ def trial_timeline(order: TrialConfig) -> tuple[Trial, Timeline]:
 
 
 def _last_marks(collector: Collector, start_ns: int, remaining_ns: int) -> list[MarkedEvent]:
-    """Return marks for whatever still fails at the end, placed where its last state begins."""
+    """Return marks for everything that is still failing at the end of a trial.
+
+    Each mark is placed where the last state of its lane begins.
+    """
     reasons = still_failing(collector.world)
     if not reasons:
         return []
@@ -71,7 +74,9 @@ def _last_marks(collector: Collector, start_ns: int, remaining_ns: int) -> list[
     state = collector.world.service.second
     state_lane = SPLIT_BRAIN_LANE if state == "split-brain" else CLASS_LANE
     # The servers' own bars already show that both are masters.
-    clients = {lane: why for lane, why in reasons.items() if collector.kinds[lane] == "application"}
+    clients = {
+        lane: reason for lane, reason in reasons.items() if collector.kinds[lane] == "application"
+    }
     note = f"{state.replace('-', ' ')} until the end{remaining} \N{RIGHTWARDS ARROW}"
     labels = {**clients, state_lane: note}
     return [

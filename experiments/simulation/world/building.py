@@ -157,17 +157,17 @@ def _build_directory(ground: Infrastructure, context: BuildContext) -> Directory
     """Start the name service, proxies and virtual IPs, and return the directory of them."""
     names = _build_names(ground, context.clusters.get("consul"))
     stores = sorted(context.stores.items())
-    written = {name: StaticAddress(ground.kernel, store) for name, store in stores}
+    static_addresses = {name: StaticAddress(ground.kernel, store) for name, store in stores}
     if (manual := ground.design.hosts_file) is not None:
         hosts = ground.design.hosts
         names = names or build_local_resolvers(
             manual, ground.hosts, lambda host: hosts[host].address
         )
-        write_manual_entries(manual, names, written)
+        write_manual_entries(manual, names, static_addresses)
     for block, start in FRONTS.items():
         if getattr(ground.design, block):
             context.fronts[block] = start(ground, context)
-    return Directory(ground, context, names, written)
+    return Directory(ground, context, names, static_addresses)
 
 
 def _settle(world: World) -> World:
@@ -206,7 +206,7 @@ def _build_targets(
             members[program.group] = (*members.get(program.group, ()), program.host)
     begin_swap = {name: partial(begin, name) for name in ground.design.swapped}
     switchovers = {name: partial(hand_over, name) for name in ground.design.stores}
-    also = {
+    aliases = {
         name: host
         for host, spec in ground.design.hosts.items()
         for name in spec.also
@@ -217,7 +217,7 @@ def _build_targets(
         ground.table.by_name,
         ground.network,
         begin_swap,
-        also,
+        aliases,
         switchovers=switchovers,
         pods=pods,
         members=members,
@@ -266,7 +266,7 @@ def _build_names(ground: Infrastructure, consul: ConsulCluster | None) -> Names 
 def _build_crews(
     kernel: Kernel, profile: ProfileSpec, trace: Trace
 ) -> tuple[Crew | None, Crew | None]:
-    """Return the crew that repairs machines, and the on-call crew that looks after programs."""
+    """Return the crew that repairs machines, and the on-call crew that fixes software."""
     people = profile.people
     if people is None:
         return None, None

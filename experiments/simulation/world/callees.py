@@ -68,7 +68,7 @@ class Callees:
     def __init__(self, world: World, runbooks: Mapping[str, Runbook]) -> None:
         self._network = world.network
         # Later entries have more commands, and replace earlier ones of the same name.
-        groups = (_hosts(world), _programs(world), _servers(world, runbooks))
+        groups = (_host_callees(world), _program_callees(world), _server_callees(world, runbooks))
         self._by_name = {name: callee for group in groups for name, callee in group}
 
     def question(self, host: str, target: str, command_line: str, via: str = "") -> Request:
@@ -93,7 +93,7 @@ class Callees:
         callee = self._by_name.get(target)
         if callee is None:
             known = ", ".join(sorted(self._by_name))
-            raise ValueError(f"unknown host or process '{target}'; there are {known}")
+            raise ValueError(f"unknown host or process '{target}'; available: {known}")
         return callee
 
     def _relay(
@@ -115,7 +115,7 @@ class Callees:
         return send, question.acts
 
 
-def _hosts(world: World) -> Iterator[tuple[str, Callee]]:
+def _host_callees(world: World) -> Iterator[tuple[str, Callee]]:
     consul, written = world.consul, world.directory.written
     for name, host in world.hosts.items():
         if name == PUBLIC:
@@ -129,7 +129,7 @@ def _hosts(world: World) -> Iterator[tuple[str, Callee]]:
 
 
 def _addresses_on(host: str, front: Front | None) -> dict[str, MovedAddress]:
-    """Return the addresses that scripts may give to a host."""
+    """Return the virtual IPs that scripts may assign to a host."""
     addresses = front if isinstance(front, Addresses) else {}
     return {
         name: holder
@@ -139,7 +139,7 @@ def _addresses_on(host: str, front: Front | None) -> dict[str, MovedAddress]:
     }
 
 
-def _servers(world: World, runbooks: Mapping[str, Runbook]) -> Iterator[tuple[str, Callee]]:
+def _server_callees(world: World, runbooks: Mapping[str, Runbook]) -> Iterator[tuple[str, Callee]]:
     for kind in STORES:
         for name in world.service.design.stores_in(kind.block):
             for address, server in world.stores[name].servers.items():
@@ -162,8 +162,8 @@ def _check_login(server: Server) -> None:
         raise OSError("too many connections")
 
 
-def _programs(world: World) -> Iterator[tuple[str, Callee]]:
-    """Yield every process, first with ``connect`` alone and then with its commands, if any."""
+def _program_callees(world: World) -> Iterator[tuple[str, Callee]]:
+    """Yield each process with only the ``connect`` command, then again with its own commands."""
     for path, process in world.processes.items():
         yield path, Callee.program(process, (), None)
     for program in world.instances:

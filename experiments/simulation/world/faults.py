@@ -30,9 +30,9 @@ class _Group(NamedTuple):
     effects: list[tuple[str, Effect]]
     crew: Crew | None
 
-    def at_boot(self, targets: Targets, occasion: Callable[[], object]) -> None:
-        """Call ``occasion`` at each boot of the target host."""
-        target_host(self.spec.fault, self.effects[0][0], targets).at_boot(occasion)
+    def at_boot(self, targets: Targets, callback: Callable[[], object]) -> None:
+        """Call ``callback`` at each boot of the target host."""
+        target_host(self.spec.fault, self.effects[0][0], targets).at_boot(callback)
 
 
 def draw_faults(
@@ -50,7 +50,7 @@ def draw_faults(
     ``driven``, they fire only on request. Raises ValueError for a target that is not in the design.
     """
     sources = []
-    for group in _groups(design, profile, targets, crew):
+    for group in _build_groups(design, profile, targets, crew):
         cause, spec = group.cause, group.spec
         if spec.every is not None:
             source = FaultSource(
@@ -68,7 +68,7 @@ def draw_faults(
             )
             sources.append(source)
         elif spec.at_boot is not None:
-            at_boots = OccasionalSource(
+            boot_source = OccasionalSource(
                 board.kernel,
                 board,
                 group.path,
@@ -79,7 +79,7 @@ def draw_faults(
                 _duration(spec, design, group.effects[0][0]),
                 group.crew,
             )
-            group.at_boot(targets, at_boots.occasion)
+            group.at_boot(targets, boot_source.on_trigger)
     return tuple(sources)
 
 
@@ -111,7 +111,7 @@ def repeat_faults(
     # Planned work still follows its schedule.
     recorded = [fault for fault in recorded if fault.cause not in profile.planned]
     matched = 0
-    for group in _groups(design, profile, targets, crew):
+    for group in _build_groups(design, profile, targets, crew):
         members = dict(group.effects)
         faults = [
             fault for fault in recorded if fault.cause == group.cause and fault.target in members
@@ -129,12 +129,12 @@ def repeat_faults(
         if group.spec.at_boot is None:
             source.schedule_all()
         else:
-            group.at_boot(targets, source.occasion)
+            group.at_boot(targets, source.on_trigger)
     if matched != len(recorded):
         raise ValueError(f"{len(recorded) - matched} recorded faults match no fault of the profile")
 
 
-def _groups(
+def _build_groups(
     design: DesignSpec, profile: ProfileSpec, targets: Targets, crew: Crew | None
 ) -> Iterator[_Group]:
     for cause in sorted(profile.faults):
@@ -200,7 +200,7 @@ def never_killed(design: DesignSpec, profile: ProfileSpec) -> list[System]:
 def killed_for_good(
     design: DesignSpec, profile: ProfileSpec, processes: Mapping[str, Process]
 ) -> dict[str, list[str]]:
-    """Return, by cause, the processes that stay dead after a kill for lack of a supervisor."""
+    """Return, by cause, the processes that stay down after a kill as they have no supervisor."""
     by_cause = {}
     for cause, spec in sorted(profile.faults.items()):
         names = targets_of(spec, design) if spec.fault == "kill" else ()

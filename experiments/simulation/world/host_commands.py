@@ -69,7 +69,7 @@ def _restart(context: HostContext, unit: str) -> None:
 
 def _dig(context: HostContext, name: str) -> tuple[str, ...]:
     if context.dig is None:
-        raise ValueError("this design has no DNS: there is no consul")
+        raise ValueError("this design has no DNS, because it has no consul block")
     answer = context.dig(name)
     if answer.status == "timeout":
         raise TimeoutError

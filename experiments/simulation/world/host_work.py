@@ -13,10 +13,14 @@ from sengu.models.assembly.design.design import DesignSpec
 from sengu.models.base.system import System
 
 _AWAIT_BOOT: Final = "systemctl is-system-running --wait   # until it answers running or degraded"
-"""ssh fails while the host is down; during shutdown the answer is ``stopping`` (systemctl(1))."""
+"""The command that waits for a boot. ssh fails while the host is down, and during the shutdown the
+command prints ``stopping`` (systemctl(1)).
+"""
 
 _PDB: Final = '{"spec":{"enablePDB":%s}}'
-"""CloudNativePG blocks the eviction of a single instance ("Kubernetes upgrade and maintenance")."""
+"""The patch that toggles CloudNativePG's PodDisruptionBudget, which blocks the eviction of a single
+instance ("Kubernetes upgrade and maintenance" in its documentation).
+"""
 
 
 def reboot_commands(design: DesignSpec, host: str) -> tuple[str, ...]:
@@ -34,14 +38,14 @@ def reboot_commands(design: DesignSpec, host: str) -> tuple[str, ...]:
     boot = "$(kubectl get node $NODE -o jsonpath='{.status.nodeInfo.bootID}')"
     return (
         *(
-            f"{budget % (name, _PDB % 'false')}   # else the drain waits for ever"
+            f"{budget % (name, _PDB % 'false')}   # otherwise the drain waits forever"
             for name in budgeted
         ),
         f"NODE=$(kubectl get pod {host} -o jsonpath='{{.spec.nodeName}}')",
         "kubectl cordon $NODE",
         "kubectl drain $NODE --ignore-daemonsets --delete-emptydir-data",
         f"BOOT={boot}",
-        "ssh $NODE systemctl reboot   # or what your provider has for it",
+        "ssh $NODE systemctl reboot   # or your provider's equivalent",
         # An unresponsive node is reported as Ready for another 50 s.
         f'until NOW={boot} && [ "$NOW" != "$BOOT" ]; do sleep 5; done',
         "kubectl wait --for=condition=Ready node/$NODE --timeout=15m",
@@ -52,7 +56,7 @@ def reboot_commands(design: DesignSpec, host: str) -> tuple[str, ...]:
 
 
 def restarted_together(design: DesignSpec, process: str) -> tuple[str, ...]:
-    """Return the processes that one upgrade restarts: all of that package on that host."""
+    """Return the processes that one upgrade restarts: all that the package has on that host."""
     host = process.partition("@")[2]
     programs = [program for program in design.programs() if program.host == host]
     system = next(program.system for program in programs if f"{program.process}@{host}" == process)

@@ -63,11 +63,11 @@ class StoreKind(NamedTuple):
 
 
 class ManagerKind(NamedTuple):
-    """A kind of failover manager. Operators look after a store that has none.
+    """A kind of failover manager. A store without one is failed over by operators.
 
     ``start`` yields one manager per store; several may share one program. ``of`` names the block of
-    the stores that it can manage, or is empty for all. If ``starts_servers``, only this manager
-    starts the store's servers: no supervisor or boot does.
+    the stores that it can manage, or is empty for all. If ``starts_servers`` is true, only this
+    manager starts the store's servers; neither a supervisor nor a boot does.
     """
 
     block: str
@@ -112,7 +112,7 @@ FRONTS: Final[Mapping[str, Callable[[Infrastructure, BuildContext], Front]]] = {
     "haproxy": Proxies,
     "mysql_router": start_routers,
     "proxysql": start_proxysql,
-    # Its scripts can watch the HAProxy on their host.
+    # keepalived's scripts can check the HAProxy on their host, so it comes after haproxy.
     "keepalived": start_keepalived,
     "endpoint": Endpoints,
     "vip_manager": start_vip_manager,

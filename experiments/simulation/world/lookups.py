@@ -116,11 +116,11 @@ class Directory:
         assert name_service is not None
         cached = name_service.cached(process, name, runtime)
 
-        def by_library() -> Answer:
+        def resolve_cached() -> Answer:
             answer = cached.answer
             return Answer(answer.addresses, answer.shares, answer.wait_ns, answer.is_ordered)
 
-        return by_library
+        return resolve_cached
 
     def _consul_lookup(self, name: str, host: str) -> Callable[[], Answer]:
         assert self.consul is not None
@@ -160,7 +160,7 @@ class Directory:
         look_up = self.look_up(use.resolver, name, process, use.runtime)
         virtual_ip = self._moving_endpoint(store, use)
 
-        def by_name() -> Resolution:
+        def resolve_name() -> Resolution:
             answer = look_up()
             servers: list[Server] = []
             shares = []
@@ -174,10 +174,10 @@ class Directory:
                 tuple(servers), shares=tuple(shares), wait_ns=wait_ns, address=virtual_ip
             )
 
-        return by_name
+        return resolve_name
 
     def _resolve_static_slots(self, store: Store, process: Process) -> Resolution:
-        """Resolve to the initial master until it is a replica and redirects the client (MOVED)."""
+        """Resolve to the initial master until it has become a replica and replies with MOVED."""
         initial, host = self.written[store.name].read(process.host.name), process.host.name
         moved = not initial.is_master and End(process, self.network).hears(initial.process)
         return self.managers[store.name].ask(host) if moved else Resolution((initial,))
@@ -249,7 +249,7 @@ class Directory:
             for section in (self.proxies.sections[listen] if listen else ())
         }
 
-        def by_address() -> Resolution:
+        def resolve_address() -> Resolution:
             host = entry.host
             if host is None:
                 return Resolution(wait_ns=use.connect_timeout, address=entry)
@@ -258,7 +258,7 @@ class Directory:
             server = store.server_on(host.name)
             return Resolution(() if server is None else (server,), address=entry)
 
-        return by_address
+        return resolve_address
 
     def address(self, use: StoreUseSpec | CallSpec) -> VirtualAddress:
         """Return the virtual IP through which a store or an application is reached."""
@@ -360,7 +360,7 @@ def _resolve_first_host(store: Store, use: StoreUseSpec, client: End) -> Resolut
 
 
 def _reachable_masters(store: Store, client: End) -> tuple[Server, ...]:
-    """Return the masters. Of several that replicate the same writes, take the first reachable."""
+    """Return the masters; of several that replicate the same writes, the first reachable one."""
     masters: list[Server] = []
     for master in store.accepting:
         peers = store.co_writers(master)

@@ -28,15 +28,16 @@ if TYPE_CHECKING:
     from sengu.experiments.simulation.world.world import World
 
 _SCRIPTED_SWITCHOVER: Final = Fixed(1.0)
-"""Assumed: the time for which a script stops writes before it promotes a replica that is in sync. A
+"""The time for which a script stops writes before it promotes an in-sync replica (an assumption). A
 managed store uses the failover time of its provider instead.
 """
 
 
 class Restorer:
-    """Restores the redundancy of a store some time after it was lost.
+    """An operator task that restores the redundancy of a store some time after it was lost.
 
-    While ``busy``, a restore is scheduled; it also covers servers that fail in the meantime.
+    While ``busy`` is true, a restore is scheduled; it also covers servers that fail in the
+    meantime.
     """
 
     def __init__(self, spec: RestoreSpec, runbook: Runbook, operator: Operator) -> None:

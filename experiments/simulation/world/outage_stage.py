@@ -26,7 +26,7 @@ from sengu.sim.engine import Kernel
 from sengu.sim.state import Entity, state
 from sengu.sim.watch import Watch
 
-FURTHEST_FIRST: Final[tuple[Stage, ...]] = (
+STAGE_PRECEDENCE: Final[tuple[Stage, ...]] = (
     "no-spare",
     "repair",
     "path",
@@ -41,11 +41,14 @@ FURTHEST_FIRST: Final[tuple[Stage, ...]] = (
     "reconnect",
     "planned-swap",
 )
-"""Stages from furthest to nearest to recovery: operators, faults, programs, clients."""
+"""The stages, from the furthest from recovery to the nearest.
+
+They wait, in this order, for operators, the end of a fault, programs and clients.
+"""
 
 
-# Three shares of one third do not sum to exactly 1.
-_ALL: Final = 1.0 - 1e-9
+# The threshold for "all requests": three shares of one third do not sum to exactly 1.
+_FULL_SHARE: Final = 1.0 - 1e-9
 
 
 class FalseAlarm(NamedTuple):
@@ -80,7 +83,9 @@ class OutageStage(Entity):
         self.service = service
         self.runbooks = runbooks
         none: tuple[FalseAlarm, ...] = ()
-        Watch(kernel, "stage/false-alarms", self._resolved_alarms, self._forget, initial=none)
+        Watch(
+            kernel, "stage/false-alarms", self._resolved_alarms, self._remove_alarms, initial=none
+        )
 
     def now(self) -> Stage | None:
         """Return the current stage, or None if the service is not down."""
@@ -94,8 +99,8 @@ class OutageStage(Entity):
         return self.ranked_blockers()[0]
 
     def ranked_blockers(self) -> list[Blocker]:
-        """Return all causes, the furthest from recovery first; also during a split brain."""
-        return sorted(self._blockers(), key=lambda blocker: FURTHEST_FIRST.index(blocker.stage))
+        """Return all causes, the furthest from recovery first, even during a split brain."""
+        return sorted(self._blockers(), key=lambda blocker: STAGE_PRECEDENCE.index(blocker.stage))
 
     def _blockers(self) -> Iterator[Blocker]:
         visited: set[Application] = set()
@@ -119,7 +124,7 @@ class OutageStage(Entity):
     def _instance_blockers(
         self, instance: Application, visited: set[Application]
     ) -> Iterator[Blocker]:
-        """Yield why requests to an instance fail. Each instance is visited only once."""
+        """Yield the reasons why requests to an instance fail. Each instance is visited once."""
         if instance in visited:
             return
         visited.add(instance)
@@ -132,7 +137,7 @@ class OutageStage(Entity):
                 yield Blocker(self._pool_stage(pool), instance, pool)
             elif pool.reads is not None and not pool.reads.serves:
                 yield Blocker("reconnect", instance, pool)
-            elif pool.success_share < _ALL:
+            elif pool.success_share < _FULL_SHARE:
                 # Some new connections reach a replica, or packet loss delays the replies.
                 reaches_replica = any(
                     not server.accepts_writes for server in pool.resolution.servers
@@ -146,7 +151,7 @@ class OutageStage(Entity):
         self, caller: Application, call: Call, visited: set[Application]
     ) -> Iterator[Blocker]:
         targets = [target for target in call.shares if target.share > 0.0]
-        if sum(target.share for target in targets) < _ALL:
+        if sum(target.share for target in targets) < _FULL_SHARE:
             yield Blocker("publish", caller)
         for backend, _, proxy, _ in targets:
             hops = [hop for hop in (call.process, proxy, backend.process) if hop is not None]
@@ -216,5 +221,5 @@ class OutageStage(Entity):
         pools = (pool for pool in self.service.pools[alarm.store] if pool.process.running)
         return len(masters) == 1 and all(pool.writes_to is masters[0] for pool in pools)
 
-    def _forget(self, resolved: tuple[FalseAlarm, ...]) -> None:
+    def _remove_alarms(self, resolved: tuple[FalseAlarm, ...]) -> None:
         self.false_alarms = tuple(alarm for alarm in self.false_alarms if alarm not in resolved)

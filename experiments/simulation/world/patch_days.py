@@ -23,8 +23,8 @@ if TYPE_CHECKING:
     from sengu.models.assembly.design.design import DesignSpec
 
 UNPACK_TIME: Final[Distribution] = Fixed(5.0)
-"""Assumed: the time between stopping a program and starting its new version, as in the measured
-rounds (tests/fidelity/data/planned-real).
+"""The time between stopping a program and starting its new version. It is an assumption, and
+matches the measured rounds (tests/fidelity/data/planned-real).
 """
 
 
@@ -51,9 +51,10 @@ def plan_patch_days(
 
 
 def is_chosen(fault: RecordedFault, profile: ProfileSpec) -> bool:
-    """Return whether a fault has its own distribution or date.
+    """Return whether a fault occurs independently, by its own distribution or schedule.
 
-    A round and its switchovers are recorded too, but they follow from the work on its targets.
+    A maintenance round and its switchovers are recorded too, but they follow from the work on its
+    targets.
     """
     return fault.cause not in profile.planned or fault.kind in get_args(WorkKind)
 
@@ -90,11 +91,11 @@ class PatchDays:
         """Return the targets of the current date."""
         if self.recorded is None:
             return self.work.targets
-        today = range(self.world.kernel.now, self.world.kernel.now + self.spec.every)
+        window = range(self.world.kernel.now, self.world.kernel.now + self.spec.every)
         steps = (
             fault
             for fault in self.recorded
-            if fault.cause == self.cause and fault.start_ns in today
+            if fault.cause == self.cause and fault.start_ns in window
         )
         worked_on = {step.target for step in steps if step.kind == self.work.kind}
         return tuple(target for target in self.work.targets if target in worked_on)

@@ -21,9 +21,10 @@ _AWAIT_ADDRESS: Final = "ssh {} ip -br -4 address   # until it has the moving ad
 
 
 def move_leader(world: World, target: str, remaining: Sequence[str]) -> Iterator[str]:
-    """Move etcd leadership from a member that is about to stop, preferably to a finished one.
+    """Move etcd leadership off a member that is about to stop, preferably to a maintained one.
 
-    The leader on the day is not known in advance, so the command is issued for every member.
+    The leader at maintenance time is not known in advance, so the command is issued for every
+    member.
     """
     etcd, host = world.clusters.get("etcd"), target.rpartition("@")[2]
     if etcd is None or host not in etcd.members or target not in (host, f"etcd@{host}"):
@@ -34,11 +35,15 @@ def move_leader(world: World, target: str, remaining: Sequence[str]) -> Iterator
     successor = min(reversed(member.others), key=lambda other: other.host in pending_hosts)
     member.move_leader(successor)
     successor_id = f"$(ssh {successor.host} etcdctl endpoint status | cut -d, -f2)"
-    yield f'ssh {host} etcdctl move-leader {successor_id}   # "no leader endpoint given" is as good'
+    note = '"no leader endpoint given" can be ignored'
+    yield f"ssh {host} etcdctl move-leader {successor_id}   # {note}"
 
 
 def preemption_commands(world: World, target: str) -> Iterator[str]:
-    """Yield the command that waits for a host to preempt its address, which breaks connections."""
+    """Yield the command that waits until a host has taken back its virtual IP.
+
+    The preemption breaks connections.
+    """
     for instance in _vrrp_instances(world):
         stops = target in (instance.host, instance.process.path) and instance.holds
         if (

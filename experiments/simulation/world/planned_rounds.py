@@ -47,10 +47,11 @@ stops writes first if the manager would otherwise lose some.
 """
 
 PATIENCE_S: Final = 600.0
-"""Assumed: operators abandon the round after waiting this long for one step."""
+"""The time that operators wait for one step before they abandon the round (an assumption)."""
 
 _REPAIR_AFTER_S: Final = 60.0
-"""Assumed: after waiting this long, operators repair replicas that do not follow their master."""
+"""The time after which operators repair replicas that do not follow their master (an assumption).
+"""
 
 _POLL_S: Final = 0.5
 _FAST_POLL_S: Final = 0.05
@@ -183,7 +184,10 @@ class Round:
         )
 
     def _count_roles(self, target: str) -> int:
-        """Count the virtual IPs on a target's host, plus Consul leadership (not movable)."""
+        """Count the virtual IPs on a target's host, plus 1 if it has the Consul leader.
+
+        Consul's leadership cannot be moved in advance.
+        """
         host = target.rpartition("@")[2]
         fronts = [front for front in self.world.fronts.values() if isinstance(front, Addresses)]
         holders = [holder for front in fronts for vip in front.values() for holder in vip.holders]

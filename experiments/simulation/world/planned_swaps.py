@@ -23,8 +23,8 @@ from sengu.sim.watch import Watch
 _POLL_NS: Final = NS_PER_S
 _CATCH_UP_LIMIT_NS: Final = 60 * NS_PER_S
 _VERIFY_AFTER_NS: Final = 60 * NS_PER_S
-"""Assumed: a scripted switchover's poll interval, its catch-up limit, and the time until the
-operator verifies the result.
+"""The assumed times of a scripted switchover: its poll interval, its catch-up limit, and the delay
+until the operator verifies the result.
 """
 
 
@@ -90,9 +90,9 @@ class Swaps(Entity):
         self.runbook.planned = True
         self.runbook.stop_writes()
         stream = self.kernel.stream(self.path, "takes")
-        self._schedule(self.takes.sample_ns(stream), self._take_over)
+        self._schedule(self.takes.sample_ns(stream), self._promote_if_ready)
 
-    def _take_over(self) -> None:
+    def _promote_if_ready(self) -> None:
         """Promote the replica, or roll back if it is no longer ready."""
         candidate = self.runbook.candidate()
         ready = candidate is not None and self.runbook.caught_up(candidate)
@@ -229,10 +229,10 @@ class Switchovers(Swaps):
     ) -> None:
         super().__init__(path, takes, 0.0, runbook, pools, None, operator, published)
         initial: Server | None = None
-        Watch(self.kernel, f"{self.path}/new", self._new_master, self._relieve, initial)
+        Watch(self.kernel, f"{self.path}/new", self._new_master, self._demote_old_master, initial)
 
     def _new_master(self) -> Server | None:
-        """The server that has taken over from a master whose writes were stopped."""
+        """Return the server that has taken over from a master whose writes were stopped."""
         if self.handed_over or not self.waits_for_name:
             return None
         others = (
@@ -240,7 +240,7 @@ class Switchovers(Swaps):
         )
         return next(filter(self.runbook.manager.names_as_master, others), None)
 
-    def _relieve(self, new: Server | None) -> None:
+    def _demote_old_master(self, new: Server | None) -> None:
         if new is not None and self.old_master is not None:
             self.runbook.demote_now(self.old_master, new)
 
@@ -263,13 +263,13 @@ class Switchovers(Swaps):
         runbook.planned = self.waits_for_name = True
         self._schedule_verification()
 
-    def _take_over(self) -> None:
+    def _promote_if_ready(self) -> None:
         candidate = self.runbook.candidate()
         late = self.kernel.now - self.begun_ns > _CATCH_UP_LIMIT_NS
         if late or candidate is None or self.runbook.caught_up(candidate):
-            super()._take_over()
+            super()._promote_if_ready()
         else:
-            self._schedule(_POLL_NS, self._take_over)
+            self._schedule(_POLL_NS, self._promote_if_ready)
 
     def _schedule_verification(self) -> None:
         number = self.number

@@ -23,17 +23,18 @@ if TYPE_CHECKING:
 _HOOK_NS: Final = from_seconds(30)
 """``terminationGracePeriodSeconds``: the longest that a hook can delay its pod's termination."""
 _BUDGET_NS: Final = from_seconds(1200)
-"""The longest time for which an operator's budget blocks a drain: Zalando's
-``master_pod_move_timeout``."""
+"""The longest time for which a Kubernetes operator's disruption budget blocks a drain (Zalando's
+``master_pod_move_timeout``).
+"""
 _READINESS_DELAY_S: Final = 10.0
-"""Assumed: the delay until the readiness probe reports a server that has become ready."""
+"""The delay until the readiness probe reports that a server is ready (an assumption)."""
 _STALLED_S: Final = 1800
-"""Assumed: a rolling update is abandoned if one of its steps takes this long."""
+"""A rolling update is abandoned if one of its steps takes this long (an assumption)."""
 
 
 def has_hook(world: World, pod: str) -> bool:
     """Return whether this pod has a ``preStop`` hook that switches its master over."""
-    return any(_is_hook(world, pod, runbook) for runbook in _replicated_runbooks(world, pod))
+    return any(_uses_hook(world, pod, runbook) for runbook in _replicated_runbooks(world, pod))
 
 
 def blocks_drain(world: World, pod: str) -> bool:
@@ -43,7 +44,7 @@ def blocks_drain(world: World, pod: str) -> bool:
     return is_alone and design.hosts[pod].hands_over is not None
 
 
-def _is_hook(world: World, pod: str, runbook: Runbook) -> bool:
+def _uses_hook(world: World, pod: str, runbook: Runbook) -> bool:
     """Return whether a hook switches over (Redis), rather than an operator (PostgreSQL)."""
     design = world.service.design
     mode = design.hosts[pod].hands_over
@@ -68,7 +69,7 @@ def may_evict(world: World, pod: str, waited_ns: int) -> bool:
     """Return whether the pod may be stopped now, and start any switchover that must come first."""
     mode, is_allowed = world.service.design.hosts[pod].hands_over, True
     for runbook in _replicated_runbooks(world, pod) if mode else ():
-        manager, is_hook = runbook.manager, _is_hook(world, pod, runbook)
+        manager, is_hook = runbook.manager, _uses_hook(world, pod, runbook)
         if waited_ns < _BUDGET_NS and _is_last_spare_replica(world, pod, runbook):
             return False
         has_moved = any(
@@ -113,10 +114,13 @@ def _switch_over(runbook: Runbook, pod: str, *, fenced: bool) -> None:
 
 
 class RollingUpdate:
-    """Replaces the pods of a store one at a time: the replicas first, each after the last is ready.
+    """A rolling update, which replaces the pods of a store one at a time, replicas first.
+
+    Each pod is replaced once the previous one is ready. A new pod starts after its host's ``boot``
+    time.
 
     Sources: ``rolloutRequiredInstances`` of CloudNativePG 1.30, ``recreatePods`` of Zalando's
-    operator, ``rolloutInstances`` of Crunchy Data's. A new pod starts after its host's ``boot``.
+    operator, and ``rolloutInstances`` of Crunchy Data's operator.
     """
 
     def __init__(self, world: World, store: str) -> None:
@@ -160,7 +164,7 @@ class RollingUpdate:
         is_replicated_master = server.is_master and len(runbook.store.servers) > 1
         if (
             is_replicated_master
-            and self._prepare(host.name)
+            and self._prepare_master_deletion(host.name)
             and not (yield from self._wait_until(has_moved))
         ):
             return False
@@ -174,7 +178,7 @@ class RollingUpdate:
         yield self.env.timeout(_READINESS_DELAY_S)
         return became_ready
 
-    def _prepare(self, pod: str) -> bool:
+    def _prepare_master_deletion(self, pod: str) -> bool:
         """Prepare to delete the master's pod; return whether its operator switches over first."""
         design, name = self.world.service.design, self.runbook.store.name
         if name not in design.cloudnative_pg:

@@ -41,7 +41,7 @@ Address = Annotated[
 
 
 class HostSpec(StrictModel):
-    """A machine."""
+    """A physical or virtual machine."""
 
     kind: ClassVar[str] = "host"
     short_form: ClassVar[tuple[str, ...] | None] = ("site",)
@@ -60,17 +60,20 @@ class HostSpec(StrictModel):
     answers. A host without an address shares no subnet.
     """
     busy: YesNo = False
-    """Whether other work loads its disk. Faults can target these hosts as `busy-hosts`."""
+    """Whether other workloads put load on the host's disk. A profile can target such hosts as
+    `busy-hosts`.
+    """
     pod: YesNo = False
-    """Whether it is a Kubernetes pod on a node of its own. Operators then drain the node, and log
-    in with `kubectl exec`.
+    """Whether the host is a Kubernetes pod on a node of its own. If so, operators drain the node
+    for maintenance, and log in with `kubectl exec`.
     """
     hands_over: Literal["plain", "safely"] | None = None
-    """How the pod's operator or `preStop` hook switches a master over before a drain evicts it.
-    `safely` stops writes first. Default: the master is stopped without a switchover
+    """The kind of switchover that the Kubernetes operator or a `preStop` hook performs before a
+    drain evicts a master's pod. `safely` stops writes first. Default: the master is stopped without
+    a switchover
     """
     also: tuple[Name, ...] = Field(default=(), examples=[["pg1"]])
-    """Aliases of the host, which `sengu inject` accepts too."""
+    """Alternative names of the host, which `sengu inject` also accepts."""
 
 
 class NetworkSpec(StrictModel):
@@ -80,11 +83,13 @@ class NetworkSpec(StrictModel):
     within_site: Duration
     """The one-way latency between two hosts of one site, at most 1 s."""
     between_sites: Duration | None = None
-    """The one-way latency between sites, at most 1 s. Required with two or more sites."""
+    """The one-way latency between sites, at most 1 s. It is required if there are two or more
+    sites.
+    """
     sites: Literal["zones", "rooms", "regions", "offices"] | None = None
     """The kind of sites: zones of one cloud region, on-premises server rooms, regions connected by
-    a WAN, or offices on ordinary lines. It selects a suitable profile. Default: inferred from their
-    names or their latency
+    a WAN, or offices with ordinary internet connections. It is used to select a suitable profile.
+    Default: inferred from the names of the sites or their latency
     """
     tcp_syn_linear_timeouts: Literal[0, 4] = 4
     """The Linux sysctl for SYN retransmissions: 4 since kernel 6.5. Use 0 for older kernels, which

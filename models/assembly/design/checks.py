@@ -12,10 +12,10 @@ from sengu.sim.clock import NS_PER_S, YEAR_NS, format_duration
 if TYPE_CHECKING:
     from sengu.models.assembly.design.design import DesignSpec
 
-LONGEST_FSYNC_NS: Final = 60 * NS_PER_S
-SHORTEST_SWAPS_NS: Final = 60 * NS_PER_S
-LONGEST_SWAPS_NS: Final = 100 * YEAR_NS
-"""Assumed limits: beyond any real design, but small enough to simulate a year."""
+MAX_FSYNC_NS: Final = 60 * NS_PER_S
+MIN_SWAP_INTERVAL_NS: Final = 60 * NS_PER_S
+MAX_SWAP_INTERVAL_NS: Final = 100 * YEAR_NS
+"""Assumed limits, which are wider than any real design needs but keep a year cheap to simulate."""
 
 
 def check_design(design: DesignSpec) -> None:
@@ -39,9 +39,8 @@ def _check_hosts(design: DesignSpec) -> None:
 def _check_names(design: DesignSpec) -> None:
     for name in design.hosts:
         if name in design.sites:
-            raise FieldError(
-                ("hosts", name), f"a site is called '{name}' too; a fault target would be ambiguous"
-            )
+            message = f"'{name}' is also the name of a site; a fault target would be ambiguous"
+            raise FieldError(("hosts", name), message)
     if len(design.sites) > 1 and design.network.between_sites is None:
         raise FieldError(
             ("network",),
@@ -53,7 +52,7 @@ def _check_names(design: DesignSpec) -> None:
             continue
         block, name = str(program.place[0]), program.group
         if blocks.setdefault(name, block) != block:
-            message = f"a {blocks[name]} is called '{name}' too; rename one of them"
+            message = f"'{name}' is already the name of a {blocks[name]} store; rename one of them"
             raise FieldError((block, name), message)
 
 
@@ -75,7 +74,7 @@ def _check_operator(design: DesignSpec) -> None:
             if store not in design.stores:
                 raise FieldError(
                     ("operator", *keys, index),
-                    f"unknown data store '{store}'; there is {listed(design.stores)}",
+                    f"unknown data store '{store}'; available: {listed(design.stores)}",
                 )
 
 
@@ -85,13 +84,13 @@ def _check_durations(design: DesignSpec) -> None:
         (("network", "within-site"), network.within_site, 0, LONGEST_DELAY_NS),
         (("network", "between-sites"), network.between_sites, 0, LONGEST_DELAY_NS),
         *(
-            (("hosts", name, "fsync"), host.fsync, 0, LONGEST_FSYNC_NS)
+            (("hosts", name, "fsync"), host.fsync, 0, MAX_FSYNC_NS)
             for name, host in design.hosts.items()
         ),
     ]
     if operator is not None and operator.swaps is not None:
         every = (("operator", "swaps", "every"), operator.swaps.every)
-        bounded.append((*every, SHORTEST_SWAPS_NS, LONGEST_SWAPS_NS))
+        bounded.append((*every, MIN_SWAP_INTERVAL_NS, MAX_SWAP_INTERVAL_NS))
     for place, value, lower, upper in bounded:
         if value is not None and not lower <= value <= upper:
             bounds = f"between {format_duration(lower)} and {format_duration(upper)}"

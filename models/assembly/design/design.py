@@ -69,9 +69,11 @@ class DesignSpec(StrictModel):
     description: str = ""
     """Notes for readers of the design."""
     provenance: ProvenanceSpec | None = None
-    """What was read and what was guessed, if the design was drafted from configuration files."""
+    """A record of what was read and what was guessed, if the design was drafted from configuration
+    files.
+    """
     hosts: dict[Name, HostSpec] = Field(min_length=1, examples=[{"a": "east", "b": "west"}])
-    """The machines."""
+    """The physical or virtual machines, by name."""
     network: NetworkSpec
     """The links between the hosts."""
     redis: dict[Name, RedisGroupSpec] = Field(default={})
@@ -93,11 +95,12 @@ class DesignSpec(StrictModel):
     postgresql: dict[Name, PostgresqlSpec] = Field(default={})
     """PostgreSQL data stores, each a primary and its replicas."""
     patroni: dict[Name, PatroniSpec] = Field(default={})
-    """The Patroni clusters that manage a PostgreSQL store, keyed by the name of that store. Needs
-    `etcd`, `kubernetes` or `consul`.
+    """The Patroni clusters, keyed by the name of the PostgreSQL store that each one manages. They
+    need an `etcd`, `kubernetes` or `consul` block.
     """
     cloudnative_pg: dict[Name, CloudNativePgSpec] = Field(default={})
-    """The CloudNativePG clusters, keyed by the name of their PostgreSQL store. Needs `kubernetes`.
+    """The CloudNativePG clusters, keyed by the name of their PostgreSQL store. They need a
+    `kubernetes` block.
     """
     etcd: EtcdSpec | None = None
     """One etcd cluster, which stores Patroni's leader key."""
@@ -106,15 +109,19 @@ class DesignSpec(StrictModel):
     consul: ConsulSpec | None = None
     """One Consul cluster, with an agent on every host."""
     names: NamesSpec | None = None
-    """The distribution of Consul's names by consul-template and dnsmasq. Needs `consul`."""
+    """The consul-template and dnsmasq that make Consul's names resolvable on the hosts. They need a
+    `consul` block.
+    """
     hosts_file: HostsFileSpec | None = None
     """Hand-written lines of `/etc/hosts`."""
     haproxy: dict[Name, HaproxySpec] = Field(default={})
-    """HAProxy between the applications and their dependencies."""
+    """The HAProxy load balancers between the applications and their dependencies."""
     mysql_router: dict[Name, MySqlRouterSpec] = Field(default={})
-    """MySQL Router between the applications and a group, keyed by the name of that group."""
+    """The MySQL Routers between the applications and a group, keyed by the name of that group."""
     proxysql: dict[Name, ProxySqlSpec] = Field(default={})
-    """ProxySQL between the applications and MySQL or Galera, keyed by the name of that store."""
+    """The ProxySQL proxies between the applications and a MySQL or Galera store, keyed by the name
+    of that store.
+    """
     keepalived: dict[Name, VrrpInstanceSpec] = Field(default={})
     """Virtual IPs that keepalived moves between hosts."""
     endpoint: dict[Name, EndpointSpec] = Field(default={})
@@ -126,13 +133,14 @@ class DesignSpec(StrictModel):
     applications: dict[Name, ApplicationGroupSpec] = Field(
         min_length=1, examples=[{"web": ["a", "b"]}]
     )
-    """The applications that users depend on. Downtime is measured here."""
+    """The applications that users depend on. Downtime is measured by their failed requests."""
     address: dict[Name, AddressSpec] = Field(default={})
     """Virtual IPs that your own scripts move."""
     scripts: Scripts = Field(default={})
     """Your own programs. Pass their code with `--script`."""
     operator: OperatorSpec | None = None
-    """Manual operations. Without this block, operators are paged when users are down."""
+    """The manual actions of operators. Without this block, an operator is paged during an outage.
+    """
 
     @property
     def assumed_hosts(self) -> frozenset[str]:
@@ -156,7 +164,7 @@ class DesignSpec(StrictModel):
         return self.groups_of(lambda system: system.stores_data)
 
     def parts_of(self, name: str) -> tuple[str, ...]:
-        """Return the data stores that applications use under this name: one, or all its shards."""
+        """Return the data stores behind a name: the store itself, or all shards of a cluster."""
         blocks = (
             block
             for _, block_name, block in self.blocks()
@@ -182,7 +190,7 @@ class DesignSpec(StrictModel):
 
     @property
     def stated(self) -> tuple[str, ...]:
-        """Descriptions of the times that the design states instead of simulating them."""
+        """Descriptions of the failover times that the design specifies as inputs, not simulated."""
         descriptions = (endpoint.in_words(name) for name, endpoint in self.endpoint.items())
         return tuple(text for text in descriptions if text)
 
@@ -191,7 +199,7 @@ class DesignSpec(StrictModel):
         return iter(_programs_of(self))
 
     def blocks(self) -> Iterator[tuple[tuple[str | int, ...], str, Any]]:
-        """Yield the path of each block in the file, its name if it has one, and the block."""
+        """Yield each block as (path in the file, name or empty string, spec)."""
         for key in type(self).model_fields:
             block = getattr(self, key)
             if isinstance(block, dict):

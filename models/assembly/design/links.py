@@ -32,7 +32,7 @@ def declared_links(design: DesignSpec) -> Iterator[tuple[str, str]]:
 
 
 def _dependencies(design: DesignSpec) -> Iterator[tuple[str, list[str]]]:
-    """Yield the name of each block that uses others, with the names of those."""
+    """Yield the name of each block that depends on others, with the names of its dependencies."""
     for name, application in design.applications.items():
         yield name, [*application.calls]
         for store in application.stores:

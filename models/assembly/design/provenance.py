@@ -9,7 +9,7 @@ from sengu.models.base.spec.base import Name, StrictModel
 
 
 class ProvenanceSpec(StrictModel):
-    """How a design was drafted from configuration files.
+    """A record of how a design was drafted from configuration files.
 
     It affects no result. Commands, the review page and the board display it. Delete an entry once
     you have corrected the design.
@@ -21,17 +21,17 @@ class ProvenanceSpec(StrictModel):
     uncertain: tuple[str, ...] = ()
     """Guesses about the kind of data store or the number of its servers."""
     guessed: tuple[str, ...] = ()
-    """All other guesses."""
+    """All other guesses that were made while drafting."""
     assumed_hosts: tuple[Name, ...] = ()
-    """The hosts that no file names."""
+    """The hosts that were assumed, because no configuration file names them."""
     not_simulated: tuple[str, ...] = ()
     """Skipped files, and options that may matter but are not in the design."""
     doubts: tuple[str, ...] = ()
-    """Open questions about the files, and how to settle them."""
+    """Open questions about the files, and how to resolve them."""
 
     @property
     def read_as(self) -> str:
-        """The summary: ``Read as: Galera on ga, gb, gc. Guessed: the application.``"""
+        """A one-line summary, such as ``Read as: Galera on ga, gb. Guessed: the application.``"""
         return describe_reading(self.read, (*self.uncertain, *self.guessed))
 
     def as_json(self) -> dict[str, Any]:

@@ -21,7 +21,9 @@ from sengu.sim.timer import Timer
 from sengu.sim.watch import Watch
 
 UNKNOWN_STALL_NS: Final = from_seconds(30)
-"""Linux times out an NVMe or SCSI command after 30 s (``nvme_io_timeout``, ``SD_TIMEOUT``)."""
+"""The fsync delay of an open-ended disk stall: Linux times out an NVMe or SCSI command after 30 s
+(``nvme_io_timeout``, ``SD_TIMEOUT``).
+"""
 
 _LOSSY: Final = "each packet is lost with probability `p-loss`, which delays replies"
 
@@ -29,8 +31,8 @@ _LOSSY: Final = "each packet is lost with probability `p-loss`, which delays rep
 @register_effect(
     "kill",
     "process",
-    during="killed at once (SIGKILL); memory is lost and its port refuses connections",
-    after="restarted by its supervisor after a delay; without a supervisor it stays dead",
+    during="the process is killed (SIGKILL); its memory is lost and its port refuses connections",
+    after="its supervisor restarts it after a delay; without a supervisor, it stays down",
 )
 def kill(fault: FaultContext) -> Effect:
     """Send SIGKILL. A supervisor may restart the process."""
@@ -41,7 +43,8 @@ def kill(fault: FaultContext) -> Effect:
     "kill-backend",
     "process",
     during="one backend is killed, as by the OOM killer; the server terminates all others",
-    after="recovers by itself (`restart_after_crash`); under CloudNativePG, as after `kill`",
+    after="the server recovers on its own (`restart_after_crash`); under CloudNativePG, it is "
+    "restarted as after `kill`",
 )
 def kill_backend(fault: FaultContext) -> Effect:
     """Send SIGKILL to one backend process of a server."""
@@ -53,29 +56,29 @@ def kill_backend(fault: FaultContext) -> Effect:
 @register_effect(
     "restart",
     "process",
-    during="killed; memory is lost, its port refuses connections, and nothing restarts it",
-    after="started at once, with empty memory; PostgreSQL is started by Patroni",
+    during="the process is killed and stays down; its port refuses connections",
+    after="it starts at once, with empty memory; PostgreSQL is started by Patroni",
 )
 def restart(fault: FaultContext) -> Effect:
     """Send SIGKILL, and start the process when the fault ends, regardless of its supervisor.
 
     A process that is managed by another program is left for that program to start.
     """
-    return _hold_down(fault, crash=True)
+    return _keep_stopped(fault, crash=True)
 
 
 @register_effect(
     "down",
     "process",
-    during="stopped cleanly (SIGTERM); its port refuses connections, and nothing restarts it",
-    after="started at once, with empty memory; PostgreSQL is started by Patroni",
+    during="the process is stopped cleanly (SIGTERM) and stays down; its port refuses connections",
+    after="it starts at once, with empty memory; PostgreSQL is started by Patroni",
 )
-def process_down(fault: FaultContext) -> Effect:
+def stop_process(fault: FaultContext) -> Effect:
     """Stop the process cleanly, and start it when the fault ends."""
-    return _hold_down(fault, crash=False)
+    return _keep_stopped(fault, crash=False)
 
 
-def _hold_down(fault: FaultContext, *, crash: bool) -> Effect:
+def _keep_stopped(fault: FaultContext, *, crash: bool) -> Effect:
     process, name, holds = fault.process, fault.target.text, fault.targets.held_down
     is_holding = False
 
@@ -108,10 +111,10 @@ def _hold_down(fault: FaultContext, *, crash: bool) -> Effect:
 @register_effect(
     "down",
     "host",
-    during="powered off; its processes lose their memory, and it does not respond",
-    after="boots; each process starts after its boot delay, with empty memory",
+    during="the host is powered off and does not respond; its processes lose their memory",
+    after="it boots; each process starts after its boot delay, with empty memory",
 )
-def host_down(fault: FaultContext) -> Effect:
+def power_off_host(fault: FaultContext) -> Effect:
     """Power the host off, and boot it when the fault ends."""
     return Effect(fault.host.power_off, fault.host.power_on)
 
@@ -119,27 +122,27 @@ def host_down(fault: FaultContext) -> Effect:
 @register_effect(
     "down",
     "site",
-    during="each of its hosts is powered off, or each with probability `share`",
-    after="each of these hosts boots",
+    during="all hosts of the site are powered off, or each with probability `share`",
+    after="the affected hosts boot",
 )
-def site_down(fault: FaultContext) -> Effect:
+def power_off_site(fault: FaultContext) -> Effect:
     """Power off a site, or some of its hosts."""
-    return _site_effect(fault, host_down)
+    return _site_effect(fault, power_off_host)
 
 
 @register_effect(
     "isolate",
     "site",
-    during="each of its hosts is isolated, or each with probability `share`",
+    during="all hosts of the site are isolated, or each with probability `share`",
     after="links are restored; TCP recovers at its next retransmission",
 )
-def site_isolation(fault: FaultContext) -> Effect:
+def isolate_site(fault: FaultContext) -> Effect:
     """Isolate every host of a site, or some of them."""
-    return _site_effect(fault, isolation)
+    return _site_effect(fault, isolate_host)
 
 
 def share_stream(kernel: Kernel, cause: str, site: str, host: str) -> Stream:
-    """Return the stream that decides whether a fault of a share of a site affects a host."""
+    """Return the random stream that decides whether a partial site fault affects a host."""
     return kernel.stream(f"fault/{cause}/{site}", "share", host)
 
 
@@ -175,22 +178,22 @@ def _site_effect(fault: FaultContext, host_effect: Callable[[FaultContext], Effe
 @register_effect(
     "hang",
     "process",
-    during="frozen (SIGSTOP); the kernel accepts connections and queues data; memory is preserved",
-    after="continues and reads the queued data; a process that was restarted is unaffected",
+    during="the process is frozen (SIGSTOP); the kernel still accepts connections and queues data",
+    after="it resumes with its memory and reads the queued data, unless it has been restarted",
 )
-def process_hang(fault: FaultContext) -> Effect:
+def hang_process(fault: FaultContext) -> Effect:
     """Send SIGSTOP, and later SIGCONT unless the process has been restarted in between."""
     process = fault.process
-    stopped = 0
+    hung_incarnation = 0
 
     def begin() -> None:
-        nonlocal stopped
-        stopped = process.incarnation if process.alive else 0
-        if stopped:
+        nonlocal hung_incarnation
+        hung_incarnation = process.incarnation if process.alive else 0
+        if hung_incarnation:
             process.hang()
 
     def end() -> None:
-        if process.alive and process.incarnation == stopped:
+        if process.alive and process.incarnation == hung_incarnation:
             process.proceed()
 
     return Effect(begin, end)
@@ -199,8 +202,8 @@ def process_hang(fault: FaultContext) -> Effect:
 @register_effect(
     "hang",
     "host",
-    during="the machine is paused; it does not respond, packets are lost, memory is preserved",
-    after="continues with its memory and connections",
+    during="the machine is paused and does not respond; packets to it are lost",
+    after="it resumes with its memory and connections intact",
 )
 def pause(fault: FaultContext) -> Effect:
     """Pause and resume the machine, as a hypervisor does."""
@@ -210,14 +213,16 @@ def pause(fault: FaultContext) -> Effect:
 @register_effect(
     "slow",
     "host",
-    during="still responds, but work takes `factor` times as long and each fsync `fsync` longer",
-    after="normal speed, unless another slowdown is active",
+    during="the host responds, but work takes `factor` times as long, and `fsync` is added to "
+    "the duration of each fsync",
+    after="it runs at normal speed, unless another slowdown is active",
 )
 @register_effect(
     "starve",
     "host",
-    during="starved of I/O: work takes `factor` times as long, and each fsync `fsync` longer",
-    after="normal speed, unless another slowdown is active",
+    during="the host is starved of I/O: work takes `factor` times as long, and `fsync` is added "
+    "to the duration of each fsync",
+    after="it runs at normal speed, unless another slowdown is active",
 )
 def slow(fault: FaultContext) -> Effect:
     """Slow down work by a factor, add time to each fsync, or both (a starved host)."""
@@ -245,11 +250,12 @@ def slow(fault: FaultContext) -> Effect:
 @register_effect(
     "disk-stall",
     "host",
-    during="still responds, but each fsync is delayed by the whole stall (30 s if open-ended)",
-    after="fsync has its normal speed",
+    during="the host responds, but each fsync is delayed by the duration of the stall (30 s if "
+    "that is open-ended)",
+    after="fsync returns to its normal speed",
 )
-def disk_stall(fault: FaultContext) -> Effect:
-    """Delay each fsync by the whole stall, which is the worst case: it is issued at the start."""
+def stall_disk(fault: FaultContext) -> Effect:
+    """Delay each fsync by the whole stall, as if it were issued at the start (the worst case)."""
     host = fault.host
     stall_ns = UNKNOWN_STALL_NS
 
@@ -269,10 +275,11 @@ def disk_stall(fault: FaultContext) -> Effect:
 @register_effect(
     "isolate",
     "host",
-    during="still runs, but `inbound` and `outbound` packets are dropped or rejected (`refuse`)",
+    during="the host runs, but its `inbound` and `outbound` packets are dropped, or rejected "
+    "with `refuse`",
     after="links are restored; TCP recovers at its next retransmission",
 )
-def isolation(fault: FaultContext) -> Effect:
+def isolate_host(fault: FaultContext) -> Effect:
     """Block the network paths of one host."""
     around = partial(
         fault.targets.network.around,
@@ -286,14 +293,15 @@ def isolation(fault: FaultContext) -> Effect:
 @register_effect(
     "cut",
     "pair",
-    during="packets between the two are dropped or rejected (`refuse`), both ways or `one-way`",
+    during="packets between the two ends are dropped, or rejected with `refuse`; `one-way` "
+    "blocks only one direction",
     after="links are restored; TCP recovers at its next retransmission",
 )
 @register_effect(
     "partition",
     "group",
-    during="these hosts and sites reach only each other; packets are dropped or rejected "
-    "(`refuse`), both ways or `one-way` (outbound)",
+    during="these hosts and sites reach only each other; other packets are dropped, or rejected "
+    "with `refuse`; `one-way` blocks only outbound packets",
     after="links are restored; TCP recovers at its next retransmission",
 )
 def cut(fault: FaultContext) -> Effect:
@@ -305,13 +313,13 @@ def cut(fault: FaultContext) -> Effect:
 @register_effect(
     "flap",
     "host",
-    during="it is isolated for the first half of each period (`every`)",
+    during="the host is isolated for the first half of each period (`every`)",
     after="links are restored; TCP recovers at its next retransmission",
 )
 @register_effect(
     "flap",
     "pair",
-    during="packets between the two are dropped for the first half of each period (`every`)",
+    during="packets between the two ends are dropped for the first half of each period (`every`)",
     after="links are restored; TCP recovers at its next retransmission",
 )
 def flap(fault: FaultContext) -> Effect:
@@ -352,16 +360,16 @@ def _block(find: Callable[[], Iterable[Path]], *, refuse: bool) -> Effect:
     "loss",
     "host",
     during=f"on each link of the host, {_LOSSY}",
-    after="no packet is lost",
+    after="the packet loss stops",
 )
 @register_effect(
     "loss",
     "pair",
-    during=f"between the two, {_LOSSY}",
-    after="no packet is lost",
+    during=f"between the two ends, {_LOSSY}",
+    after="the packet loss stops",
 )
-def lossy(fault: FaultContext) -> Effect:
-    """Drop a share of the packets between pairs of hosts. Total loss is a cut."""
+def drop_packets(fault: FaultContext) -> Effect:
+    """Drop a share of the packets between pairs of hosts. A loss of 100 % acts as a cut."""
     p_loss = fault.options.p_loss or 0.0
     if p_loss == 1.0:
         return _block(partial(fault.targets.paths, fault.target), refuse=False)
@@ -382,16 +390,16 @@ def lossy(fault: FaultContext) -> Effect:
 @register_effect(
     "delay",
     "host",
-    during="latency to and from it grows by `delay`",
-    after="normal latency",
+    during="the latency to and from the host grows by `delay`",
+    after="the latency returns to normal",
 )
 @register_effect(
     "delay",
     "pair",
-    during="latency grows by `delay` in both directions",
-    after="normal latency",
+    during="the latency grows by `delay` in both directions",
+    after="the latency returns to normal",
 )
-def added_delay(fault: FaultContext) -> Effect:
+def add_latency(fault: FaultContext) -> Effect:
     """Add latency in both directions."""
     paths, added_ns = (
         cache(partial(fault.targets.paths, fault.target)),
@@ -408,21 +416,21 @@ def added_delay(fault: FaultContext) -> Effect:
 @register_effect(
     "detour",
     "pair",
-    during=f"latency grows by `delay` each way, and {_LOSSY}",
-    after="normal latency; no packet is lost",
+    during=f"the latency grows by `delay` in both directions, and {_LOSSY}",
+    after="the latency returns to normal, and the packet loss stops",
 )
 def detour(fault: FaultContext) -> Effect:
     """Reroute traffic over a worse route, with added latency and packet loss."""
-    return all_of([added_delay(fault), lossy(fault)])
+    return all_of([add_latency(fault), drop_packets(fault)])
 
 
 @register_effect(
     "resolv-conf",
     "host",
-    during="resolv.conf is overwritten: its resolver no longer queries 127.0.0.1",
+    during="resolv.conf is overwritten, so the host no longer queries 127.0.0.1",
     after="resolv.conf is restored",
 )
-def resolv_conf(fault: FaultContext) -> Effect:
+def overwrite_resolv_conf(fault: FaultContext) -> Effect:
     """Overwrite resolv.conf, so that the resolver no longer queries 127.0.0.1."""
     host = fault.host
 
@@ -435,10 +443,10 @@ def resolv_conf(fault: FaultContext) -> Effect:
 @register_effect(
     "logins",
     "process",
-    during="runs and accepts connections, but refuses each new login",
-    after="logins succeed",
+    during="the server accepts connections, but refuses each new login",
+    after="logins succeed again",
 )
-def logins(fault: FaultContext) -> Effect:
+def refuse_logins(fault: FaultContext) -> Effect:
     """Reject every new login, as when connections are exhausted or a password has expired."""
     process = fault.process
 
@@ -451,8 +459,8 @@ def logins(fault: FaultContext) -> Effect:
 @register_effect(
     "disk-full",
     "process",
-    during="no space for its log: a primary exits, and can only run as a replica",
-    after="it can write again",
+    during="the server has no space for its log: a primary exits, and can only run as a replica",
+    after="the server can write again",
 )
 def disk_full(fault: FaultContext) -> Effect:
     """Fill the data volume of a server."""
@@ -467,10 +475,11 @@ def disk_full(fault: FaultContext) -> Effect:
 @register_effect(
     "latent",
     "process",
-    during="no symptoms until it is promoted; then it fails to serve, which reveals the fault",
-    after="it can serve again",
+    during="the server has no symptoms until it is promoted; it then fails to serve, which "
+    "reveals the fault",
+    after="the server can serve again",
 )
-def latent(fault: FaultContext) -> Effect:
+def add_latent_fault(fault: FaultContext) -> Effect:
     """Break something that a process needs only after promotion. It goes unnoticed until then."""
     process = fault.process
     notify: Callable[[], object] | None = None

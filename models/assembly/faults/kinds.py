@@ -30,8 +30,9 @@ from sengu.models.base.hosts.host import Host
 from sengu.sim.faults import Effect
 
 Duration = Literal["at once", "needed", "open", "a boot"]
-"""The duration of a fault: none, required, optional (to the end of the run by default), or optional
-(the boot time of the host by default).
+"""The kind of duration that a fault takes: none (``at once``), a required one (``needed``), or an
+optional one that defaults to the rest of the run (``open``) or to the host's boot time (``a
+boot``).
 """
 
 
@@ -137,19 +138,21 @@ def resolve_target(kind: str, text: str, names: TargetNames) -> Target:
         peers = names.site_of if text in names.site_of else {*names.site_of.values()}
         examples = [f", or cut {text}-{peer}" for peer in sorted(peers) if peer != text]
         advice = f"isolate {text} to cut it off from all others{''.join(examples[:1])}"
-        raise ValueError(f"'{text}' is only one end of a link; write {advice}")
+        raise ValueError(f"'{text}' is only one end of a link; use {advice}")
     if kind in _HOST_EQUIVALENTS and (host := names.also.get(text, text)) in names.site_of:
         _require_process(kind, host, names)
     target = names.resolve(text, tuple(fault_kind.rows))
     if fault_kind.programs and names.program_of(target.text) not in fault_kind.programs:
         programs = " or ".join(dict.fromkeys(fault_kind.programs))
-        raise ValueError(f"{kind} applies to a process of {programs}, not '{target.text}'")
+        raise ValueError(f"{kind} applies only to {programs} processes, not to '{target.text}'")
     if kind in POD_KINDS and target.text not in names.pods:
-        raise ValueError(f"{kind} applies to pods, but '{target.text}' lacks pod: yes; use reboot")
+        raise ValueError(
+            f"{kind} applies only to pods, but '{target.text}' does not have pod: yes; use reboot"
+        )
     if kind == "rolling-update" and not names.runs_in_pods(target.text):
         raise ValueError(
-            f"{kind} replaces pods, but the hosts of '{target.text}' lack pod: yes; "
-            "sengu plan simulates the upgrade of other hosts"
+            f"{kind} replaces pods, but the hosts of '{target.text}' do not have pod: yes; "
+            "use sengu plan to simulate an upgrade of ordinary hosts"
         )
     if kind == "swap" and target.text not in names.swapped:
         raise ValueError(
@@ -160,7 +163,7 @@ def resolve_target(kind: str, text: str, names: TargetNames) -> Target:
 
 
 def _require_process(kind: str, host: str, names: TargetNames) -> None:
-    """Raise ValueError with the command for the whole host, unless a process has its name too."""
+    """Raise ValueError, suggesting the equivalent host fault, unless ``host`` names a process."""
     if any(process.partition("@")[0] == host for process in names.processes):
         return
     local = [process for process in names.processes if process.endswith(f"@{host}")]
@@ -179,7 +182,7 @@ def target_host(kind: str, text: str, targets: Targets) -> Host:
         return targets.hosts[target.text]
     if target.sort == "process":
         return targets.processes[target.text].host
-    raise ValueError(f"'{text}' is a {target.sort}, which never boots")
+    raise ValueError(f"'{text}' is a {target.sort}; only hosts can boot")
 
 
 def effect_of(
@@ -191,7 +194,7 @@ def effect_of(
     its own. Raises ValueError for an unknown kind, target or option, and for a missing option.
     """
     if kind not in FAULT_KINDS:
-        raise ValueError(f"unknown kind of fault '{kind}'; there are {', '.join(FAULT_KINDS)}")
+        raise ValueError(f"unknown kind of fault '{kind}'; available: {', '.join(FAULT_KINDS)}")
     options = options or FaultOptions()
     check_options(kind, options)
     resolved = resolve_target(kind, target, targets.names)

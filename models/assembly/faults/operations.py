@@ -1,4 +1,4 @@
-"""Planned operations as kinds of fault: clean shutdowns, evictions, updates and switchovers."""
+"""Planned operations that are injected like faults: shutdowns, evictions, updates, switchovers."""
 
 from __future__ import annotations
 
@@ -28,40 +28,40 @@ _POLL_NS: Final = from_seconds(1)
 @register_effect(
     "shutdown",
     "host",
-    during="its programs are stopped cleanly (SIGTERM), then it is powered off",
-    after="boots; each process starts after its boot delay, with empty memory",
+    during="the host's programs are stopped cleanly (SIGTERM), and then it is powered off",
+    after="it boots; each process starts after its boot delay, with empty memory",
 )
 def shut_down(fault: FaultContext) -> Effect:
     """Shut the host down cleanly, and boot it when the fault ends."""
-    return _shut_down(fault, boots_meanwhile=False)
+    return _shut_down(fault, boots_during_fault=False)
 
 
 @register_effect(
     "reboot",
     "host",
-    during="its programs are stopped cleanly (SIGTERM), then it does not respond until it has "
-    "booted; without `for`, that takes its `boot` time. The node of a pod is drained first",
+    during="the host's programs are stopped cleanly (SIGTERM), and it does not respond until it "
+    "has booted; without `for`, that takes its `boot` time. The node of a pod is drained first",
     after="its programs start, with empty memory",
 )
 def reboot(fault: FaultContext) -> Effect:
     """Shut the host down cleanly. When the fault ends it has booted, and its programs start."""
     if fault.target.text in fault.targets.pods.names:
-        # The operator who reboots a node lifts a budget that would block its drain.
+        # An operator who reboots a node first disables any disruption budget that blocks its drain.
         return _evict(fault, waits_for_switchover=lambda: True)
-    return _shut_down(fault, boots_meanwhile=True)
+    return _shut_down(fault, boots_during_fault=True)
 
 
 @register_effect(
     "stop-all",
     "store",
-    during="all its hosts or pods are shut down cleanly at the same time",
-    after="all boot at the same time, once the last one is off",
+    during="all hosts or pods of the store are shut down cleanly at the same time",
+    after="they all boot at the same time, once the last one is off",
 )
 def stop_all(fault: FaultContext) -> Effect:
     """Shut down every host of a data store, as before an announced power cut."""
     names = sorted({*fault.targets.members[fault.target.text]})
     hosts = [fault._replace(target=Target("host", name, (name,))) for name in names]
-    shutdowns = all_of([_shut_down(host, boots_meanwhile=False) for host in hosts])
+    shutdowns = all_of([_shut_down(host, boots_during_fault=False) for host in hosts])
     kernel = fault.targets.network.kernel
     poll = Timer(kernel, f"stop-all/{fault.cause}/{fault.target.text}")
 
@@ -77,8 +77,8 @@ def stop_all(fault: FaultContext) -> Effect:
 @register_effect(
     "rolling-update",
     "store",
-    during="a new image: its pods are replaced one at a time, the master's last",
-    after="each new pod starts after its `boot`",
+    during="the store's pods are replaced with a new image one at a time, the master's pod last",
+    after="each new pod starts after its `boot` time",
 )
 def rolling_update(fault: FaultContext) -> Effect:
     """Start a rolling update, which then runs on its own."""
@@ -88,8 +88,8 @@ def rolling_update(fault: FaultContext) -> Effect:
 @register_effect(
     "evict",
     "host",
-    during="`kubectl delete pod`: a `preStop` hook switches a master over, but a Kubernetes "
-    "operator does not; then its programs are stopped cleanly",
+    during="the pod is deleted (`kubectl delete pod`) and its programs are stopped cleanly; a "
+    "`preStop` hook switches over first, but a Kubernetes operator does not",
     after="the pod restarts with its volume, once it has terminated",
 )
 def evict(fault: FaultContext) -> Effect:
@@ -102,12 +102,13 @@ def evict(fault: FaultContext) -> Effect:
 @register_effect(
     "drain",
     "host",
-    during="`kubectl drain` of a pod's node: a master is switched over if the pod `hands-over`, "
-    "then it is evicted; the budget of a single CloudNativePG instance blocks the drain",
+    during="the pod's node is drained (`kubectl drain`); if `hands-over` is set, a switchover "
+    "precedes the eviction. The PodDisruptionBudget of a single-instance CloudNativePG cluster "
+    "blocks the drain",
     after="the pod restarts with its volume, once it has terminated",
 )
 def drain(fault: FaultContext) -> Effect:
-    """Evict a pod after its operator or its hook has switched over."""
+    """Drain a pod's node: evict the pod once its Kubernetes operator or hook has switched over."""
     eviction = _evict(fault, waits_for_switchover=lambda: True)
     host, is_blocked = fault.host, partial(fault.targets.pods.blocks_drain, fault.target.text)
 
@@ -122,7 +123,10 @@ def drain(fault: FaultContext) -> Effect:
 
 def _evict(fault: FaultContext, waits_for_switchover: Callable[[], bool]) -> Effect:
     """Poll once a second whether the pod may be evicted, and stop it one second after that."""
-    shutdown, kernel = _shut_down(fault, boots_meanwhile=True, waits=True), fault.host.kernel
+    shutdown, kernel = (
+        _shut_down(fault, boots_during_fault=True, waits_for_exit=True),
+        fault.host.kernel,
+    )
     poll, is_over = Timer(kernel, f"{fault.host.path}/{fault.cause}/drain"), False
 
     def begin() -> None:
@@ -160,7 +164,8 @@ def _evict(fault: FaultContext, waits_for_switchover: Callable[[], bool]) -> Eff
 @register_effect(
     "fence",
     "process",
-    during="`kubectl cnpg fencing on`: its PostgreSQL is stopped, and no failover replaces it",
+    during="the instance is fenced (`kubectl cnpg fencing on`): its PostgreSQL is stopped, and "
+    "no failover replaces it",
     after="PostgreSQL starts in its previous role",
 )
 def fence(fault: FaultContext) -> Effect:
@@ -181,22 +186,25 @@ def boot_time_ns(targets: Targets, name: str) -> int:
     return 0 if boot is None else boot.sample_ns(host.kernel.stream(host.path, "reboot"))
 
 
-def _shut_down(fault: FaultContext, *, boots_meanwhile: bool, waits: bool = False) -> Effect:
+def _shut_down(
+    fault: FaultContext, *, boots_during_fault: bool, waits_for_exit: bool = False
+) -> Effect:
     """Send SIGTERM to all units at once, and then power the host off.
 
-    The units have until the end of the fault to exit, or longer if ``waits``. A process that is
-    managed by another program exits with that program.
+    The units have until the end of the fault to exit, or as long as they need if ``waits_for_exit``
+    is true. With ``boots_during_fault``, the boot time is part of the fault, so the programs start
+    as soon as it ends. A process that is managed by another program exits with that program.
     """
     host = fault.host
     processes = fault.targets.processes_on(host)
     stopping: tuple[Process, ...] = ()
     disabled = stopping
-    is_due = is_redundant = False
+    should_power_on = is_redundant = False
 
     def begin() -> None:
         nonlocal stopping, disabled, is_redundant
         # A reboot has no effect during a shutdown.
-        if is_redundant := boots_meanwhile and host.halting > 0:
+        if is_redundant := boots_during_fault and host.halting > 0:
             return
         stopping = disabled = tuple(
             process for process in processes if process.enabled and process.boot is not None
@@ -207,8 +215,8 @@ def _shut_down(fault: FaultContext, *, boots_meanwhile: bool, waits: bool = Fals
 
     rank = host.kernel.claim_rank(f"{host.path}/{fault.cause}/halt")
 
-    def schedule_halt(all_ended: bool) -> None:
-        if all_ended:
+    def schedule_halt(all_exited: bool) -> None:
+        if all_exited:
             host.kernel.call_at(host.kernel.now + HALT_DELAY_NS, rank, halt)
 
     def halt() -> None:
@@ -220,34 +228,35 @@ def _shut_down(fault: FaultContext, *, boots_meanwhile: bool, waits: bool = Fals
         for process in disabled:
             process.enabled = True
         disabled = ()
-        if is_due:
+        if should_power_on:
             power_on()
 
     def end() -> None:
-        nonlocal is_due
-        is_due = not is_redundant
-        if is_due and not (waits and host.halting):
+        nonlocal should_power_on
+        should_power_on = not is_redundant
+        if should_power_on and not (waits_for_exit and host.halting):
             halt()
 
     def power_on() -> None:
-        nonlocal is_due
-        is_due = False
+        nonlocal should_power_on
+        should_power_on = False
         host.power_on()
-        for process in stopping if boots_meanwhile else ():
+        for process in stopping if boots_during_fault else ():
             process.start()
 
-    def all_ended() -> bool:
+    def all_exited() -> bool:
         return host.halting > 0 and not any(process.alive for process in processes)
 
-    Watch(host.kernel, f"{host.path}/{fault.cause}/halts", all_ended, schedule_halt, initial=False)
+    Watch(host.kernel, f"{host.path}/{fault.cause}/halts", all_exited, schedule_halt, initial=False)
     return Effect(begin, end)
 
 
 @register_effect(
     "reload",
     "process",
-    during="not a fault: it reloads its configuration, and assumes that all servers are healthy",
-    after="it has checked its servers; connections stay open",
+    during="not a fault: the program reloads its configuration, and assumes that all servers "
+    "are healthy",
+    after="it has checked its servers again; connections stay open",
 )
 def reload(fault: FaultContext) -> Effect:
     """Make a program reload its configuration."""
@@ -263,8 +272,8 @@ def reload(fault: FaultContext) -> Effect:
 @register_effect(
     "swap",
     "store",
-    during="not a fault: operators start the planned swap, if master and replica are healthy",
-    after="the swap takes as long as `swaps` in the design says",
+    during="not a fault: operators start a planned swap, if master and replica are healthy",
+    after="the swap ends after the time that `swaps` in the design specifies",
 )
 def swap(fault: FaultContext) -> Effect:
     """Swap master and replica, as operators do on the scheduled dates."""
@@ -274,12 +283,12 @@ def swap(fault: FaultContext) -> Effect:
 @register_effect(
     "switchover",
     "store",
-    during="not a fault: its manager is asked to switch over (`patronictl switchover`, `SENTINEL "
-    "FAILOVER`); without one, an operator does it",
+    during="not a fault: the failover manager is asked to switch over (`patronictl switchover`, "
+    "`SENTINEL FAILOVER`); without a manager, an operator performs the switchover",
     after="a replica is the master; with `fenced`, writes were stopped first, and connections "
     "that remain on the old master are closed",
 )
 def switchover(fault: FaultContext) -> Effect:
-    """Ask the manager of a store for a switchover; without one, an operator does it."""
+    """Ask a store's manager for a switchover. Without a manager, an operator performs it."""
     hand_over = fault.targets.switchovers[fault.target.text]
     return Effect(lambda: hand_over(fault.options.fenced), lambda: None)

@@ -55,7 +55,7 @@ class FaultOptions:
             raise ValueError(f"the share must be above 0 and at most 1, not {self.share:g}")
         if self.added_delay_ns is not None and self.added_delay_ns > LONGEST_DELAY_NS:
             # The models time out on silence only; they do not compare timeouts with latency.
-            raise ValueError("the added delay must be at most 1s; for more, cut the link")
+            raise ValueError("the added delay must be at most 1s; for a longer one, use cut")
         for name in ("added_fsync_ns", "added_delay_ns", "period_ns"):
             added_ns = getattr(self, name)
             if added_ns is not None and added_ns <= 0:

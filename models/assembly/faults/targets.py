@@ -119,14 +119,14 @@ class TargetNames:
                 raise ValueError(f"'{text}' is a {label}, not a {expected}")
         if "leader" in text and self.leaders:
             aliases = " or ".join(self.leaders)
-            hint = f"in --fault, the host of the leader is {aliases}"
+            hint = f"to target the leader's host with --fault, use {aliases}"
             raise ValueError(f"unknown {expected} '{text}'; {hint}")
         known = self._known_names(sorts)
         # List hosts and sites first: they are the likeliest targets.
         places = tuple(sort for sort in sorts if sort in ("host", "site"))
         candidates = [*dict.fromkeys([*self._known_names(places), *known])]
         ellipsis = ", ..." if candidates[_MAX_LISTED:] else ""
-        listing = f"; there are {', '.join(candidates[:_MAX_LISTED])}{ellipsis}"
+        listing = f"; available: {', '.join(candidates[:_MAX_LISTED])}{ellipsis}"
         raise ValueError(
             f"unknown {expected} '{text}'{did_you_mean(text, sorted(known)) or listing}"
         )
@@ -150,7 +150,7 @@ class TargetNames:
         if text not in self.ends and self._find_pair(text):
             raise ValueError(f"'{text}' is a link; write cut {text}, or name one side, as in a,b")
         if "" in text.split(","):
-            raise ValueError(f"'{text}': write the hosts of one side without spaces, as in a,b")
+            raise ValueError(f"'{text}': list the hosts of one side without spaces, as in a,b")
         ends = [self.resolve(end, ("host", "site")).text for end in text.split(",")]
         hosts = sorted({host for end in ends for host in self.hosts_of(end)})
         if self.site_of.keys() <= {*hosts, PUBLIC}:
@@ -162,7 +162,7 @@ class TargetNames:
             return Target("process", text, (text,))
         matches = [name for name in sorted(self.processes) if name.split("@")[0] == text]
         if len(matches) > 1:
-            raise ValueError(f"'{text}' could be {' or '.join(matches)}; write which one")
+            raise ValueError(f"'{text}' is ambiguous; specify {' or '.join(matches)}")
         return Target("process", matches[0], (matches[0],)) if matches else None
 
     def _find_pair(self, text: str) -> Target | None:
@@ -175,12 +175,12 @@ class TargetNames:
         ]
         if len(matches) > 1:
             readings = " or ".join(f"{first} and {second}" for first, second in matches)
-            raise ValueError(f"'{text}' could be {readings}; rename one of them")
+            raise ValueError(f"'{text}' is ambiguous: it may mean {readings}; rename one of them")
         if not matches:
             return None
         first, second = matches[0]
         if first == second:
-            raise ValueError(f"'{text}' names '{first}' twice; a pair needs two ends")
+            raise ValueError(f"'{text}' names '{first}' twice; a pair needs two different ends")
         return Target("pair", text, matches[0])
 
     def _known_names(self, sorts: tuple[Sort, ...]) -> list[str]:

@@ -11,12 +11,12 @@ from typing import Final
 from sengu.models.base.log_lines import LogLine, ProgramLog
 
 KERNEL: Final = "kernel"
-"""As the ``level`` of a line: it is the kernel that writes it, and not systemd."""
+"""The ``level`` that marks a line as written by the kernel rather than by systemd."""
 
 HOST_LOG: Final = ProgramLog(
     "host",
     tags=("systemd", "kernel", "systemd-journald", "systemd-logind", "systemd-shutdown"),
-    # The kernel's time since its boot, or as `dmesg -T` has it; Apache and PHP write that too.
+    # The kernel's uptime, or the timestamp of `dmesg -T`, a format that Apache and PHP use too.
     form=r"\[(?: *\d+\.\d+|\w{3} \w{3} [ \d]\d \d\d:\d\d:\d\d \d{4})\] ",
     known_by=("Linux version", "oom-kill", "soft lockup", "blocked for more than", "Link is "),
     values=lambda words, scene: {"signal": "9/KILL", "count": "1", "seconds": "120"},
@@ -32,7 +32,7 @@ HOST_LOG: Final = ProgramLog(
         LogLine(
             "killed", "Memory cgroup out of memory: Killed process {pid} ({program})", "killed"
         ),
-        # Older kernels say it before they do it.
+        # Older kernels log this before they kill the process.
         LogLine("killed", "Out of memory: Kill process {pid} ({program})", "killed"),
         LogLine("killed", "Memory cgroup out of memory: Kill process {pid} ({program})", "killed"),
         LogLine("exits", "{unit}: Main process exited, code=exited, status={status}"),
@@ -66,8 +66,8 @@ HOST_LOG: Final = ProgramLog(
             "boots", "Linux version ", "boots", at="host boots", level=KERNEL,
             suffix="6.1.0-28-amd64 (debian-kernel@lists.debian.org) #1 SMP PREEMPT_DYNAMIC",
         ),
-        # Each user's manager says that it has started, at a login, but only that of the host knows
-        # how long the kernel took.
+        # A per-user systemd manager also logs "Startup finished" at each login, but only the system
+        # manager includes the kernel's time.
         LogLine("boots", "Startup finished in {time} (kernel)", "boots"),
         LogLine("boots", "Reached target local-fs-pre.target", "boots"),
         LogLine(

@@ -125,14 +125,14 @@ class Process(Entity):
 
     @property
     def halt(self) -> str:
-        """The timeline label of a process that is not running, frozen or down; otherwise empty."""
+        """The timeline label of a process that is not running ("frozen" or "down"); else empty."""
         if self.running:
             return ""
         return "frozen" if self.alive else "down"
 
     @property
     def listening(self) -> bool:
-        """Whether a TCP connection to it succeeds, which it does even while the process hangs."""
+        """Whether a TCP connection to the process succeeds, as it does even during a hang."""
         return self.alive and self.host.running
 
     @property
@@ -142,12 +142,12 @@ class Process(Entity):
 
     @property
     def stays_dead(self) -> bool:
-        """Whether only a reboot restarts it automatically after a crash."""
+        """Whether the process has no supervisor, so that it stays down until its host reboots."""
         return self.supervisor is None and self.boot is not None
 
     @property
     def needs_manual_start(self) -> bool:
-        """Whether it has crashed on a running host, and only an operator would restart it."""
+        """Whether the process has crashed on a running host and only an operator restarts it."""
         unsupervised = self.given_up or self.stays_dead
         return unsupervised and self.enabled and not self.alive and self.host.running
 
@@ -306,7 +306,7 @@ class Process(Entity):
             self.start()
 
     def _update_running(self) -> None:
-        """Update ``running``, which is stored, not computed, as nearly every guard reads it."""
+        """Update ``running``. It is stored rather than computed because most guards read it."""
         self.running = self.alive and not self.hung and self.host.running
 
     def _track_freeze(self) -> None:
@@ -334,5 +334,5 @@ class Process(Entity):
         self.start_timer.clear()
 
     def record(self, event: str, **fields: object) -> None:
-        """Trace one event of this process."""
+        """Add an event of this process to the trace."""
         self.host.trace.add(self.kernel.now, self.path, event, **fields)

@@ -20,8 +20,8 @@ from sengu.sim.network import Network
 from sengu.sim.state import Entity, computed, state
 from sengu.sim.watch import Watch
 
-CONFIRMED_NS: Final = 15 * NS_PER_S, 45 * NS_PER_S
-PROBED_NS: Final = 8 * NS_PER_S
+REACHABLE_TIME_NS: Final = 15 * NS_PER_S, 45 * NS_PER_S
+PROBE_TIME_NS: Final = 8 * NS_PER_S
 
 
 class Holder(Protocol):
@@ -37,11 +37,11 @@ class Holder(Protocol):
 
     @property
     def holds(self) -> bool:
-        """Whether the address is on its host's interface. Observable."""
+        """Whether the address is assigned to its host's interface. Observable."""
 
 
 class ArpEntry(Entity):
-    """The ARP entry of one client host for one address; ``cached`` is the holder that it names."""
+    """A client host's ARP entry for one virtual IP; ``cached`` is the holder that it points to."""
 
     client: Final[Host]
     network: Final[Network]
@@ -96,8 +96,8 @@ class ArpEntry(Entity):
 
     def _on_stale(self, is_stale: bool) -> None:
         if is_stale:
-            confirmed_ns = self.kernel.stream(self.path, "confirmed").between(*CONFIRMED_NS)
-            self.expired.arm(self.kernel.now + confirmed_ns + PROBED_NS)
+            confirmed_ns = self.kernel.stream(self.path, "confirmed").between(*REACHABLE_TIME_NS)
+            self.expired.arm(self.kernel.now + confirmed_ns + PROBE_TIME_NS)
         else:
             self.expired.disarm()
 

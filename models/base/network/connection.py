@@ -61,19 +61,19 @@ def call_now(
 
 
 class Attempt(NamedTuple):
-    """The outcome that a connection attempt would have now, and its duration if it fails, ns."""
+    """The outcome that a connection attempt would have now, and how long it takes to fail."""
 
     succeeds: bool
     takes_ns: int
 
     def logged_in(self, server: Server, timeout_ns: int) -> Attempt:
-        """Return the outcome of also logging in, which times out if the server hangs."""
+        """Return the outcome of the attempt including the login, which a hung server times out."""
         hangs = self.succeeds and not server.process.running
         return Attempt(False, timeout_ns) if hangs else self
 
 
 class End(NamedTuple):
-    """The client end of connections, with the view that its process has of other processes."""
+    """The client side of a connection: a process, and its view of other processes."""
 
     process: Process
     network: Network
@@ -87,7 +87,7 @@ class End(NamedTuple):
         return other.running and self.route(other).tcp
 
     def reaches(self, host: Host) -> bool:
-        """Return whether a host is reachable, so that it would reset an unknown connection."""
+        """Return whether a host is reachable, in which case it resets unknown connections."""
         return self.network.route(self.process.host.name, host.name).tcp and host.running
 
     def reaches_host_of(self, other: Process) -> bool:
@@ -136,62 +136,62 @@ class Connection(NamedTuple):
         return cls(*server_fields, relay, relay.process.incarnation, relay.closings, address)
 
     @property
-    def _address_moved(self) -> bool:
+    def _has_address_moved(self) -> bool:
         """Whether the floating address no longer routes to the original peer."""
         peer = self.server.process if self.relay is None else self.relay.process
         return self.address is not None and self.address.host is not peer.host
 
     @property
-    def _open_at_server(self) -> bool:
+    def _is_open_at_server(self) -> bool:
         server = self.server
         return (
             server.process.incarnation == self.incarnation
             and server.disconnections == self.disconnections
         )
 
-    def _near_end(self, client: End) -> End:
+    def _connecting_end(self, client: End) -> End:
         """Return the end that connects to the server: the proxy's if there is one."""
         return client if self.relay is None else End(self.relay.process, client.network)
 
-    def _relay_works(self, client: End) -> bool:
+    def _is_relay_working(self, client: End) -> bool:
         """Return whether the proxy, if any, is reachable and still carries this connection."""
         relay = self.relay
-        return relay is None or (client.hears(relay.process) and self._open_at_relay(relay))
+        return relay is None or (client.hears(relay.process) and self._is_open_at_relay(relay))
 
-    def _open_at_relay(self, relay: Relay) -> bool:
+    def _is_open_at_relay(self, relay: Relay) -> bool:
         return (
             relay.process.incarnation == self.relay_incarnation and relay.closings == self.closings
         )
 
     def answered(self, client: End) -> bool:
         """Return whether a request sent now gets a reply."""
-        end, server = self._near_end(client), self.server.process
-        if self._address_moved:
+        end, server = self._connecting_end(client), self.server.process
+        if self._has_address_moved:
             return False
-        return self._relay_works(client) and end.hears(server) and self._open_at_server
+        return self._is_relay_working(client) and end.hears(server) and self._is_open_at_server
 
     def silent(self, client: End) -> bool:
         """Return whether a request gets neither a reply nor an error."""
         relay = self.relay
-        if self._address_moved or (relay is not None and not client.hears(relay.process)):
+        if self._has_address_moved or (relay is not None and not client.hears(relay.process)):
             return True
-        return not self._near_end(client).hears(self.server.process)
+        return not self._connecting_end(client).hears(self.server.process)
 
     def closed(self, client: End) -> bool:
         """Return whether the client can see that the connection is closed."""
-        if self._address_moved:
+        if self._has_address_moved:
             # The new host does not know the connection, and resets it.
             new_host = self.address.host if self.address is not None else None
             return new_host is not None and client.reaches(new_host)
         relay, server = self.relay, self.server.process
-        if relay is not None and not self._relay_works(client):
-            is_open = relay.process.alive and self._open_at_relay(relay)
+        if relay is not None and not self._is_relay_working(client):
+            is_open = relay.process.alive and self._is_open_at_relay(relay)
             return client.reaches_host_of(relay.process) and not is_open
-        is_open = server.alive and self._open_at_server
-        return self._near_end(client).reaches_host_of(server) and not is_open
+        is_open = server.alive and self._is_open_at_server
+        return self._connecting_end(client).reaches_host_of(server) and not is_open
 
     def patience_ns(self, client: End, answer_ns: int, tcp_ns: int) -> int:
-        """Return the time, in ns, until a connection that falls silent now times out.
+        """Return the time, in ns, until a connection that becomes unresponsive now times out.
 
         The client times out after ``answer_ns``, unless the proxy does first. TCP times out after
         ``tcp_ns``, but only if packets are lost: the host of a hung process still acknowledges
@@ -199,8 +199,8 @@ class Connection(NamedTuple):
         """
         relay, end, peer = self.relay, client, self.server.process
         if relay is not None and client.hears(relay.process):
-            answer_ns, end = min(answer_ns, relay.silence_ns), self._near_end(client)
+            answer_ns, end = min(answer_ns, relay.silence_ns), self._connecting_end(client)
         elif relay is not None:
             peer = relay.process
-        arrives = not self._address_moved and end.reaches_host_of(peer)
+        arrives = not self._has_address_moved and end.reaches_host_of(peer)
         return answer_ns if arrives else min(answer_ns, tcp_ns)

@@ -37,32 +37,32 @@ class Server(Entity):
 
     @property
     def listening(self) -> bool:
-        """Whether clients can connect."""
+        """Whether clients can connect to the server."""
         raise NotImplementedError
 
     @property
     def answers_reads(self) -> bool:
-        """Whether it serves reads. By default it does whenever clients can connect."""
+        """Whether the server serves reads. By default it does whenever clients can connect."""
         return self.listening
 
     @property
     def refuses_logins(self) -> bool:
-        """Whether it rejects new logins, as with too many connections or a wrong password."""
+        """Whether the server rejects new logins, as with too many connections or a bad password."""
         return self.process.logins_refused > 0
 
     @property
     def is_master(self) -> bool:
-        """Whether it reports itself as the master."""
+        """Whether the server reports itself as the master."""
         raise NotImplementedError
 
     @property
     def read_only(self) -> bool:
-        """Whether it rejects writes with a read-only error."""
+        """Whether the server rejects writes with a read-only error."""
         raise NotImplementedError
 
     @property
     def accepts_writes(self) -> bool:
-        """Whether a write that reaches it is acknowledged."""
+        """Whether the server acknowledges the writes that reach it."""
         raise NotImplementedError
 
     @property
@@ -77,12 +77,12 @@ class Server(Entity):
 
     @property
     def may_lead(self) -> bool:
-        """Whether it is eligible to become the master, provided that it is healthy."""
+        """Whether the server is eligible to become the master, provided that it is healthy."""
         raise NotImplementedError
 
     @property
     def display_state(self) -> str:
-        """Its timeline label while it runs: its role, or the reason why it has none."""
+        """The timeline label of the running server: its role, or the reason why it has none."""
         raise NotImplementedError
 
     def answer(self, question: str) -> bool | None:
@@ -111,7 +111,7 @@ class Server(Entity):
         """Handle the end of a pause. By default nothing needs to be done."""
 
     def record(self, event: str, **fields: object) -> None:
-        """Trace one event of this server."""
+        """Add an event of this server to the trace."""
         self.process.record(event, **fields)
 
 
@@ -120,7 +120,7 @@ class Relay(Entity):
 
     Attributes:
         state_command: the command that shows the proxy's routing to an operator.
-        when_left: how that command describes a server that gets no more traffic.
+        removed_label: that command's status for a server that gets no more traffic.
         refusal_ns: how long a new client waits for an error if the server refuses connections.
         unreachable_ns: the same, if the server does not answer.
         silence_ns: how long the server may be silent before the client is disconnected.
@@ -156,8 +156,8 @@ class Relay(Entity):
         return self.closed
 
     def silenced_ns(self, refused_ns: int) -> int:
-        """Return a new client's wait, in ns, if the server goes silent after ``refused_ns``.
+        """Return how long a new client waits, in ns, if the server stops responding.
 
-        Until then, the server refuses connections.
+        The server refuses connections for the first ``refused_ns``, and is silent afterwards.
         """
         return self.unreachable_ns

@@ -54,7 +54,7 @@ class Sender(NamedTuple):
     Attributes:
         cut: whether a connection exists, but a network or host fault blocks its data.
         next_sent_ns: the time of the next send.
-        replaced_ns: when the sender replaces a connection silent since a given time, if ever.
+        replaced_ns: given the start of a silence, when the sender reconnects; None if never.
         traffic: the steady flow on the connection, if any.
         first_waits_s: the minimum, median and maximum initial retransmission timeout.
     """
@@ -132,7 +132,7 @@ class TcpDirection(Entity):
         return resumes_at(now, since_ns, replaced_ns, first_wait_ns)
 
     def _sending_ns(self) -> int:
-        """Return for how long a busy sender kept sending new segments after the partition began."""
+        """Return how long a busy sender kept sending new segments after the partition began."""
         traffic = self.sender.traffic
         missing = traffic.missing() if traffic else 0.0
         return round(min(missing, _SEGMENTS_IN_FLIGHT) * self.interval_ns)

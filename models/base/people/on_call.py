@@ -196,13 +196,14 @@ def reconnect_clients(
     on_call: OnCall,
     pools: tuple[Pool, ...],
     runbook: Runbook,
-    written: StaticAddress,
-    misled: Callable[[], Iterable[Process]],
+    static_address: StaticAddress,
+    find_misrouted: Callable[[], Iterable[Process]],
 ) -> None:
     """Add an alert for clients of a store that keep failing, whatever the cause.
 
     The operator makes the master writable and publishes its name, corrects client settings that
-    have another address, restarts the ``misled`` programs, and resets all stuck connections.
+    have another address, restarts the programs that ``find_misrouted`` returns, and resets all
+    stuck connections.
     """
     store = runbook.store
     by_hand = store.name in on_call.spec.promote_by_hand
@@ -216,10 +217,12 @@ def reconnect_clients(
         if not is_failing():
             return False
         runbook.restore_service()
-        if len(store.accepting) == 1 and written.server not in store.accepting:
-            written.correct(*store.accepting)
-            operator.record("corrects-settings", store=store.name, server=written.server.address)
-        for program in misled():
+        if len(store.accepting) == 1 and static_address.server not in store.accepting:
+            static_address.correct(*store.accepting)
+            operator.record(
+                "corrects-settings", store=store.name, server=static_address.server.address
+            )
+        for program in find_misrouted():
             operator.record("restarts", program=program.path)
             program.kill()
             program.start()
@@ -233,7 +236,7 @@ def reconnect_clients(
 
 
 def _is_stuck(pool: Pool, runbook: Runbook) -> bool:
-    """Return whether an operator can fix a failing pool, on its host or by correcting a name."""
+    """Return whether a pool is failing in a way that a reconnect or a corrected name can fix."""
     if not pool.process.running or pool.writes_to is not None:
         return False
     if pool.server is not None and pool.server.process.running:

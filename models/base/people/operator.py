@@ -35,7 +35,7 @@ class MoveSpec(StrictModel):
 
     kind: ClassVar[str] = "move-sentinels"
     after: DistributionField = Fixed(0.0)
-    """Delay after the failover."""
+    """The delay between the failover and the move."""
     reset: YesNo
     """Whether to run SENTINEL RESET afterwards, so that the others forget the removed Sentinel."""
 
@@ -49,30 +49,30 @@ class RestoreSpec(StrictModel):
 
     kind: ClassVar[str] = "restore-redundancy"
     after: DistributionField
-    """Delay after the failover."""
+    """The delay between the failover and the reconfiguration of the old master."""
 
 
 class SwapSpec(StrictModel):
-    """Planned switchovers between master and replica, which expose a broken replica.
+    """Planned switchovers between master and replica, which reveal a broken replica.
 
-    The old master serves while such a replica is repaired.
+    The old master keeps serving while such a replica is repaired.
     """
 
     kind: ClassVar[str] = "swaps"
     every: PositiveDuration
-    """Interval between switchovers, at least 1 min. The first one follows after one interval."""
+    """The interval between switchovers, at least 1 min. The first one occurs after one interval."""
     stores: tuple[Name, ...] = Field(min_length=1)
     """The data stores to switch over."""
     takes: DistributionField
     """How long writes are stopped while an operator follows the runbook."""
     p_goes_wrong: Probability = 0.0
-    """Probability that the operator misses a step. Neither server then accepts writes until the
+    """The probability that the operator misses a step. Neither server then accepts writes until the
     on-call operator finds the mistake.
     """
 
 
 class OperatorSpec(StrictModel):
-    """Manual operations. The response times are set in the profile (`people`).
+    """The manual actions of operators. Their response times are set in the profile (`people`).
 
     Without this block, the defaults apply, and operators restore redundancy an hour after a
     failover (assumed). A profile without `people` has no operators to page.
@@ -84,7 +84,7 @@ class OperatorSpec(StrictModel):
     system.
     """
     alert_after: Duration = 120 * NS_PER_S
-    """How long a failure must last before an operator is paged. Assumed: 2 min."""
+    """How long a failure must last before an operator is paged. The default is an assumption."""
     move_sentinels: MoveSpec | None = None
     """Move Sentinels after a Redis failover."""
     promote_by_hand: tuple[Name, ...] = ()

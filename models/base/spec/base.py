@@ -89,7 +89,8 @@ class StrictModel(BaseModel):
     A combination is feasible if the validators accept it without a warning.
     """
     tunable_values: ClassVar[Mapping[str, tuple[str, ...]]] = {}
-    """The only values worth trying, for tunable fields whose other values are equivalent to them.
+    """For some tunable fields, the only values to try; any other value is equivalent to one of
+    them.
     """
     safeguards: ClassVar[tuple[Mapping[str, str], ...]] = ()
     """Groups of settings that protect data or redundancy.
@@ -180,8 +181,8 @@ DistributionField = Annotated[
 SupervisorDelay = Annotated[
     DistributionField | None,
     Field(
-        description="Delay until a supervisor restarts the process after a crash. Without a "
-        "supervisor, it stays down until its host reboots."
+        description="The delay before a supervisor restarts the process after a crash. Without a "
+        "supervisor, the process stays down until its host reboots."
     ),
 ]
 """The type of the `restart` key of every program."""

@@ -65,7 +65,7 @@ def require_server(host: str, hosts: Iterable[str], place: Place) -> None:
 def require_distinct_hosts(hosts: Sequence[str], place: Place) -> None:
     """Raise FieldError if the servers of a data store share a host."""
     if len(set(hosts)) < len(hosts):
-        raise FieldError(place, "a host is named twice")
+        raise FieldError(place, "a host is listed twice")
 
 
 def require_one_per_host(program: str, blocks: Mapping[str, Any], place: Place) -> None:
@@ -74,7 +74,7 @@ def require_one_per_host(program: str, blocks: Mapping[str, Any], place: Place) 
     for number, host in enumerate(hosts[name]):
         if other := earlier_block_on(host, number, name, hosts):
             raise FieldError(
-                (*place, "hosts", number), f"'{host}' has the {program} '{other}' already"
+                (*place, "hosts", number), f"'{host}' already runs the {program} '{other}'"
             )
 
 

@@ -1,4 +1,4 @@
-"""Memoise a function per design, as thousands of worlds are built from one."""
+"""A per-design cache for functions, since thousands of worlds are built from one design."""
 
 from __future__ import annotations
 

@@ -40,7 +40,7 @@ class ServerTarget(NamedTuple, Generic[S, R]):
     def other(self, server: S | None, host: str) -> S:
         """Return ``server``. Raises ValueError unless it is another server of this group."""
         if server is None or server is self.server:
-            raise ValueError(f"'{host}' has no other server of this group")
+            raise ValueError(f"'{host}' does not run another server of this group")
         return server
 
 
@@ -58,8 +58,8 @@ def parse_command(text: str, table: Sequence[Command], program: str) -> ParsedCo
         if match := _pattern(command.words).fullmatch(typed):
             return ParsedCommand(command, match.groups())
     known = [command.words for command in table]
-    hint = did_you_mean(typed, known) or f"; it knows {', '.join(known)}"
-    raise ValueError(f"{program} does not understand '{typed[:60]}'{hint}")
+    hint = did_you_mean(typed, known) or f"; supported commands: {', '.join(known)}"
+    raise ValueError(f"{program} does not support '{typed[:60]}'{hint}")
 
 
 @lru_cache(maxsize=256)

@@ -17,7 +17,7 @@ MAX_NAMES: Final = 10_000
 """The maximum number of names that one range may expand to."""
 
 MIN_RANGE_HOSTS: Final = 5
-"""The number of identical hosts from which they are written as one range."""
+"""The minimum number of identical hosts that are written as one range."""
 
 _BRACKETS: Final = re.compile(r"\[([^][]*)\]")
 _NUMBERED: Final = re.compile(r"(.*?)([0-9]{1,9})([^0-9]*)")
@@ -74,7 +74,7 @@ def _syntax_error(text: str) -> ValueError:
 
 def _expand_span(first: str, last: str, text: str) -> list[str]:
     if first.isdigit() != last.isdigit() or first.isupper() != last.isupper():
-        raise ValueError(f"{format_value(text)}: a range has two numbers or two letters")
+        raise ValueError(f"{format_value(text)}: a range needs two numbers or two letters")
     if not first.isdigit():
         values = [chr(code) for code in range(ord(first), ord(last) + 1)]
     elif first.startswith("0") and len(first) > 1 and len(first) != len(last):

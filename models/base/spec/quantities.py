@@ -88,9 +88,9 @@ def _unit_hint(value: object) -> str:
 def check_bounded(value_ns: int) -> int:
     """Return the duration. Raises ValueError unless it is from 0 to 292 years."""
     if value_ns < 0:
-        raise ValueError("a duration is 0s or longer")
+        raise ValueError("a duration must not be negative")
     if value_ns > _LONGEST_NS:
-        raise ValueError("a duration is at most 292y")
+        raise ValueError("a duration must be at most 292y")
     return value_ns
 
 
@@ -129,7 +129,7 @@ def rate_reader(
 
 def _checked_rate(rate: float, value: object) -> float:
     if rate < 0:
-        raise ValueError(f"a rate is 0 or more, got {format_value(value)}")
+        raise ValueError(f"a rate must not be negative, got {format_value(value)}")
     if not math.isfinite(rate):
         raise ValueError(f"{format_value(value)} is too large for a rate")
     return rate
@@ -145,7 +145,7 @@ def read_probability(value: object) -> float:
         raise ValueError(f"expected a probability such as 0.5 or 50%, got {format_value(value)}")
     if not 0 <= number <= 1:
         raise ValueError(
-            f"a probability is between 0 and 1 (0% and 100%), got {format_value(value)}"
+            f"a probability must be between 0 and 1 (0% and 100%), got {format_value(value)}"
         )
     return number
 
@@ -193,7 +193,7 @@ def read_name(value: object) -> str:
         raise ValueError(f"expected a name, got {format_value(value)}{hint}")
     if not re.fullmatch(NAME_PATTERN, value) or value.endswith("\n"):
         allowed = "letters, digits and _ . - (a letter or digit first)"
-        raise ValueError(f"{format_value(value)} is not a name; a name is made of {allowed}")
+        raise ValueError(f"{format_value(value)} is not a valid name; use only {allowed}")
     return value
 
 

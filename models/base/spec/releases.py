@@ -74,6 +74,6 @@ class Releases:
 
     def _warn(self, version: str, relation: str, closest: str) -> None:
         warn_once(
-            f"{self.program} {version} is {relation} than all versions that were compared: "
-            f"it is simulated like {closest}"
+            f"{self.program} {version} is {relation} than any version that the model was "
+            f"compared with; it is simulated as {closest}"
         )

@@ -36,7 +36,7 @@ def shape_of(annotation: Any) -> Shape:
 
 def step(shape: Shape, key: str | int) -> Shape:
     """Return the shape of the child at `key`, which is empty if it is unknown."""
-    return tuple(part for type_ in shape for part in _step_one(type_, key))
+    return tuple(part for type_ in shape for part in _child_shape_of_type(type_, key))
 
 
 def models_of(shape: Shape) -> tuple[type[StrictModel], ...]:
@@ -94,11 +94,11 @@ def coerce_literal(value: object, shape: Shape) -> object:
     if value in literals:
         return value
     return next(
-        (text for text in literals if isinstance(text, str) and _number(text) == value), value
+        (text for text in literals if isinstance(text, str) and _parse_number(text) == value), value
     )
 
 
-def _number(text: str) -> float | None:
+def _parse_number(text: str) -> float | None:
     try:
         return float(text)
     except ValueError:
@@ -157,7 +157,7 @@ def _is_mapping(type_: Any) -> bool:
     return isinstance(origin, type) and issubclass(origin, Mapping)
 
 
-def _step_one(type_: Any, key: str | int) -> Shape:
+def _child_shape_of_type(type_: Any, key: str | int) -> Shape:
     arguments = get_args(type_)
     if isinstance(key, int):
         origin: Any = get_origin(type_)

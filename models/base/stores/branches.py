@@ -53,22 +53,25 @@ class Branches:
         return first.offset - shared.offset >= 0.5 or first.checkpoints > shared.checkpoints
 
     def _common_prefix(self, first: Head, second: Head) -> Head:
-        """Return the common prefix."""
+        """Return the position up to which two data sets have the same history."""
         while first.branch != second.branch:
             if first.branch > second.branch:
-                first = self._onto_parent(first)
+                first = self._project_onto_parent(first)
             else:
-                second = self._onto_parent(second)
+                second = self._project_onto_parent(second)
         return _shorter(first, second)
 
     def discard(self, head: Head, surviving: list[Head]) -> float:
-        """Count the writes in ``head`` that no ``surviving`` head has as lost, and return them."""
+        """Discard a data set, and return the number of its writes that no survivor has.
+
+        These writes are counted as lost.
+        """
         lost = self.missing(head, surviving)
         self.lost += max(0.0, lost - self._stranded.pop(head.branch, 0.0))
         return lost
 
     def count_stranded(self, heads: Iterable[Head], current: Head) -> None:
-        """Count as lost the writes of ``heads`` that ``current`` lacks, at the end of a run.
+        """Count the writes that ``heads`` have and ``current`` lacks as lost, at the end of a run.
 
         They are not counted again in a later run, nor when they are discarded.
         """
@@ -87,7 +90,7 @@ class Branches:
         shared = max((self.common(head, survivor) for survivor in surviving), default=0.0)
         return max(0.0, head.offset - shared)
 
-    def _onto_parent(self, head: Head) -> Head:
+    def _project_onto_parent(self, head: Head) -> Head:
         fork = self._fork_of[head.branch]
         return _shorter(fork, head)
 

@@ -30,7 +30,7 @@ Items = tuple[Item, ...]
 
 
 def find(items: Items, key: str) -> Item | None:
-    """Return the item of a key; None if there is none."""
+    """Return the item with this key, or None if there is none."""
     return next((item for item in items if item.key == key), None)
 
 

@@ -40,9 +40,9 @@ class ManagerOf(Entity, Generic[D_co]):
     hands_over_safely: ClassVar[bool] = True
     """Whether a switchover preserves all acknowledged writes."""
     hands_over_to_newer: ClassVar[bool] = True
-    """Whether it can switch over to a replica with a newer version."""
+    """Whether the manager can switch over to a replica that runs a newer version."""
     title: ClassVar[str] = "an operator"
-    """Its name as the subject of a sentence."""
+    """The manager's name, for use as the subject of a sentence."""
     needs_bootstrap: ClassVar[bool] = False
     """Whether an operator must bootstrap the cluster after all its servers have stopped."""
     commands: ClassVar[tuple[Command, ...]] = ()
@@ -83,9 +83,9 @@ class ManagerOf(Entity, Generic[D_co]):
 
     @computed
     def awaits(self) -> Stage:
-        """The current failover stage. Meaningful only while no server accepts writes.
+        """The current failover stage, which is meaningful only while no server accepts writes.
 
-        One of detect, agree, elect, promote, repair and no-spare.
+        It is one of detect, agree, elect, promote, repair and no-spare.
         """
         has_spare = any(self.may_promote(server) for server in self.store.spares)
         return self.stage if has_spare else "no-spare"
@@ -129,7 +129,7 @@ class ManagerOf(Entity, Generic[D_co]):
 
     @property
     def loops(self) -> Mapping[Process, Ticker]:
-        """The loops, by process, in which the timing of a fault strongly affects the outcome.
+        """The periodic loops, by process, in which a fault's timing strongly affects the outcome.
 
         Importance sampling places faults in every step of these loops, however short.
         """
@@ -137,9 +137,10 @@ class ManagerOf(Entity, Generic[D_co]):
 
     @property
     def remembered(self) -> Mapping[str, object]:
-        """The state that earlier incidents have left in its programs, by process; None if unused.
+        """The state that earlier incidents have left in each of the manager's processes.
 
-        It must be JSON-serialisable, and is read only while the world is idle.
+        A value is None if its process is unused. Values must be JSON-serialisable, and are read
+        only while the world is idle.
         """
         return {}
 
@@ -156,7 +157,7 @@ class ManagerOf(Entity, Generic[D_co]):
 
     @property
     def labelled(self) -> str | None:
-        """The host that it labels as master for a Kubernetes Service.
+        """The host that the manager labels as the master for a Kubernetes Service.
 
         Empty if no host has the label now; None if this manager never sets labels.
         """
@@ -170,7 +171,7 @@ class ManagerOf(Entity, Generic[D_co]):
 
     @property
     def programs(self) -> tuple[Any, ...]:
-        """Its programs, each with its ``process``."""
+        """The manager's programs, each of which has a ``process`` attribute."""
         return ()
 
     def listens(self, program: Any) -> bool:
@@ -179,7 +180,7 @@ class ManagerOf(Entity, Generic[D_co]):
 
     @property
     def demotes(self) -> bool:
-        """Whether it demotes a second master without an operator."""
+        """Whether the manager demotes a second master without help from an operator."""
         return False
 
     @property
@@ -201,7 +202,7 @@ class ManagerOf(Entity, Generic[D_co]):
         return True
 
     def accepts(self, replica: Server) -> bool:
-        """Return whether it would accept a request to promote this replica."""
+        """Return whether the manager would accept a request to promote this replica."""
         return True
 
     def hand_over(self, replica: Server) -> bool:
@@ -222,7 +223,7 @@ class ManagerOf(Entity, Generic[D_co]):
         return ""
 
     def force_master(self, replica: Server | None) -> None:
-        """Request a master for a store that has none, forcing ``replica`` if necessary."""
+        """Ask the manager to promote a master when there is none, forcing ``replica`` if needed."""
 
     def rebuild(self, server: Server) -> bool:
         """Request a fresh copy of a server's data. Return False if operators must make it."""
@@ -242,7 +243,7 @@ class ManagerOf(Entity, Generic[D_co]):
     def assign_operators(
         self, ground: Infrastructure, on_call: OnCall | None
     ) -> Iterable[Operator]:
-        """Set up the manual maintenance of its programs, and return the unpaged operators."""
+        """Set up the manual maintenance of the programs, and return operators that need no page."""
         return ()
 
     def begin(self, runbook: Runbook) -> None:

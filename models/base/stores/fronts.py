@@ -23,11 +23,11 @@ if TYPE_CHECKING:
 
 
 class Front(Protocol):
-    """All proxies, or all floating addresses, of one kind."""
+    """A front end: all proxies, or all virtual IPs, of one kind."""
 
     @property
     def lanes(self) -> Iterable[Lane]:
-        """Their timeline lanes."""
+        """The timeline lanes of these proxies or addresses."""
 
     @property
     def remembered(self) -> object:

@@ -32,7 +32,7 @@ class ReplicatedData(Server):
     offered_per_s: Callable[[], float] = hidden(lambda: 0.0)
 
     def replication_source(self) -> ReplicatedData | None:
-        """Return the server that it replicates from, if one is configured."""
+        """Return the server that this one replicates from, if one is configured."""
         raise NotImplementedError
 
     def recoverable_head(self) -> Head:
@@ -40,7 +40,7 @@ class ReplicatedData(Server):
         return self.head_now()
 
     def head_now(self) -> Head:
-        """Return its current position."""
+        """Return the server's current replication position."""
         source, behind = self, 0.0
         visited: list[ReplicatedData] = []
         while source.follows and (master := source.replication_source()) is not None:

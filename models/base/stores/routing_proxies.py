@@ -63,7 +63,7 @@ class RoutingProxy(Entity):
 
     @property
     def display_state(self) -> str:
-        """Its state in a timeline while it runs."""
+        """The timeline label of the running proxy."""
         raise NotImplementedError
 
     def leads(self, client: End, use: StoreUseSpec) -> Callable[[], Resolution]:
@@ -131,7 +131,7 @@ class RoutingProxies(dict[str, list[P]], Generic[P]):
 
     @property
     def lanes(self) -> list[Lane]:
-        """Their timeline lanes."""
+        """The timeline lanes of the proxies."""
 
         def lane_of(proxy: P) -> Lane:
             return Lane.of(proxy.process, self.lane, lambda: proxy.display_state)

@@ -64,7 +64,7 @@ class StoreOf(Entity, Generic[S_co]):
 
     @computed
     def accepting(self) -> tuple[S_co, ...]:
-        """The masters that would acknowledge a write now; two are a split brain."""
+        """The masters that would acknowledge a write now. Two or more mean a split brain."""
         return tuple(server for server in self.servers.values() if server.accepts_writes)
 
     def co_writers(self, master: Server) -> tuple[Server, ...]:
@@ -72,7 +72,7 @@ class StoreOf(Entity, Generic[S_co]):
         return (master,)
 
     def held_ns(self, every_ns: int) -> int:
-        """Return how long a client that writes ``every_ns`` stays blocked on a demoted master."""
+        """Return how long a demoted master blocks a client that writes once per ``every_ns``."""
         return 0
 
     @property

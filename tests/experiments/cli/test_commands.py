@@ -290,9 +290,9 @@ def test_unknown_fault_target_is_reported_before_the_runs(
     assert main(["run", "deck-redis", "--profile", str(path), "--years", "1"]) == 2
     line = path.read_text().splitlines().index("    on: [a99]") + 1
     assert capsys.readouterr().err == (
-        f"{path}:{line}:5: fault 'host-crash': unknown process, host or site 'a99'; there are a01, "
-        "a02, admin01, consul01, consul02, public, east, west, app1@a01, app2@a02, consul@a01, "
-        "consul@a02, ... (in the design deck-redis)\n"
+        f"{path}:{line}:5: fault 'host-crash': unknown process, host or site 'a99'; available: "
+        "a01, a02, admin01, consul01, consul02, public, east, west, app1@a01, app2@a02, "
+        "consul@a01, consul@a02, ... (in the design deck-redis)\n"
     )
 
 
@@ -325,8 +325,8 @@ def test_error_is_attributed_to_its_override(
     ("word", "message"),
     [
         ("my-desing", "there is no such design; did you mean 'my-design.yaml'?"),
-        ("x.json", "there is no such design, nor a file 'x.json' here; choose from "),
-        ("frob", "there is no such design, nor a file 'frob.yaml' here; choose from "),
+        ("x.json", "there is no such design, and no file 'x.json'; choose from "),
+        ("frob", "there is no such design, and no file 'frob.yaml'; choose from "),
         ("other.json", "there is no such design; did you mean the file './other.json'?"),
         ("outages.csv", "this is a CSV file; to build a profile from a list of outages"),
         ("my-design", "there is no such design; did you mean the file 'my-design.yaml'?"),

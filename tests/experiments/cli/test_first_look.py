@@ -25,7 +25,7 @@ HINTS = {
     "show cloud-2026 --set x=1": "cloud-2026 is a profile",
     "inject sentinel-3-hosts": 'try --fault "down a at 60s for 5min"',
     "inject sentinel-3-hosts --fault crash|a|at|60s": "kill for a program, down for a host",
-    "inject sentinel-3-hosts --fault down|primary|at|60s": "; there are a, b, c, ",
+    "inject sentinel-3-hosts --fault down|primary|at|60s": "; available: a, b, c, ",
     "sweep sentinel-3-hosts --profile no-faults --vary sentinel.foo.quorum=1,x": "--vary sentinel",
     "run sentinel-3-hosts --profile no-faults --promise 0": "--promise: expected a share",
 }

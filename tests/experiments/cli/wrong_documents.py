@@ -28,7 +28,7 @@ WRONG_DOCUMENTS = [
     (
         "leading zero",
         HEAD + "sentinels:\n  foo: {quorum: 010}\n",
-        "5:17: number 010 begins with 0; write 10, or quote it if it is text",
+        "5:17: number 010 has a leading zero; write 10, or quote it if it is text",
     ),
     ("NUL escape", HEAD + 'note: "a\\0b"\n', "4:7: character U+0000 is not allowed in text"),
     (
@@ -173,15 +173,15 @@ WRONG_DOCUMENTS = [
     (
         "depth by aliases",
         "".join(f"a{i}: &a{i} [{f'*a{i - 1}' if i else 'x'}]\n" for i in range(30)),
-        "19:12: nested more than 20 deep by alias '*a17'",
+        "19:12: nested more than 20 levels deep through alias '*a17'",
     ),
-    ("deep brackets", "a: " + "[" * 100_000 + "\n", "1:23: nested more than 20 deep"),
-    ("deep braces", "a: " + "{a: " * 50_000 + "\n", "1:77: nested more than 20 deep"),
-    ("deep dashes", "- " * 100_000 + "\n", "1:41: nested more than 20 deep"),
+    ("deep brackets", "a: " + "[" * 100_000 + "\n", "1:23: nested more than 20 levels deep"),
+    ("deep braces", "a: " + "{a: " * 50_000 + "\n", "1:77: nested more than 20 levels deep"),
+    ("deep dashes", "- " * 100_000 + "\n", "1:41: nested more than 20 levels deep"),
     (
         "deep indentation",
         "".join(" " * i + "a:\n" for i in range(40)),
-        "20:20: nested more than 20 deep",
+        "20:20: nested more than 20 levels deep",
     ),
     (
         "many values",

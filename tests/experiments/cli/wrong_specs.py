@@ -79,7 +79,7 @@ WRONG_SPECS = [
     (
         "bad name as a key",
         HEAD + "sentinels:\n  'b b': {quorum: 1}\n",
-        "5:3: 'sentinels' in design 'two': 'b b' is not a name; a name is made of "
+        "5:3: 'sentinels' in design 'two': 'b b' is not a valid name; use only "
         "letters, digits and _ . - (a letter or digit first)",
     ),
     (
@@ -108,7 +108,7 @@ WRONG_SPECS = [
     (
         "duration beyond 64 bits",
         HEAD + "sentinels:\n  foo: {quorum: 2, failover-timeout: 300y}\n",
-        "5:38: 'failover-timeout' in sentinel 'foo': a duration is at most 292y",
+        "5:38: 'failover-timeout' in sentinel 'foo': a duration must be at most 292y",
     ),
     (
         "list for a duration",
@@ -215,7 +215,7 @@ WRONG_SPECS = [
     (
         "negative rate",
         HEAD + "load: {faults: -1/y}\n",
-        "4:16: 'load.faults' in design 'two': a rate is 0 or more, got '-1/y'",
+        "4:16: 'load.faults' in design 'two': a rate must not be negative, got '-1/y'",
     ),
     (
         "rate per nothing",
@@ -231,7 +231,7 @@ WRONG_SPECS = [
     (
         "probability above 1",
         HEAD + "load: {p-lost: 50}\n",
-        "4:16: 'load.p-lost' in design 'two': a probability is between 0 and 1 (0% and "
+        "4:16: 'load.p-lost' in design 'two': a probability must be between 0 and 1 (0% and "
         "100%), got 50",
     ),
     (

@@ -174,7 +174,7 @@ def test_a_change_that_gives_up_redundancy_is_not_offered_alone():
     assert evaluator.preserve_redundancy(change, helps=lambda change: False) is None
 
 
-@pytest.mark.filterwarnings("ignore:.*older than all versions")
+@pytest.mark.filterwarnings("ignore:.*older than any version")
 @pytest.mark.parametrize(("version", "has_option"), [("2.1.4", False), ("3.0", True)])
 def test_no_option_is_offered_to_a_version_without_it(version, has_option):
     """Patroni 2 would be told to turn on failsafe_mode, which came with 3.0.0."""

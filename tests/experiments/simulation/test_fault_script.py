@@ -81,7 +81,7 @@ BAD = [
         "kill-backend, shutdown, reboot, drain, evict, stop-all, rolling-update, fence, reload, "
         "switchover, disk-full, partition, flap",
     ),
-    ("partition a01, a02 at 60s", "'a01,': write the hosts of one side without spaces, as in a,b"),
+    ("partition a01, a02 at 60s", "'a01,': list the hosts of one side without spaces, as in a,b"),
     (
         "partition a01-a02 at 60s",
         "'a01-a02' is a link; write cut a01-a02, or name one side, as in a,b",
@@ -101,9 +101,9 @@ BAD = [
         "kill redis@a01 at 60zz",
         '\'at\': "60zz": unknown unit "zz"; the units are y, w, d, h, min, s, ms, us, ns',
     ),
-    ("kill redis@a01 at -5s", "'at': \"-5s\" is negative; a duration is 0s or longer"),
+    ("kill redis@a01 at -5s", "'at': \"-5s\" is negative; a duration must be at least 0s"),
     ("kill redsi@a01 at 60s", "unknown process 'redsi@a01'; did you mean 'redis@a01'?"),
-    ("kill redis at 60s", "'redis' could be redis@a01 or redis@a02; write which one"),
+    ("kill redis at 60s", "'redis' is ambiguous; specify redis@a01 or redis@a02"),
     (
         "kill a01 at 60s",
         "'a01' is a host, not a process; write down a01, or name a process, as in kill mysql@a01",
@@ -114,10 +114,10 @@ BAD = [
     ("isolate redis@a01 at 60s", "'redis@a01' is a process, not a host or site"),
     (
         "cut a01 at 60s",
-        "'a01' is only one end of a link; write isolate a01 to cut it off from all others, "
+        "'a01' is only one end of a link; use isolate a01 to cut it off from all others, "
         "or cut a01-a02",
     ),
-    ("cut a01-a01 at 60s", "'a01-a01' names 'a01' twice; a pair needs two ends"),
+    ("cut a01-a01 at 60s", "'a01-a01' names 'a01' twice; a pair needs two different ends"),
     ("cut a01-a20 at 60s", "unknown pair of hosts or sites 'a01-a20'; did you mean 'a01-a02'?"),
     (
         "cut east-wset at 60s",
@@ -159,7 +159,7 @@ BAD = [
     ("detour east-west at 60s by 80ms", "detour needs more words, such as 'p 30%'"),
     (
         "detour east-west at 60s by 2s p 30%",
-        "the added delay must be at most 1s; for more, cut the link",
+        "the added delay must be at most 1s; for a longer one, use cut",
     ),
     ("detour a01 at 60s by 80ms p 30%", "'a01' is a host, not a pair of hosts or sites"),
     ("resolv-conf mysql at 60s", "'mysql' is a process, not a host"),
@@ -168,7 +168,7 @@ BAD = [
     ("logins", "logins what? write for example: logins mysql@a01 at 60s"),
     (
         "logins s1@a01 at 60s",
-        "logins applies to a process of mysql or postgresql or redis, not 's1@a01'",
+        "logins applies only to mysql or postgresql or redis processes, not to 's1@a01'",
     ),
     ("down a01 at 60s for 10 min", "'for': \"10\" has no unit; write 10s, 10ms or 10min"),
 ]
@@ -194,7 +194,9 @@ def test_a_wrong_command_is_told_what_is_wrong(text: str, message: str) -> None:
 def test_a_pair_that_can_be_read_two_ways_is_refused() -> None:
     """If this fails, the wrong link may be cut where host names contain dashes."""
     names = TargetNames(dict.fromkeys(("a", "a-b", "b-c", "c"), "here"), ())
-    with pytest.raises(ValueError, match="'a-b-c' could be a and b-c or a-b and c; rename"):
+    with pytest.raises(
+        ValueError, match="'a-b-c' is ambiguous: it may mean a and b-c or a-b and c; rename"
+    ):
         parse_fault("cut a-b-c at 1s", names)
 
 

@@ -50,8 +50,8 @@ def test_a_fault_waits_for_the_election() -> None:
 @pytest.mark.parametrize(
     ("fault", "message"),
     [
-        ("down leader", "the host of the leader is consul-leader"),
-        ("down etcd-leader", "the host of the leader is consul-leader"),
+        ("down leader", "with --fault, use consul-leader"),
+        ("down etcd-leader", "with --fault, use consul-leader"),
         ("kill consul-leader", "write down consul-leader, or .* kill consul@consul-leader"),
         ("kill app", "write down app, or name a process, as in kill app1@app"),
     ],

@@ -105,9 +105,7 @@ def test_override_drops_superseded_keys(overrides: list[str], law: Distribution)
 )
 def test_conflicting_overrides_are_rejected(overrides: list[str]) -> None:
     """The later one would silently win, while the study is labelled with the earlier one."""
-    with pytest.raises(
-        SpecError, match=r"conflicts with --set .*; leave one of them out"
-    ) as caught:
+    with pytest.raises(SpecError, match=r"conflicts with --set .*; remove one of them") as caught:
         load_profile("evidence-2026", [f"faults.{override}" for override in overrides])
     assert all(
         f"faults.{override.partition('=')[0]}" in str(caught.value) for override in overrides

@@ -218,7 +218,7 @@ def test_the_advice_for_a_damaged_study_works(
     (tmp_path / "runs.parquet").write_bytes(b"PAR1")
     capsys.readouterr()
     assert main(words) == 2
-    assert "run the study again, with --force" in capsys.readouterr().err
+    assert "run the study again with --force" in capsys.readouterr().err
     assert main([*words, "--force"]) == 0
 
 

@@ -90,10 +90,10 @@ def test_no_request_fails_before_overflow_or_timeout(size: int, timeout_s: float
     outage(world, 10.0, 20.0)
     first_s = simulate_requests(20.0, size, timeout_s).first_failure_s
     world.run_until(10.0 + first_s - 0.1)
-    assert buffer.holds and world.pool.serves
+    assert buffer.is_buffering and world.pool.serves
     assert world.application.success_share == 1.0 and world.application.holds_back
     world.run_until(10.0 + first_s + 0.1)
-    assert not buffer.holds and not world.pool.serves
+    assert not buffer.is_buffering and not world.pool.serves
     assert world.application.success_share == 0.0 and not world.application.holds_back
     world.run_until(31.0)
     assert world.application.success_share == 1.0 and not world.application.holds_back
@@ -105,7 +105,7 @@ def test_each_outage_begins_with_an_empty_buffer() -> None:
     outage(world, 10.0, 2.0)
     outage(world, 12.5, 2.0)
     world.run_until(14.0)
-    assert buffer.holds
+    assert buffer.is_buffering
     world.run_until(20.0)
     assert buffer.saved == pytest.approx(800)
     assert buffer.failed_late == 0.0
@@ -135,10 +135,10 @@ def test_a_hung_instance_saves_no_requests() -> None:
     world.at(15.0, world.application.process.hang)
     world.at(18.0, world.application.process.proceed)
     world.run_until(17.0)
-    assert buffer.saved == 0.0 and not buffer.holds
+    assert buffer.saved == 0.0 and not buffer.is_buffering
     assert world.application.success_share == 0.0
     world.run_until(25.0)
-    assert buffer.saved == 0.0 and buffer.holds
+    assert buffer.saved == 0.0 and buffer.is_buffering
     world.run_until(40.0)
     assert buffer.saved == pytest.approx(20.0 * RATE_PER_S)
 

@@ -337,7 +337,7 @@ def _boots(
             lasts,
             None if lasts else world.crew,
         )
-        target_host("resolv-conf", host, world.targets).at_boot(source.occasion)
+        target_host("resolv-conf", host, world.targets).at_boot(source.on_trigger)
         down = [(host, effect_of("power", "down", host, world.targets))]
         path = source_path("power", host)
         args = (world.kernel, world.board, path, "power", "down", down)
@@ -435,7 +435,7 @@ def test_a_boot_fault_follows_its_target_host() -> None:
     world = World()
     assert target_host("resolv-conf", "db01", world.targets) is world.hosts["db01"]
     assert target_host("latent", STANDBY, world.targets) is world.hosts["db02"]
-    with pytest.raises(ValueError, match="'db01-db02' is a pair, which never boots"):
+    with pytest.raises(ValueError, match="'db01-db02' is a pair; only hosts can boot"):
         target_host("loss", "db01-db02", world.targets)
 
 
@@ -501,7 +501,7 @@ def test_a_profile_accepts_these_faults(fault: str, options: FaultOptions) -> No
         ),
         (
             "fault: cut; on: site-paths; at-boot: 10%; lasts: 1h",
-            "'cut' affects links here, and links do not boot",
+            "'at-boot' does not apply here, because 'cut' targets links",
         ),
         (
             "fault: resolv-conf; on: hosts; at-boot: 10%; lasts: 1h; together: yes",

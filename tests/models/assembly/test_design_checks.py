@@ -38,13 +38,16 @@ STORES: Final = "applications.shop.stores"
 ERRORS: Final[tuple[tuple[str, tuple[str, ...]], ...]] = (
     # Hosts and unique names.
     ("unknown host 'x'", ("redis.sessions.master=x",)),
-    ("a site is called 'east' too", ("hosts.east={site: west, boot: 1min}",)),
+    ("'east' is also the name of a site", ("hosts.east={site: west, boot: 1min}",)),
     ("between-sites is missing", ("network={within-site: 1ms, between-sites: null}",)),
-    ("a redis is called 'orders' too", ("redis.orders={master: web01, replicas: []}",)),
+    (
+        "'orders' is already the name of a redis store",
+        ("redis.orders={master: web01, replicas: []}",),
+    ),
     # Redis and its Sentinels.
     ("'web01' is both master and replica", ("redis.sessions.replicas=[web01]",)),
     ("no write could ever be accepted", ("redis.sessions.min-replicas-to-write=2",)),
-    ("replicas: a host is named twice", ("redis.sessions.replicas=[web02, web02]",)),
+    ("replicas: a host is listed twice", ("redis.sessions.replicas=[web02, web02]",)),
     ("'db01' runs no server of this Redis group", ("redis.sessions.replica-priorities={db01: 1}",)),
     ("consul has no 'x' among its external-nodes", ("redis.sessions.published=x",)),
     ("sentinel 'x' monitors no redis", ("sentinel.x={quorum: 1, processes: {s9: db01}}",)),
@@ -55,12 +58,12 @@ ERRORS: Final[tuple[tuple[str, tuple[str, ...]], ...]] = (
     ("'sessions' has no mysql-router", (f"{STORES}.sessions={USE}router}}",)),
     ("unknown group-replication 'x'", ("mysql-router.x=[web01]",)),
     (
-        "has the MySQL Router of 'stock' already",
+        "already runs the MySQL Router of 'stock'",
         ("group-replication.more=[api02]", "mysql-router.more=[web01]"),
     ),
     ("resolver 'cluster' and a redis-cluster store", (f"{STORES}.sessions={USE}cluster}}",)),
     # Galera.
-    ("members: a host is named twice", ("galera.invoices.members=[web02, web02]",)),
+    ("members: a host is listed twice", ("galera.invoices.members=[web02, web02]",)),
     ("'db01' is not a server of the group", ("galera.invoices.weights={db01: 1}",)),
     ("'sessions' has no proxysql", (f"{STORES}.sessions={USE}proxysql}}",)),
     ("unknown MySQL or Galera 'x'", ("proxysql.x=[web01]",)),
@@ -72,17 +75,17 @@ ERRORS: Final[tuple[tuple[str, tuple[str, ...]], ...]] = (
     ("unknown mysql 'x'", ("orchestrator.x=[web01]",)),
     ("'shop-db' is already managed by mysqlfailover", ("orchestrator.shop-db=[web01]",)),
     ("Orchestrator needs gtid-mode", ("mysql.reviews.gtid-mode=no",)),
-    ("has the Orchestrator of 'reviews' already", ("orchestrator.reviews.hosts=[ops01, ops01]",)),
+    ("already runs the Orchestrator of 'reviews'", ("orchestrator.reviews.hosts=[ops01, ops01]",)),
     (
         "'db01' is not a server of the group",
         ("orchestrator.reviews.promotion-rules={db01: prefer}",),
     ),
     (
-        "has the ProxySQL of 'invoices' already",
+        "already runs the ProxySQL of 'invoices'",
         ("galera.more=[db09]", "hosts.db09=west", "proxysql.more=[api01]"),
     ),
     # MySQL and its monitor.
-    ("slaves: a host is named twice", ("mysql.shop-db.slaves=[db02, db02]",)),
+    ("slaves: a host is listed twice", ("mysql.shop-db.slaves=[db02, db02]",)),
     ("published needs Consul", ("consul=null", "names=null")),
     ("unknown mysql 'x'", ("mysqlfailover.monitor.of=x",)),
     ("'db09' is not a server of the group", ("mysqlfailover.monitor.master=db09",)),
@@ -104,7 +107,7 @@ ERRORS: Final[tuple[tuple[str, tuple[str, ...]], ...]] = (
     ),
     ("mysqlfailover needs gtid-mode", ("mysql.shop-db.gtid-mode=no",)),
     # PostgreSQL and Patroni.
-    ("replicas: a host is named twice", ("postgresql.orders.replicas=[api02, api02]",)),
+    ("replicas: a host is listed twice", ("postgresql.orders.replicas=[api02, api02]",)),
     ("patroni 'x' needs a postgresql block", ("patroni={x: {}}", "vip-manager={}")),
     (
         "Patroni needs etcd, Consul or Kubernetes",
@@ -146,7 +149,7 @@ ERRORS: Final[tuple[tuple[str, tuple[str, ...]], ...]] = (
         "'ops01' already runs the HAProxy 'ops'",
         ("haproxy.b={hosts: [ops01], timeout-connect: 1s, timeout-server: 1s, listen: [shop-db]}",),
     ),
-    ("unknown data store or application 'x'; there is", (f"{LISTEN}.x={{of: x}}",)),
+    ("unknown data store or application 'x'; available", (f"{LISTEN}.x={{of: x}}",)),
     (
         "needs redis, but 'shop-db' is in the block mysql",
         (f"{LISTEN}.shop-db-writes={{of: shop-db, check: redis-check}}",),
@@ -182,9 +185,9 @@ ERRORS: Final[tuple[tuple[str, tuple[str, ...]], ...]] = (
         ),
     ),
     # Applications and their dependencies.
-    ("a data store is called 'jobs' too", ("redis.jobs={master: web01, replicas: []}",)),
-    ("it depends on nothing", ("applications.x={instances: {x1: db01}, stores: {}}",)),
-    ("unknown data store 'x'; there is", (f"{STORES}.x={USE}fixed}}",)),
+    ("'jobs' is already the name of a data store", ("redis.jobs={master: web01, replicas: []}",)),
+    ("has no dependencies", ("applications.x={instances: {x1: db01}, stores: {}}",)),
+    ("unknown data store 'x'; available", (f"{STORES}.x={USE}fixed}}",)),
     ("resolver 'system' needs a hosts-file entry", ("names=null",)),
     ("resolver 'sentinel' needs a sentinel block", (f"{STORES}.shop-db={USE}sentinel}}",)),
     ("unknown HAProxy listen section 'x'", (f"{STORES}.shop-db={USE}fixed, haproxy: x}}",)),
@@ -200,7 +203,7 @@ ERRORS: Final[tuple[tuple[str, tuple[str, ...]], ...]] = (
             f"{STORES}.shop-db={USE}keepalived}}",
         ),
     ),
-    ("no keepalived 'x'", (f"{STORES}.shop-db={USE}keepalived, lookup: x}}",)),
+    ("unknown keepalived address 'x'", (f"{STORES}.shop-db={USE}keepalived, lookup: x}}",)),
     (
         "'shop-db-writes' does not run on",
         (f"{STORES}.shop-db={USE}keepalived, haproxy: shop-db-writes}}",),
@@ -209,8 +212,11 @@ ERRORS: Final[tuple[tuple[str, tuple[str, ...]], ...]] = (
     ("unknown application or data store 'x'", ("hosts-file.entries.x=[web01]",)),
     ("'api' does not run on 'db01'", ("hosts-file.entries.api=[api01, db01]",)),
     ("must be its master, web01", ("hosts-file.entries.sessions=[web02, web01]",)),
-    ("'jobs' is another service than 'api'", ("applications.shop.calls.api.lookup=jobs",)),
-    ("no application 'x' to call", ("applications.shop.calls.x={resolver: consul}",)),
+    (
+        "'jobs' refers to a different service than 'api'",
+        ("applications.shop.calls.api.lookup=jobs",),
+    ),
+    ("cannot call 'x'", ("applications.shop.calls.x={resolver: consul}",)),
     (
         "resolver 'system' needs a hosts-file entry",
         (
@@ -218,7 +224,7 @@ ERRORS: Final[tuple[tuple[str, tuple[str, ...]], ...]] = (
             f"{STORES}={{sessions: {USE}hosts}}}}",
         ),
     ),
-    ("is called by address", ("applications.api.instances={api1: api01, api2: api01}",)),
+    ("can have only one per host", ("applications.api.instances={api1: api01, api2: api01}",)),
     (
         "resolver 'consul' needs a consul block",
         (
@@ -226,13 +232,13 @@ ERRORS: Final[tuple[tuple[str, tuple[str, ...]], ...]] = (
             f"{STORES}.sessions={USE}consul}}",
         ),
     ),
-    ("consul has no service of 'shop-db'", (f"{STORES}.shop-db={USE}consul}}",)),
+    ("consul has no service for 'shop-db'", (f"{STORES}.shop-db={USE}consul}}",)),
     # Operators, and limits of durations.
     (
         "promote-by-hand needs on-call: yes",
         ("operator={alert-after: 1min, on-call: no, promote-by-hand: [sessions]}",),
     ),
-    ("unknown data store 'x'; there is", ("operator.swaps.stores=[x]",)),
+    ("unknown data store 'x'; available", ("operator.swaps.stores=[x]",)),
     ("'within-site' must be", ("network.within-site=1h",)),
 )
 """The expected message, and the overrides that break the valid design."""

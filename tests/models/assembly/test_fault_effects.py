@@ -458,7 +458,7 @@ def test_the_board_rejects_invalid_transitions() -> None:
 @pytest.mark.parametrize(
     ("kind", "target", "options", "message"),
     [
-        ("explode", "a01", {}, "unknown kind of fault 'explode'; there are kill, restart"),
+        ("explode", "a01", {}, "unknown kind of fault 'explode'; available: kill, restart"),
         ("kill", "a01", {}, "'a01' is a host, not a process"),
         ("isolate", "a01", {"one_way": True}, "isolate has no option one_way"),
         ("loss", "a01", {}, "loss needs p_loss"),
@@ -470,7 +470,7 @@ def test_the_board_rejects_invalid_transitions() -> None:
             "logins",
             "s1@a01",
             {},
-            "logins applies to a process of mysql or postgresql or redis, not 's1@a01'",
+            "logins applies only to mysql or postgresql or redis processes, not to 's1@a01'",
         ),
         ("kill", "redis@a01", {"noticed": "at-once"}, "kill has no option noticed"),
         ("down", "a01", {"share": 0.5}, "share applies only to a site, but 'a01' is a host"),

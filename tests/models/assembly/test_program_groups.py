@@ -39,5 +39,5 @@ def test_a_host_may_be_named_after_its_program() -> None:
     """If this fails, no design with the host names of a docker-compose file can run."""
     names = TargetNames({"redis": "x", "redis2": "x"}, ("redis@redis", "redis@redis2"))
     assert names.resolve("redis", ("process", "host")).sort == "host"
-    with pytest.raises(ValueError, match="write which one"):
+    with pytest.raises(ValueError, match="is ambiguous; specify"):
         names.resolve("redis", ("process",))

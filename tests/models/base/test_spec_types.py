@@ -98,7 +98,7 @@ REFUSED = [
     ("rate", "3", "expected a rate such as 12/y, got '3'"),
     ("rate", "3/", "expected a rate"),
     ("rate", "3/0d", "must be longer than 0"),
-    ("rate", "-3/y", "0 or more"),
+    ("rate", "-3/y", "must not be negative"),
     ("rate", "3/m", "ambiguous"),
     ("rate", "3/fortnight", "unknown unit"),
     ("rate", "1e308/ns", "too large"),
@@ -115,11 +115,11 @@ REFUSED = [
     ("yes-no", "maybe", "expected yes or no, got 'maybe'"),
     ("yes-no", 1, "expected yes or no, got 1"),
     ("yes-no", [], "expected yes or no, got a list"),
-    ("name", "", "is not a name"),
-    ("name", "-a", "is not a name"),
-    ("name", "a\n", "is not a name"),
-    ("name", "a/b", "is not a name"),
-    ("name", "a\u202eb", "is not a name"),
+    ("name", "", "is not a valid name"),
+    ("name", "-a", "is not a valid name"),
+    ("name", "a\n", "is not a valid name"),
+    ("name", "a/b", "is not a valid name"),
+    ("name", "a\u202eb", "is not a valid name"),
     ("name", 7, "write it in quotes"),
 ]
 
@@ -137,9 +137,9 @@ def test_python_code_passes_parsed_values() -> None:
     """Tests and notebooks could not build a spec without writing text."""
     values = Values(duration=5 * NS_PER_S, rate=12.0, law=Exponential(60.0))
     assert (values.duration, values.rate, values.law) == (5 * NS_PER_S, 12.0, Exponential(60.0))
-    with pytest.raises(ValidationError, match="0s or longer"):
+    with pytest.raises(ValidationError, match="must not be negative"):
         Values(duration=-1)
-    with pytest.raises(ValidationError, match="0 or more"):
+    with pytest.raises(ValidationError, match="must not be negative"):
         Values(rate=-1.0)
     with pytest.raises(ValidationError, match="between 0 and 1"):
         Values(probability=float("nan"))

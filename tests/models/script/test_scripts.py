@@ -114,11 +114,11 @@ def own(host):
         ("def own(host, x):\n    yield", "own.py: TypeError: own(): missing a required argument"),
         (
             'def own(host):\n    yield host.ask("redis@a", "PNIG")',
-            "own.py:2: redis@a does not understand 'PNIG'; did you mean 'PING'?",
+            "own.py:2: redis@a does not support 'PNIG'; did you mean 'PING'?",
         ),
         (
             'def own(host):\n    yield host.ask("redis@c", "PING")',
-            "own.py:2: unknown host or process 'redis@c'; there are a, b, ",
+            "own.py:2: unknown host or process 'redis@c'; available: a, b, ",
         ),
         (
             "import sys\ndef own(host):\n    yield host.timeout(1)\n    sys.exit(3)",
@@ -169,7 +169,7 @@ def test_a_mistake_that_shows_late_ends_the_study(tmp_path: Path) -> None:
     code = 'def own(host):\n    yield host.timeout(3600)\n    yield host.ask("redis@a", "PNIG")'
     (tmp_path / "own.py").write_text(code, encoding="utf-8")
     design = sengu.design(SHOP, scripts=tmp_path / "own.py")
-    with pytest.raises(CodeError, match=r"own\.py:3: redis@a does not understand 'PNIG'"):
+    with pytest.raises(CodeError, match=r"own\.py:3: redis@a does not support 'PNIG'"):
         sengu.run(design, "no-faults", years=2, horizon="2h", workers=1)
 
 
