@@ -95,7 +95,7 @@ class _Lifecycle:
         """
         lasts_ns = self._duration_ns()
         page = None if self.crew is None else partial(self._page, self.crew, on_end)
-        effect = self.effect.if_longer_than(lasts_ns, self.threshold_ns)
+        effect = self.effect.unless_shorter_than(lasts_ns, self.threshold_ns)
         fault = self.board.begin(self.cause, self.kind, self.target, effect, lasts_ns, page)
         if self.crew is not None:
             return
@@ -295,7 +295,7 @@ class FaultSource:
             self._schedule_next(self.every.sample_ns)
 
 
-class OccasionalSource:
+class TriggeredSource:
     """A fault that affects one target with probability ``p_trigger`` at each triggering event.
 
     Call :meth:`on_trigger` at each such event. A trigger during a fault is counted but starts no

@@ -58,7 +58,7 @@ class Effect:
     on_duration: Callable[[int | None], object] | None = None
     await_notice: Callable[[Callable[[], object]], object] | None = None
 
-    def if_longer_than(self, lasts_ns: int | None, threshold_ns: int) -> Effect:
+    def unless_shorter_than(self, lasts_ns: int | None, threshold_ns: int) -> Effect:
         """Return this effect, or a no-op if the fault is shorter than ``threshold_ns``."""
         return (
             self if lasts_ns is None or lasts_ns >= threshold_ns else Effect(do_nothing, do_nothing)

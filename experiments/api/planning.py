@@ -24,7 +24,7 @@ from sengu.experiments.api.profile_targets import fit_profile
 from sengu.experiments.results.statistics.stopping import FIRST_LOOK
 from sengu.experiments.simulation.recording.driven_world import SERVICE_LIFE_YEARS
 from sengu.experiments.simulation.world.building import build_world
-from sengu.experiments.simulation.world.faults import killed_for_good, never_killed
+from sengu.experiments.simulation.world.faults import stores_never_killed, unsupervised_kill_targets
 from sengu.experiments.spec.catalogue import split_overrides, with_profile_prefix
 from sengu.experiments.study.analysis.sweep import Variation, read_variation
 from sengu.experiments.study.decision import DECIDABLE, DEFAULT_MARGIN, MIN_YEARS, Decision, Goal
@@ -253,12 +253,12 @@ def _build_point(
             f"{profile.name} has no people block, so no operator promotes a replica of "
             f"{', '.join(operator.promote_by_hand)} in {design.name}"
         )
-    for cause, names in killed_for_good(design.spec, fitted, world.processes).items():
+    for cause, names in unsupervised_kill_targets(design.spec, fitted, world.processes).items():
         is_on_call = people is not None and (operator is None or operator.on_call)
         ends = "its host boots" + " or an outage pages an operator" * is_on_call
         killed = f"in {design.name}, {cause} kills {', '.join(names)}"
         note(f"{killed}, and no restart is set: each stays dead until {ends}")
-    for system in never_killed(design.spec, fitted):
+    for system in stores_never_killed(design.spec, fitted):
         note(
             f"{system.singular} never crashes in {design.name}: no fault of {profile.name} kills it"
         )

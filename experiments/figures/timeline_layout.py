@@ -9,7 +9,7 @@ from typing import TYPE_CHECKING, Final, NamedTuple
 
 from sengu.experiments.figures.labels import space_px, text_width_px
 from sengu.experiments.simulation.timeline.states import STATES
-from sengu.models.base.system import CALM
+from sengu.models.base.system import HEALTHY_STYLES
 
 if TYPE_CHECKING:
     import pandas as pd
@@ -51,7 +51,7 @@ def select_lanes(intervals: pd.DataFrame, marks: pd.DataFrame, limit: int) -> li
     for name, rows in intervals.groupby("lane", sort=False):
         kind = str(rows["kind"].iloc[0])
         looks = rows["state"].map(dict(STATES.get(kind, {})))
-        trouble_s = float((rows["end_s"] - rows["start_s"])[~looks.isin(CALM)].sum())
+        trouble_s = float((rows["end_s"] - rows["start_s"])[~looks.isin(HEALTHY_STYLES)].sum())
         is_quiet = rows["state"].nunique() == 1 and not trouble_s and not marked[name]
         # A monitor or client that dies with its host adds no information.
         is_quiet |= kind not in _SERVER_KINDS and str(name).endswith(on_dead_host)

@@ -270,7 +270,7 @@ def _unserved(service: ServiceState, *, skip_hung: bool) -> UnservedUsers | None
         instance
         for name in failing
         for instance in service.applications[name]
-        if instance.is_asked and not (skip_hung and service.is_hung(instance))
+        if instance.is_in_rotation and not (skip_hung and service.is_hung(instance))
     ]
     limits = service.design.applications
     affected = [

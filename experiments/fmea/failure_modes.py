@@ -14,7 +14,7 @@ from sengu.experiments.simulation.trials.fault_script import FaultCommand, parse
 from sengu.experiments.simulation.trials.trial import names_of, runs_on_ns
 from sengu.models.assembly.design.design import DesignSpec
 from sengu.models.assembly.faults.kinds import FAULT_KINDS, POD_KINDS
-from sengu.models.assembly.faults.targets import Sort, TargetNames
+from sengu.models.assembly.faults.targets import TargetNames, TargetType
 from sengu.sim.clock import NS_PER_S, format_duration
 
 BEGINS_NS: Final = 60 * NS_PER_S
@@ -43,7 +43,7 @@ ROLLING_UPDATE: Final = "rolling-update"
 SLOW_DISK: Final = "for {lasts} fsync 3s"
 """The fsync latency that ``profiles/cloud-2015.yaml`` assumes."""
 
-FAILURE_MODES: Final[tuple[tuple[Sort, str, str], ...]] = (
+FAILURE_MODES: Final[tuple[tuple[TargetType, str, str], ...]] = (
     ("site", "down", LASTING),
     ("pair", "cut", LASTING),
     ("group", "partition", LASTING),
@@ -164,7 +164,7 @@ def _combine(name: str, parts: Sequence[FailureMode]) -> FailureMode:
 def _single_faults(design: DesignSpec, names: TargetNames) -> Iterator[tuple[str, str, str]]:
     """Yield the kind, target and final clause of each single fault."""
     pairs = [f"{first}-{second}" for first, second in combinations(design.sites, 2)]
-    targets: dict[Sort, list[str]] = {
+    targets: dict[TargetType, list[str]] = {
         "site": _sites(design, names),
         "pair": pairs,
         # With two sites, this is the same fault as the cut between them.

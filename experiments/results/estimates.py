@@ -13,16 +13,16 @@ from typing import Final
 
 import numpy as np
 
-from sengu.experiments.results.outages import CLASSES_THAT_FAIL
+from sengu.experiments.results.outages import FAILING_CLASSES
 from sengu.experiments.results.sample import (
-    CHARGED,
+    ATTRIBUTED_COLUMNS,
     STATE_DURATIONS,
     WORK_COUNTS,
     Causes,
     Sample,
 )
 from sengu.experiments.results.schema import CLASS_COLUMNS
-from sengu.experiments.results.statistics.clustering import allow_for_lives
+from sengu.experiments.results.statistics.clustering import widen_for_clustering
 from sengu.experiments.results.statistics.interval import Interval
 from sengu.experiments.results.statistics.quantiles import quantile
 from sengu.experiments.results.statistics.rates import count_rate
@@ -53,7 +53,7 @@ def unavailability(sample: Sample) -> Interval:
     # Rounding leaves about 1e-17, which would count as an observed outage.
     failed = np.where(np.abs(failed) < 1e-15, 0.0, failed)
     per_s = 1.0 / float(sample.columns["horizon_s"].min())
-    return sample.mean_of_outages(failed, *CLASSES_THAT_FAIL, largest=1.0, per_s=per_s)
+    return sample.mean_of_outages(failed, *FAILING_CLASSES, largest=1.0, per_s=per_s)
 
 
 def complement(missing: Interval, whole: float) -> Interval:
@@ -172,7 +172,7 @@ def _percentile_estimator(column: str, p: float) -> Callable[[Sample], Interval]
 def _rate_estimator(column: str) -> Callable[[Sample], Interval]:
     def rate(sample: Sample) -> Interval:
         interval = count_rate(sample.columns[column].astype(np.int64), sample.years)
-        return allow_for_lives(interval, sample.per_year(column), sample.life_runs)
+        return widen_for_clustering(interval, sample.per_year(column), sample.life_runs)
 
     return rate
 
@@ -225,7 +225,7 @@ def seconds_by_class(sample: Sample) -> dict[str, Interval]:
             bad = np.where(bad < 1e-3, 0.0, bad)
             missing = sample.mean_of_runs(bad, largest=YEAR_S, per_s=sample.per_s)
             classes[name] = complement(missing, YEAR_S)
-        elif column in CLASSES_THAT_FAIL:
+        elif column in FAILING_CLASSES:
             interval = sample.mean_of_outages(seconds, column, largest=YEAR_S, per_s=sample.per_s)
             classes[name] = interval
         else:
@@ -260,7 +260,7 @@ def _estimate_by_cause(sample: Sample, causes: Causes) -> HarmByCause:
             cause: sample.mean_of_runs(charged / sample.years)
             for cause, charged in sorted(causes[column].items())
         }
-        for column in CHARGED
+        for column in ATTRIBUTED_COLUMNS
     }
 
 
@@ -295,7 +295,7 @@ def harm_by_store(sample: Sample) -> dict[str, StoreHarm]:
 
     return {
         store: StoreHarm(
-            {f"{column}_per_year": yearly(causes, column) for column in CHARGED},
+            {f"{column}_per_year": yearly(causes, column) for column in ATTRIBUTED_COLUMNS},
             _estimate_by_cause(sample, causes),
         )
         for store, causes in sample.stores.items()

@@ -22,12 +22,12 @@ Floats = NDArray[np.float64]
 Ints = NDArray[np.int64]
 Columns = tuple[str, ...]
 
-CLASSES_THAT_FAIL: Final = ("downtime_s", "split_brain_s")
+FAILING_CLASSES: Final = ("downtime_s", "split_brain_s")
 """The columns of the availability classes in which requests may fail."""
 
 _WEIGHTS: Final[tuple[Columns, ...]] = (
     *(("downtime_s",), ("split_brain_s",), ("unserved_s",)),
-    CLASSES_THAT_FAIL,
+    FAILING_CLASSES,
 )
 
 

@@ -14,9 +14,9 @@ from typing import Any, Final
 import numpy as np
 from numpy.typing import NDArray
 
-from sengu.experiments.results.outages import CLASSES_THAT_FAIL, Outages
+from sengu.experiments.results.outages import FAILING_CLASSES, Outages
 from sengu.experiments.results.schema import CLASS_COLUMNS
-from sengu.experiments.results.statistics.clustering import allow_for_lives
+from sengu.experiments.results.statistics.clustering import widen_for_clustering
 from sengu.experiments.results.statistics.compound_poisson import rare_mean
 from sengu.experiments.results.statistics.interval import Interval
 from sengu.experiments.results.statistics.means import mean
@@ -54,7 +54,7 @@ NEEDED: Final = {
     "runs": ("replication", "status", *_MEASURED),
     "incidents": (
         "replication",
-        *CLASSES_THAT_FAIL,
+        *FAILING_CLASSES,
         "unserved_s",
         "cause",
         "writes_lost",
@@ -65,7 +65,7 @@ NEEDED: Final = {
 }
 """The columns that a summary reads from each table."""
 
-CHARGED: Final = ("split_brain_s", "writes_lost")
+ATTRIBUTED_COLUMNS: Final = ("split_brain_s", "writes_lost")
 """The columns, besides downtime, that are attributed to causes and to data stores."""
 
 IN_SPLIT_BRAIN: Final = "split-brain"
@@ -168,7 +168,7 @@ class Sample:
             period=self.period,
             least_unseen=unseen_s * per_s,
         )
-        return allow_for_lives(interval, values, self.life_runs, (0.0, largest))
+        return widen_for_clustering(interval, values, self.life_runs, (0.0, largest))
 
     def mean_of_runs(
         self, values: Floats, *, largest: float | None = None, per_s: float | None = None
@@ -182,12 +182,14 @@ class Sample:
         else:
             longest = None if per_s is None else self._longest(per_s)
             interval = rare_mean(values, longest=longest, largest=largest, period=self.period)
-        return allow_for_lives(interval, values, self.life_runs, (0.0, largest))
+        return widen_for_clustering(interval, values, self.life_runs, (0.0, largest))
 
     def probability(self, occurred: NDArray[np.bool_]) -> Interval:
         """Estimate the probability that an event occurs in a run, from one flag per run."""
         interval = proportion(int(occurred.sum()), self.runs)
-        return allow_for_lives(interval, occurred.astype(np.float64), self.life_runs, (0.0, 1.0))
+        return widen_for_clustering(
+            interval, occurred.astype(np.float64), self.life_runs, (0.0, 1.0)
+        )
 
     def _longest(self, per_s: float) -> float | None:
         return None if self.longest_s is None else self.longest_s * per_s
@@ -230,10 +232,10 @@ def read_sample(
 
     failed, numbers, columns = _read_runs(runs, measured)
     outages = Outages(numbers)
-    charged: Causes = {column: {} for column in ("downtime_s", "unserved_s", *CHARGED)}
+    charged: Causes = {column: {} for column in ("downtime_s", "unserved_s", *ATTRIBUTED_COLUMNS)}
     longest_s = 0.0
     for batch in incidents:
-        seconds = {name: _to_numpy(batch[name], np.float64) for name in CLASSES_THAT_FAIL}
+        seconds = {name: _to_numpy(batch[name], np.float64) for name in FAILING_CLASSES}
         # Earlier versions did not record unserved_s; use its upper bound as the weight.
         upper_bound = compute.add(batch["downtime_s"], batch["split_brain_s"])
         seconds["unserved_s"] = _to_numpy(
@@ -241,7 +243,7 @@ def read_sample(
         )
         outages.add(_to_numpy(batch["replication"], np.int64), seconds)
         longest_s = _to_numpy(batch["duration_s"], np.float64).max(initial=longest_s)
-        for column in CHARGED:
+        for column in ATTRIBUTED_COLUMNS:
             harmful = batch.filter(compute.greater(batch[column], 0))
             _add_by_cause(charged, harmful, outages, column)
     for batch in causes:
@@ -281,10 +283,10 @@ def _read_stores(pieces: Iterable[Any], outages: Outages) -> dict[str, Causes]:
         is_recorded[outages.places(_to_numpy(batch["replication"], np.int64))[0]] = True
         for store in batch["store"].unique().to_pylist():
             store_rows = batch.filter(compute.equal(batch["store"], store))
-            for column in CHARGED:
+            for column in ATTRIBUTED_COLUMNS:
                 harmful = store_rows.filter(compute.greater(store_rows[column], 0))
                 _add_by_cause(
-                    stores.setdefault(store, {name: {} for name in CHARGED}),
+                    stores.setdefault(store, {name: {} for name in ATTRIBUTED_COLUMNS}),
                     harmful,
                     outages,
                     column,

@@ -115,7 +115,7 @@ def _table_rows(summaries: Sequence[DesignSummary]) -> Iterator[list[str]]:
     yield ["", *(_describe_sample(summary) for summary in summaries)]
     labelled = max(summaries, key=lambda summary: summary.runs)
     for name, wording in METRICS.items():
-        if wording.is_seldom and _is_zero_everywhere(summaries, name):
+        if wording.hide_if_zero and _is_zero_everywhere(summaries, name):
             continue
         values = [summary.in_table(name) for summary in summaries]
         if all(value is None for value in values):

@@ -27,12 +27,12 @@ class Number(NamedTuple):
     Attributes:
         label: the name and unit.
         meaning: a short definition.
-        is_seldom: whether tables omit the row if it is 0 for every design.
+        hide_if_zero: whether tables omit the row if it is 0 for every design.
     """
 
     label: str
     meaning: str = ""
-    is_seldom: bool = False
+    hide_if_zero: bool = False
 
 
 METRICS: Final = {
@@ -45,7 +45,7 @@ METRICS: Final = {
         "time in which too few requests succeed, including during a split brain",
     ),
     "unserved_minutes_per_year_with_unknown_rates": Number(
-        "downtime, uncertain rates, min/year", is_seldom=True
+        "downtime, uncertain rates, min/year", hide_if_zero=True
     ),
     "unserved_minutes_p50": Number(
         "downtime, median {period}, min", "half of all {period}s have more downtime"
@@ -73,15 +73,15 @@ METRICS: Final = {
         "split brain, s/year", "two servers of one store accept writes"
     ),
     "split_brain_s_per_year_with_unknown_rates": Number(
-        "split brain, uncertain rates, s/year", is_seldom=True
+        "split brain, uncertain rates, s/year", hide_if_zero=True
     ),
     "split_brain_unserved_s_per_year": Number(
         "split brain while down, s/year",
         "a split brain in which too few requests succeed",
-        is_seldom=True,
+        hide_if_zero=True,
     ),
     "split_brain_written_s_per_year": Number(
-        "split brain, both written to, s/year", is_seldom=True
+        "split brain, both written to, s/year", hide_if_zero=True
     ),
     "p_long_split_brain": Number(
         "P(long split brain in a {period})", "the share of {period}s with such an incident"
@@ -91,27 +91,27 @@ METRICS: Final = {
         "acked writes lost/year", "writes that were acknowledged to the client and then lost"
     ),
     "writes_lost_per_year_with_unknown_rates": Number(
-        "acked writes lost/year, uncertain rates", is_seldom=True
+        "acked writes lost/year, uncertain rates", hide_if_zero=True
     ),
     "pages_per_year": Number("pages/year", "alerts to the operator on call"),
     "interventions_per_year": Number("manual interventions/year"),
     "name_empty_s_per_year": Number(
-        "DNS has no master, s/year", "the published name has no address", is_seldom=True
+        "DNS has no master, s/year", "the published name has no address", hide_if_zero=True
     ),
     "name_wrong_s_per_year": Number(
         "DNS has a wrong master, s/year",
         "the published name has the address of another host",
-        is_seldom=True,
+        hide_if_zero=True,
     ),
     "name_double_s_per_year": Number(
-        "DNS has two masters, s/year", "the published name has two addresses", is_seldom=True
+        "DNS has two masters, s/year", "the published name has two addresses", hide_if_zero=True
     ),
     "recovery_debt_s_per_year": Number(
         "no replica after outage, s/year",
         "the service works, but the next failure would take it down",
     ),
-    "hosts_rewrites_per_year": Number("hosts files written/year", is_seldom=True),
-    "dnsmasq_restarts_per_year": Number("dnsmasq restarts/year", is_seldom=True),
+    "hosts_rewrites_per_year": Number("hosts files written/year", hide_if_zero=True),
+    "dnsmasq_restarts_per_year": Number("dnsmasq restarts/year", hide_if_zero=True),
 }
 """The metrics of a summary, in table order."""
 

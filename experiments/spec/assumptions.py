@@ -397,7 +397,7 @@ REQUIRED: Final[Rules] = {
     SentinelSpec: {"quorum": Rule(_default_quorum, "the majority")},
     MySqlSpec: {"gtid-mode": Rule(_default_gtid_mode, "its failover needs it")},
     MonitorSpec: {
-        "of": Rule(lambda context: context.watched_by(context.name)),
+        "of": Rule(lambda context: context.group_monitored_by(context.name)),
         "master": Rule(
             lambda context: context.under("mysql", str(context.block.get("of"))).get("master")
         ),

@@ -19,10 +19,10 @@ from sengu.experiments.spec.assumptions import (
 from sengu.experiments.spec.nodes import Entry, MappingNode, Node, as_node, plain
 from sengu.experiments.spec.ranges import expand_ranges
 from sengu.experiments.spec.short_forms import expand_short_forms
-from sengu.experiments.spec.unchecked import BlockContext, called_in
+from sengu.experiments.spec.unchecked import BlockContext, called_applications
 from sengu.models.base.files.errors import Mark
 from sengu.models.base.spec.base import StrictModel
-from sengu.models.base.spec.shapes import Shape, is_table, known_keys, models_of, step
+from sengu.models.base.spec.shapes import Shape, child_shape, is_table, known_keys, models_of
 
 Path = tuple[str, ...]
 
@@ -77,7 +77,7 @@ def _fill_defaults(
     rules: Callable[[type[StrictModel]], Mapping[str, Rule]],
 ) -> Iterator[Assumption]:
     """Fill in missing values, parents before their blocks, and yield each assumption."""
-    called = called_in(design)
+    called = called_applications(design)
 
     def fill(block: dict[str, Any], model: type[StrictModel], path: Path) -> Iterator[Assumption]:
         for key, rule in rules(model).items():
@@ -88,14 +88,14 @@ def _fill_defaults(
                     yield Assumption((*path, key), value, rule.reason)
         for key in known_keys((model,)):
             if isinstance(block.get(key), dict):
-                yield from descend(block[key], step((model,), key), (*path, key))
+                yield from descend(block[key], child_shape((model,), key), (*path, key))
 
     def descend(value: Any, shape: Shape, path: Path) -> Iterator[Assumption]:
         if not isinstance(value, dict):
             return
         if is_table(shape):
             for name, child in value.items():
-                yield from descend(child, step(shape, name), (*path, name))
+                yield from descend(child, child_shape(shape, name), (*path, name))
         elif models := models_of(shape):
             yield from fill(value, models[0], path)
 

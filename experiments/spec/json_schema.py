@@ -22,7 +22,7 @@ from sengu.experiments.spec.resolved import law_mapping
 from sengu.experiments.spec.short_forms import HOST_LIST_TABLES
 from sengu.models.base.spec.base import StrictModel
 from sengu.models.base.spec.quantities import LETTERS, NAME_PATTERN
-from sengu.models.base.spec.shapes import Shape, known_key, known_keys, models_of, step
+from sengu.models.base.spec.shapes import Shape, child_shape, known_key, known_keys, models_of
 
 _DIALECT = "https://json-schema.org/draft/2020-12/schema"
 
@@ -113,7 +113,7 @@ def describe_key(model: type[StrictModel], path: str) -> str:
         key = known_key(written, shape)
         for block in models_of(shape):
             description = _read_field_docstrings(block).get(key.replace("-", "_"), description)
-        shape = step(shape, key)
+        shape = child_shape(shape, key)
     return description
 
 
@@ -153,11 +153,11 @@ def _collect_blocks(model: type[StrictModel]) -> dict[str, type[StrictModel]]:
     """Return the specs of all blocks, by their names in the schema."""
     blocks = {model.__name__: model}
     for key in known_keys((model,)):
-        shape = step((model,), key)
+        shape = child_shape((model,), key)
         for inner in (
             *models_of(shape),
-            *models_of(step(shape, "any")),
-            *models_of(step(shape, 0)),
+            *models_of(child_shape(shape, "any")),
+            *models_of(child_shape(shape, 0)),
         ):
             blocks |= _collect_blocks(inner)
     return blocks

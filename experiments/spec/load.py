@@ -39,7 +39,7 @@ from sengu.experiments.spec.yaml_document import parse_document
 from sengu.models.base.files.errors import Mark, SpecError
 from sengu.models.base.spec.base import FieldError, StrictModel
 from sengu.models.base.spec.quantities import file_key, format_value, nearest
-from sengu.models.base.spec.shapes import Shape, coerce_literal, known_keys, step, with_unit
+from sengu.models.base.spec.shapes import Shape, child_shape, coerce_literal, known_keys, with_unit
 from sengu.sim.distributions import ConflictingKeysError
 
 M = TypeVar("M", bound=StrictModel)
@@ -135,10 +135,12 @@ def _coerce(node: Node, shape: Shape) -> Any:
         case ScalarNode():
             return coerce_literal(node.value, shape)
         case ListNode():
-            return [_coerce(item, step(shape, index)) for index, item in enumerate(node.items)]
+            return [
+                _coerce(item, child_shape(shape, index)) for index, item in enumerate(node.items)
+            ]
         case MappingNode():
             return {
-                key: with_unit(key, _coerce(entry.node, step(shape, key)), shape)
+                key: with_unit(key, _coerce(entry.node, child_shape(shape, key)), shape)
                 for key, entry in node.entries.items()
             }
 

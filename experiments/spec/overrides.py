@@ -29,7 +29,14 @@ from sengu.models.base.spec.assumed import TIMEOUTS
 from sengu.models.base.spec.base import StrictModel
 from sengu.models.base.spec.host_ranges import expand_range
 from sengu.models.base.spec.quantities import did_you_mean, format_value
-from sengu.models.base.spec.shapes import Shape, is_table, known_key, known_keys, models_of, step
+from sengu.models.base.spec.shapes import (
+    Shape,
+    child_shape,
+    is_table,
+    known_key,
+    known_keys,
+    models_of,
+)
 from sengu.sim.distributions import Distribution, compatible_keys, with_law_key
 
 _SET: Final = "--set "
@@ -120,7 +127,7 @@ def _replace_in_mapping(
         rest, value = (["mean"], value) if has_distribution else (rest, exponential(value))
     if child is None:
         # A missing group or table is created; a missing entry of a table is a mistyped name.
-        shape = step(place.shape, key)
+        shape = child_shape(place.shape, key)
         if rest and (is_table(place.shape) or not (models_of(shape) or is_table(shape))):
             raise _unknown_key_error(place, key, [*node.entries, *known_keys(place.shape)], mark)
         if not rest and isinstance(value, ScalarNode) and _has_blocks(place):
@@ -194,7 +201,7 @@ def _match_key(known: Mapping[str, object], parts: list[str]) -> tuple[str, list
 
 def _has_blocks(place: Place) -> bool:
     """Return whether the place is a table of blocks with user-defined names."""
-    return is_table(place.shape) and bool(models_of(step(place.shape, "")))
+    return is_table(place.shape) and bool(models_of(child_shape(place.shape, "")))
 
 
 def _reject_misplaced_key(place: Place, key: str, mark: Mark) -> None:

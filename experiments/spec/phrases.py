@@ -15,7 +15,7 @@ def pluralise(number: int, noun: str) -> str:
     return f"{number:,} {noun}{'s' * (number != 1)}"
 
 
-def first_of(words: Sequence[str], most: int = 3) -> str:
+def join_first(words: Sequence[str], most: int = 3) -> str:
     """Join the first ``most`` words and count the rest: ``a, b, c and 4 more``."""
     more = f" and {len(words) - most} more" if len(words) > most else ""
     return ", ".join(words[:most]) + more

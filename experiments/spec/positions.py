@@ -12,7 +12,7 @@ from sengu.experiments.spec.nodes import ListNode, MappingNode, Node, ScalarNode
 from sengu.models.base.files.errors import Mark
 from sengu.models.base.spec.base import StrictModel
 from sengu.models.base.spec.quantities import file_key, format_value
-from sengu.models.base.spec.shapes import Shape, is_table, models_of, narrow, step
+from sengu.models.base.spec.shapes import Shape, child_shape, is_table, models_of, narrow
 
 
 @dataclass(frozen=True, slots=True)
@@ -34,7 +34,7 @@ class Place:
 
     def child(self, key: str | int) -> Place | None:
         """Return the child with this key or index, or None if the document has none."""
-        shape = step(self.shape, key)
+        shape = child_shape(self.shape, key)
         if isinstance(self.node, MappingNode) and isinstance(key, str):
             entry = self.node.entries.get(key)
             return Place(entry.node, shape, key, entry.mark, self) if entry else None

@@ -15,7 +15,7 @@ from sengu.models.base.files.errors import Mark
 from sengu.models.base.spec.base import StrictModel
 from sengu.models.base.spec.host_ranges import expand_range, is_range
 from sengu.models.base.spec.quantities import format_value
-from sengu.models.base.spec.shapes import Shape, is_list, is_table, models_of, step
+from sengu.models.base.spec.shapes import Shape, child_shape, is_list, is_table, models_of
 
 MAX_EXPANDED_VALUES: Final = 50_000
 """The maximum number of values that the ranges of one document may expand to."""
@@ -59,7 +59,7 @@ class _RangeExpander:
                 items = [
                     expanded
                     for index, item in enumerate(node.items)
-                    for expanded in self.item(item, step(shape, index))
+                    for expanded in self.item(item, child_shape(shape, index))
                 ]
                 return ListNode(tuple(items), node.mark)
             case ScalarNode() if is_list(shape) or is_table(shape) or models_of(shape):
@@ -80,7 +80,9 @@ class _RangeExpander:
         entries: dict[str, Entry] = {}
         for key, entry in node.entries.items():
             if not is_range(key):
-                _add(entries, key, Entry(entry.mark, self.node(entry.node, step(shape, key))))
+                _add(
+                    entries, key, Entry(entry.mark, self.node(entry.node, child_shape(shape, key)))
+                )
                 continue
             names = self.names(key, entry.mark)
             for name, value in zip(names, self.values(entry.node, names, shape), strict=True):
@@ -90,7 +92,7 @@ class _RangeExpander:
     def values(self, value: Node, names: list[str], shape: Shape) -> list[Node]:
         """Return a value for each name: shared, or pairwise for `{shop[1-3]: app[1-3]}`."""
         if not isinstance(value, ScalarNode) or not is_range(value.value):
-            shared = self.node(value, step(shape, names[0]))
+            shared = self.node(value, child_shape(shape, names[0]))
             self.add_count(extent(shared).values * len(names), value.mark)
             return [shared] * len(names)
         values = self.names(str(value.value), value.mark)

@@ -16,12 +16,12 @@ from sengu.models.base.spec.host_ranges import natural_key
 from sengu.models.base.spec.quantities import format_value, read_name
 from sengu.models.base.spec.shapes import (
     Shape,
+    child_shape,
     is_list,
     is_table,
     known_key,
     known_keys,
     models_of,
-    step,
 )
 
 HOST_LIST_TABLES: Final = ("instances", "processes", "priority")
@@ -38,7 +38,9 @@ def expand_short_forms(document: MappingNode, model: type[StrictModel]) -> Mappi
     unnamed = {"applications": "app"}
     if "redis" in document.entries:
         # Unnamed Sentinels take the name of the Redis that they monitor.
-        redis = _expand(document.entries["redis"].node, step((model,), "redis"), ("redis",), {})
+        redis = _expand(
+            document.entries["redis"].node, child_shape((model,), "redis"), ("redis",), {}
+        )
         names = redis.entries if isinstance(redis, MappingNode) else {}
         unnamed["sentinel"] = next(iter(names), "redis")
     return _expand_entries(document, (model,), (), unnamed)
@@ -63,7 +65,7 @@ def _expand_entries(
         key = known_key(written, shape)
         if key in entries:
             raise entry.mark.error(f"{format_value(key)} is named twice")
-        expanded = _expand(entry.node, step(shape, key), (*path, key), unnamed)
+        expanded = _expand(entry.node, child_shape(shape, key), (*path, key), unnamed)
         if is_mean(written, key, expanded):
             expanded = exponential(expanded)
         entries[key] = Entry(entry.mark, expanded)
@@ -72,7 +74,7 @@ def _expand_entries(
 
 def _expand(node: Node, shape: Shape, path: tuple[str, ...], unnamed: Mapping[str, str]) -> Node:
     if isinstance(node, ScalarNode) and isinstance(node.value, str):
-        blocks = models_of(step(shape, "any")) if is_table(shape) else ()
+        blocks = models_of(child_shape(shape, "any")) if is_table(shape) else ()
         if (
             is_list(shape)
             or path[-1] in HOST_LIST_TABLES
@@ -93,7 +95,7 @@ def _is_unnamed(node: Node, shape: Shape) -> bool:
 
     For blocks that need only a name, such as hosts, a list is a list of names instead.
     """
-    for model in models_of(step(shape, "any")):
+    for model in models_of(child_shape(shape, "any")):
         if not model.short_form or model.short_form[0] in REQUIRED.get(model, {}):
             return False
         match node:
@@ -111,7 +113,7 @@ def _is_unnamed(node: Node, shape: Shape) -> bool:
 
 def _expand_table(node: Node, shape: Shape, path: tuple[str, ...]) -> Node:
     """Expand a list of names or hosts to a table."""
-    blocks = models_of(step(shape, "any"))
+    blocks = models_of(child_shape(shape, "any"))
     if path == ("hosts",) and isinstance(node, MappingNode):
         node = _invert_sites(node)
     if blocks and blocks[0].short_form is not None:

@@ -38,7 +38,7 @@ def names_in(value: Any) -> list[str]:
     return [name for names in inner for name in names if isinstance(name, str)]
 
 
-def called_in(design: Block) -> frozenset[str]:
+def called_applications(design: Block) -> frozenset[str]:
     """Return the applications that other applications call."""
     applications = block_at(design, "applications")
     return frozenset(
@@ -49,7 +49,7 @@ def called_in(design: Block) -> frozenset[str]:
 class BlockContext(NamedTuple):
     """The context of a missing value: the design, the path to the block, and the block.
 
-    ``called`` caches the result of `called_in`, which is needed for every application.
+    ``called`` caches the result of `called_applications`, which is needed for every application.
     """
 
     design: Block
@@ -82,7 +82,7 @@ class BlockContext(NamedTuple):
         group = self.under(block, store)
         return [host for key in _SERVERS.get(block, ()) for host in names_in(group.get(key))]
 
-    def watched_by(self, monitor: str) -> str | None:
+    def group_monitored_by(self, monitor: str) -> str | None:
         """Return the MySQL group that a mysqlfailover monitors.
 
         This is its ``of``, or else the group with the same name, or else the only group.
@@ -97,7 +97,7 @@ class BlockContext(NamedTuple):
         return [
             monitor
             for name, monitor in self.each("mysqlfailover")
-            if self.watched_by(name) == store
+            if self.group_monitored_by(name) == store
         ]
 
     def port_to(self, name: str) -> str | None:

@@ -18,7 +18,7 @@ from sengu.experiments.results.sample import Sample
 from sengu.experiments.results.statistics.interval import Interval
 from sengu.experiments.results.statistics.stopping import (
     FIRST_LOOK,
-    bound_share,
+    allowed_half_width,
     look_sizes,
     relative_half_width,
 )
@@ -104,7 +104,7 @@ class Precision:
     @property
     def bound(self) -> float:
         """The relative half-width at which a metric is precise enough."""
-        return bound_share(self.error_share)
+        return allowed_half_width(self.error_share)
 
     def looks(self, limit: int) -> Iterator[int]:
         """Yield the replication counts of the interim checks, ending with ``limit``."""

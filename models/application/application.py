@@ -61,7 +61,7 @@ class Application(Entity):
     # As seen by users --------------------------------------------------------------------------
 
     @computed
-    def is_asked(self) -> bool:
+    def is_in_rotation(self) -> bool:
         """Whether the instance is in rotation, that is, receives any requests."""
         return self.request_weight > 0.0
 
@@ -82,9 +82,9 @@ class Application(Entity):
     @computed
     def success_share(self) -> float:
         """The share of its requests that succeed. Each request needs all dependencies."""
-        return self.success_for(())
+        return self.success_share_for(())
 
-    def success_for(self, call_stack: tuple[str, ...]) -> float:
+    def success_share_for(self, call_stack: tuple[str, ...]) -> float:
         """Return the share of requests that succeed, given the paths of the calling instances.
 
         This is the minimum over the dependencies, not their product, because simultaneous failures
@@ -97,13 +97,13 @@ class Application(Entity):
         for pools in self.by_store:
             share = min(share, sum(pool.success_share for pool in pools) / len(pools))
         for call in self.calls:
-            share = min(share, call.success_for((*call_stack, self.path)))
+            share = min(share, call.success_share_for((*call_stack, self.path)))
         return 1.0 if share > _FULL_SHARE else share
 
     @property
-    def holds_back(self) -> bool:
+    def is_buffering(self) -> bool:
         """Whether any requests are waiting in a buffer."""
-        return any(pool.holds_back for pool in self.pools)
+        return any(pool.is_buffering for pool in self.pools)
 
     # As seen by callers ------------------------------------------------------------------------
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator
 from typing import TYPE_CHECKING, ClassVar, get_args
 
-from sengu.models.application.spec import ApplicationSpec, CallSpec, Mover, StoreUseSpec
+from sengu.models.application.spec import ApplicationSpec, CallSpec, StoreUseSpec, VipProvider
 from sengu.models.application.system import APPLICATION
 from sengu.models.base.spec.base import FieldError, Probability, SupervisorDelay
 from sengu.models.base.spec.blocks import Place, listed
@@ -62,7 +62,7 @@ class ApplicationGroupSpec(ApplicationSpec):
                 raise FieldError(
                     call_place, f"cannot call '{callee}'; the other applications are: {others}"
                 )
-            if call.resolver in get_args(Mover):
+            if call.resolver in get_args(VipProvider):
                 _check_address(design, call_place, call)
             _check_lookup(design, call_place, callee, call)
 
@@ -82,7 +82,7 @@ def _check_store(design: DesignSpec, place: Place, store: str, use: StoreUseSpec
             raise FieldError((*place, "resolver"), f"'{store}' has no {block} block")
     if use.reads is not None and use.reads.haproxy is not None:
         _check_listen(design, (*place, "reads", "haproxy"), use.reads.haproxy, store)
-    if use.resolver in get_args(Mover):
+    if use.resolver in get_args(VipProvider):
         _check_address(design, place, use)
     if use.resolver == "endpoint" and store not in design.endpoint:
         hint = f"endpoint: {{{store}: kubernetes}}"

@@ -20,7 +20,7 @@ if TYPE_CHECKING:
     from sengu.models.application.application import Application
 
 
-class Addressed(NamedTuple):
+class BackendShare(NamedTuple):
     """A backend, the probability that a request tries it first, and the proxy in between."""
 
     backend: Application
@@ -37,7 +37,7 @@ class Call(Entity):
     callee: Final[str]
     spec: Final[CallSpec]
     network: Final[Network]
-    resolve: Final[Callable[[], tuple[Addressed, ...]]]
+    resolve: Final[Callable[[], tuple[BackendShare, ...]]]
 
     def __init__(
         self,
@@ -46,7 +46,7 @@ class Call(Entity):
         callee: str,
         spec: CallSpec,
         network: Network,
-        resolve: Callable[[], tuple[Addressed, ...]],
+        resolve: Callable[[], tuple[BackendShare, ...]],
     ) -> None:
         super().__init__(kernel, f"{process.path}/{callee}")
         self.process = process
@@ -56,7 +56,7 @@ class Call(Entity):
         self.resolve = resolve
 
     @computed
-    def shares(self) -> tuple[Addressed, ...]:
+    def shares(self) -> tuple[BackendShare, ...]:
         """The backends that get the requests. ``tries-next-address`` skips unreachable ones."""
         targets = self.resolve()
         if not self.spec.tries_next_address:
@@ -66,13 +66,13 @@ class Call(Entity):
         if not reachable:
             return targets
         if weight == 0 and reachable[0].is_ordered:
-            return (Addressed(reachable[0].backend, 1.0),)
+            return (BackendShare(reachable[0].backend, 1.0),)
         # Addresses that are never first share the overflow evenly.
         if weight == 0:
-            return tuple(Addressed(target.backend, 1 / len(reachable)) for target in reachable)
-        return tuple(Addressed(target.backend, target.share / weight) for target in reachable)
+            return tuple(BackendShare(target.backend, 1 / len(reachable)) for target in reachable)
+        return tuple(BackendShare(target.backend, target.share / weight) for target in reachable)
 
-    def _reaches(self, target: Addressed) -> bool:
+    def _reaches(self, target: BackendShare) -> bool:
         proxy, process = target.proxy, target.backend.process
         client = End(self.process, self.network)
         if proxy is None:
@@ -100,10 +100,10 @@ class Call(Entity):
         ]
         return sum(target.share for target in targets) * self.spec.request_rate
 
-    def success_for(self, call_stack: tuple[str, ...]) -> float:
+    def success_share_for(self, call_stack: tuple[str, ...]) -> float:
         """Return the share of requests that are answered in time and without an error."""
         return sum(
-            target.share * target.backend.success_for(call_stack)
+            target.share * target.backend.success_share_for(call_stack)
             for target in self.shares
             if self._reaches(target)
         )

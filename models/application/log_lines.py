@@ -12,7 +12,7 @@ from typing import Final, Literal
 
 from sengu.models.base.log_lines import LogLine, Meaning, ProgramLog
 
-ANY_PROGRAM: Final = (
+GENERIC_ERRORS: Final = (
     "onnection refused",
     "onnection reset by peer",
     "onnection timed out",
@@ -34,7 +34,7 @@ ANY_PROGRAM: Final = (
 )
 """Generic connection errors, which programs without a data store log too."""
 
-ANY_DRIVER: Final = (
+DRIVER_ERROR_WORDS: Final = (
     "timed out",
     "Timeout",
     "an't connect",
@@ -56,7 +56,7 @@ ANY_DRIVER: Final = (
 while the servers also log a fault.
 """
 
-NAMES_CAUSE: Final[Mapping[str, Meaning]] = {
+CAUSE_MESSAGES: Final[Mapping[str, Meaning]] = {
     "too many clients already": "overloaded",
     "remaining connection slots are reserved": "overloaded",
     "Too many connections": "overloaded",
@@ -68,8 +68,8 @@ NAMES_CAUSE: Final[Mapping[str, Meaning]] = {
 }
 """Error messages in which a server states the cause of the failure."""
 
-COULD_NOT_WRITE: Final = (
-    *NAMES_CAUSE,
+WRITE_ERRORS: Final = (
+    *CAUSE_MESSAGES,
     # PostgreSQL
     "server closed the connection unexpectedly",
     "in a read-only transaction",
@@ -113,14 +113,14 @@ COULD_NOT_WRITE: Final = (
     "Connection closed by server",
     "Redis command timed out",
     "Command timed out after",
-    *ANY_PROGRAM,
-    *ANY_DRIVER,
+    *GENERIC_ERRORS,
+    *DRIVER_ERROR_WORDS,
 )
 
-Failing = Literal["refused", "silent", "read-only", "closed"]
+WriteFailure = Literal["refused", "silent", "read-only", "closed"]
 """The failure mode of a write: refused, no reply, read-only server, or closed connection."""
 
-_MYSQL_ERRORS: Final[Mapping[Failing, str]] = {
+_MYSQL_ERRORS: Final[Mapping[WriteFailure, str]] = {
     "refused": "(2003, \"Can't connect to MySQL server on '{address}' (111)\")",
     "silent": "(2013, 'Lost connection to MySQL server during query')",
     "read-only": "(1290, 'The MySQL server is running with the --read-only option so it cannot "
@@ -128,7 +128,7 @@ _MYSQL_ERRORS: Final[Mapping[Failing, str]] = {
     "closed": "(2006, 'MySQL server has gone away')",
 }
 
-SAYS: Final[Mapping[str, Mapping[Failing, str]]] = {
+DRIVER_MESSAGES: Final[Mapping[str, Mapping[WriteFailure, str]]] = {
     "postgresql": {
         "refused": 'connection to server at "{address}", port 5432 failed: Connection refused',
         "silent": 'connection to server at "{address}", port 5432 failed: timeout expired',
@@ -150,7 +150,7 @@ SAYS: Final[Mapping[str, Mapping[Failing, str]]] = {
 APPLICATION_LOG: Final = ProgramLog(
     "application",
     lines=(
-        *(LogLine("not-written", text) for text in COULD_NOT_WRITE),
+        *(LogLine("not-written", text) for text in WRITE_ERRORS),
         # PostgreSQL logs the same line.
         LogLine(
             "duplicate",

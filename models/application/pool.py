@@ -64,7 +64,7 @@ class Pool(Entity):
     trying_since_ns: int = hidden(0)
     ageing: Ticker | None = hidden(None)
     held_ns: Callable[[int], int] = hidden(lambda every_ns: 0)
-    alike: Callable[[Server], tuple[Server, ...]] = state(lambda server: (server,))
+    co_writers: Callable[[Server], tuple[Server, ...]] = state(lambda server: (server,))
     expected: NextAttempt = hidden(NextAttempt())
     passed_silent: bool = hidden(False)
 
@@ -112,9 +112,21 @@ class Pool(Entity):
             Watch(
                 kernel, f"{self.path}/return", self._recovered_connection, self._switch_back, None
             )
-        Watch(kernel, f"{self.path}/outlook", lambda: self.outlook, self._reschedule, NextAttempt())
+        Watch(
+            kernel,
+            f"{self.path}/outlook",
+            lambda: self.next_attempt,
+            self._reschedule,
+            NextAttempt(),
+        )
         Watch(kernel, f"{self.path}/broken", lambda: self.broken, self._on_broken, initial=False)
-        Watch(kernel, f"{self.path}/silence", lambda: self.patience_ns, self._on_silence, initial=0)
+        Watch(
+            kernel,
+            f"{self.path}/silence",
+            lambda: self.reply_timeout_ns,
+            self._on_silence,
+            initial=0,
+        )
 
     # State seen by requests and meters ---------------------------------------------------------
 
@@ -126,11 +138,11 @@ class Pool(Entity):
     @computed
     def writes_to(self) -> Server | None:
         """The server that currently acknowledges the pool's writes, or None."""
-        server = self.attempts_at
+        server = self.reached_server
         return server if server is not None and server.accepts_writes else None
 
     @computed
-    def attempts_at(self) -> Server | None:
+    def reached_server(self) -> Server | None:
         """The server that the pool's writes currently reach, acknowledged or not, or None."""
         connection = self.connection
         if connection is None or not self.process.running or self.awaits_slots:
@@ -144,7 +156,7 @@ class Pool(Entity):
         With ``spreads_requests``, these are all servers behind the name or the proxy. An instance
         with several pools for a store already spreads its writes over those pools.
         """
-        server, spreads = self.attempts_at, self.spec.spreads_requests and self.place[1] == 1
+        server, spreads = self.reached_server, self.spec.spreads_requests and self.place[1] == 1
         if server is None:
             return ()
         servers = self.resolution.servers if spreads else ()
@@ -168,7 +180,7 @@ class Pool(Entity):
     @property
     def serves(self) -> bool:
         """Whether requests are currently acknowledged, or buffered without failing."""
-        return self.writes_to is not None or self.holds_back
+        return self.writes_to is not None or self.is_buffering
 
     @computed
     def success_share(self) -> float:
@@ -184,7 +196,7 @@ class Pool(Entity):
         """Return the share of requests answered in time. Packet loss delays some replies."""
         if not self.serves:
             return 0.0
-        server = self.attempts_at
+        server = self.reached_server
         if server is None:
             return 1.0
         p_late = self.end.route(server.process).p_late(to_seconds(self.spec.read_timeout))
@@ -196,7 +208,7 @@ class Pool(Entity):
         )
 
     @property
-    def holds_back(self) -> bool:
+    def is_buffering(self) -> bool:
         """Whether requests are waiting in the buffer and none has failed yet."""
         return self.buffer is not None and self.buffer.is_buffering
 
@@ -218,12 +230,12 @@ class Pool(Entity):
         return connection.server.holds_writes
 
     @property
-    def patience_ns(self) -> int:
+    def reply_timeout_ns(self) -> int:
         """The timeout of the outstanding reply in ns, or 0 if no reply is outstanding."""
         connection, spec = self.connection, self.spec
         if connection is None or not self.silent:
             return 0
-        return connection.patience_ns(self.end, spec.answer_timeout_ns, spec.tcp_user_timeout)
+        return connection.reply_timeout_ns(self.end, spec.answer_timeout_ns, spec.tcp_user_timeout)
 
     @property
     def broken(self) -> bool:
@@ -256,7 +268,7 @@ class Pool(Entity):
 
     def _could_reconnect_change_outcome(self) -> bool:
         """Return whether a new connection could fail, or behave differently from this one."""
-        server = self.attempts_at
+        server = self.reached_server
         if server is None:
             return False
         if not self._best_attempt(self.resolution).succeeds:
@@ -269,7 +281,7 @@ class Pool(Entity):
 
     def _is_equivalent(self, server: Server, other: Server) -> bool:
         """Return whether ``other`` accepts writes and shares its data set with ``server``."""
-        return other is server or (other.accepts_writes and other in self.alike(server))
+        return other is server or (other.accepts_writes and other in self.co_writers(server))
 
     @property
     def _is_rejected(self) -> bool:
@@ -277,7 +289,7 @@ class Pool(Entity):
 
         It keeps the connection if every new one would reach a read-only server too.
         """
-        server = self.attempts_at if self.spec.leaves_on_read_only else None
+        server = self.reached_server if self.spec.leaves_on_read_only else None
         if server is None or not server.read_only:
             return False
         return self._resolves_elsewhere() or any(
@@ -334,13 +346,13 @@ class Pool(Entity):
             attempt = attempt._replace(
                 takes_ns=attempt.takes_ns + resolution.silent_first * timeout_ns
             )
-            return attempt.logged_in(server, timeout_ns) if self.spec.client else attempt
+            return attempt.with_login(server, timeout_ns) if self.spec.client else attempt
         relay = resolution.relays[index]
         proxy_end = End(relay.process, self.network)
         attempt = proxy_end.attempt(server, resolution.checks_role, relay.unreachable_ns)
         if not attempt.succeeds and not attempt.takes_ns and not server.listening:
             attempt = Attempt(False, relay.refusal_ns)
-        attempt = attempt.logged_in(server, relay.silence_ns) if self.spec.client else attempt
+        attempt = attempt.with_login(server, relay.silence_ns) if self.spec.client else attempt
         return Attempt(attempt.succeeds, min(attempt.takes_ns, timeout_ns))
 
     @computed
@@ -349,7 +361,7 @@ class Pool(Entity):
         return self.resolve()
 
     @computed
-    def outlook(self) -> NextAttempt:
+    def next_attempt(self) -> NextAttempt:
         """The outcome of a connection attempt that starts now; empty if no attempt is needed."""
         if self.connection is not None or not self.process.running:
             return NextAttempt()
@@ -362,7 +374,7 @@ class Pool(Entity):
         return max(attempts, default=Attempt(False, resolution.wait_ns))
 
     def _should_connect(self) -> bool:
-        return self.outlook.attempt.succeeds
+        return self.next_attempt.attempt.succeeds
 
     def _try_connect(self) -> None:
         """Resolve the name, and connect to the first address."""
@@ -415,7 +427,7 @@ class Pool(Entity):
         if started_ns is not None and now < started_ns + previous.attempt.takes_ns:
             following_ns = self._next_attempt_at(previous, outlook, started_ns)
             next_ns = (
-                following_ns if self.spec.attempts_at_once == 1 else min(next_ns, following_ns)
+                following_ns if self.spec.concurrent_attempts == 1 else min(next_ns, following_ns)
             )
         if previous == NextAttempt():
             # The first request that finds no connection triggers an attempt.
@@ -424,7 +436,7 @@ class Pool(Entity):
             self.retry.regrid(self.spec.attempts(next_ns, next_ns - self.trying_since_ns))
         else:
             cycle_ns = self.spec.next_attempt_ns(outlook.attempt.takes_ns)
-            period_ns = max(self.spec.retry_interval, cycle_ns // self.spec.attempts_at_once)
+            period_ns = max(self.spec.retry_interval, cycle_ns // self.spec.concurrent_attempts)
             self.retry.regrid(Regular(next_ns, period_ns))
 
     def _next_attempt_at(self, previous: NextAttempt, outlook: NextAttempt, started_ns: int) -> int:
@@ -482,9 +494,9 @@ class Pool(Entity):
         if held_ns:
             self.retry.regrid(Regular(self.kernel.now + held_ns, self.spec.retry_interval))
 
-    def _on_silence(self, patience_ns: int) -> None:
-        if patience_ns:
-            silence = Silence.of(self.spec, patience_ns)
+    def _on_silence(self, reply_timeout_ns: int) -> None:
+        if reply_timeout_ns:
+            silence = Silence.of(self.spec, reply_timeout_ns)
             self.stalled.arm(self.kernel.now + silence.ends_ns)
             if self.waiters is not None:
                 self.waiters.start(silence)
@@ -517,7 +529,7 @@ class ReadPool(Pool):
     @property
     def serves(self) -> bool:
         """Whether reads are answered."""
-        server = self.attempts_at
+        server = self.reached_server
         return server is not None and self._is_served_by(server)
 
     def _is_served_by(self, server: Server) -> bool:

@@ -37,15 +37,15 @@ class Silence(NamedTuple):
     connect_ns: int
 
     @classmethod
-    def of(cls, spec: StoreUseSpec, patience_ns: int) -> Silence:
-        """Compute the times for a pool whose requests wait ``patience_ns`` for a reply."""
+    def of(cls, spec: StoreUseSpec, reply_timeout_ns: int) -> Silence:
+        """Compute the times for a pool whose requests wait ``reply_timeout_ns`` for a reply."""
         request_ns = spec.request_interval_ns
         waiting = min(spec.pool_size, spec.workers or spec.pool_size)
         in_use = _count_recently_used(spec)
         open_count = min(max(spec.min_idle, in_use), spec.pool_size)
         # Only an idle connection is validated before use.
-        idle_ns = min(patience_ns, spec.validation_timeout or patience_ns)
-        used_ns = idle_ns if in_use < min(waiting, open_count) else patience_ns
+        idle_ns = min(reply_timeout_ns, spec.validation_timeout or reply_timeout_ns)
+        used_ns = idle_ns if in_use < min(waiting, open_count) else reply_timeout_ns
         rounds = ceil(open_count / min(open_count, waiting))
         if spec.newest_first:
             # While the first connection is being replaced, the next request picks another.
@@ -60,7 +60,7 @@ class Silence(NamedTuple):
             spec.connect_timeout,
         )
 
-    def openings(self, now_ns: int) -> Grid:
+    def connection_times(self, now_ns: int) -> Grid:
         """Return when new connections are opened if the silence starts now."""
         if self.free_slots <= 0:
             return Regular(now_ns + self.ends_ns + NS_PER_S, NS_PER_S)
@@ -105,4 +105,4 @@ class WaitingRequests:
         """Start the timeout of the blocked requests, and schedule the new connections."""
         now = self.kernel.now
         self.timed_out.arm(now + silence.ends_ns)
-        self.opening.regrid(silence.openings(now))
+        self.opening.regrid(silence.connection_times(now))

@@ -92,7 +92,7 @@ class SlotMap(Entity):
         pool = self.pools[0]
         wait_ns = pool.spec.connect_timeout
         attempt = End(pool.process, pool.network).attempt(node, False, wait_ns)
-        return attempt.logged_in(node, wait_ns).takes_ns
+        return attempt.with_login(node, wait_ns).takes_ns
 
     def _fetch(self) -> None:
         """Let a redirected request refresh the slot map, while the others wait for it."""

@@ -19,7 +19,7 @@ from sengu.models.base.spec.quantities import file_key
 from sengu.sim.clock import FOREVER_NS, YEAR_NS, from_seconds
 from sengu.sim.grid import Grid, Growing, Regular
 
-Mover = Literal["keepalived", "vip-manager", "address"]
+VipProvider = Literal["keepalived", "vip-manager", "address"]
 """The programs that move a virtual IP between hosts. Each has its own design block."""
 
 Resolver = Literal[
@@ -31,7 +31,7 @@ Resolver = Literal[
     "proxysql",
     "hosts",
     "first-host",
-    Mover,
+    VipProvider,
     "endpoint",
     "fixed",
 ]
@@ -229,19 +229,19 @@ class StoreUseSpec(StrictModel):
         explicit = {file_key(key) for key in values}
         return values | {key: value for key, value in defaults.items() if key not in explicit}
 
-    def part_of(self, parts: int) -> StoreUseSpec:
+    def split_among(self, parts: int) -> StoreUseSpec:
         """Return the spec for one of ``parts`` servers that share the requests equally."""
         reads = self.reads
         if reads is not None:
             reads = reads.model_copy(update={"rate": reads.rate / parts})
         return self.model_copy(update={"write_rate": self.write_rate / parts, "reads": reads})
 
-    def of_shards(self, shards: int) -> StoreUseSpec:
+    def for_shard(self, shards: int) -> StoreUseSpec:
         """Return the spec for the connection to one shard of a cluster with ``shards`` shards.
 
         Clients follow the MOVED reply of a server that has lost its slots.
         """
-        return self.part_of(shards).model_copy(update={"leaves_on_read_only": True})
+        return self.split_among(shards).model_copy(update={"leaves_on_read_only": True})
 
     def attempts(self, first_ns: int, trying_ns: int) -> Grid:
         """Return the times of connection attempts that fail at once, starting at ``first_ns``.
@@ -277,7 +277,7 @@ class StoreUseSpec(StrictModel):
         return is_short_lived or self.resolver == "proxysql"
 
     @property
-    def attempts_at_once(self) -> int:
+    def concurrent_attempts(self) -> int:
         """The number of connections that the pool opens concurrently."""
         return 1 if self.connects_in_turn else min(self.pool_size, self.workers or self.pool_size)
 
@@ -321,7 +321,7 @@ class StoreUseSpec(StrictModel):
             raise FieldError(("lookup",), f"resolver '{self.resolver}' does not look up a name")
         if self.resolver not in _CACHED_RESOLVERS and self.runtime != "libc":
             raise FieldError(("runtime",), f"runtime does not apply to resolver '{self.resolver}'")
-        if self.haproxy and self.resolver not in ("fixed", *get_args(Mover)):
+        if self.haproxy and self.resolver not in ("fixed", *get_args(VipProvider)):
             raise FieldError(("resolver",), "haproxy needs resolver 'fixed' or a virtual IP")
         return self
 
@@ -331,7 +331,7 @@ class CallSpec(StrictModel):
 
     kind: ClassVar[str] = "call"
     short_form: ClassVar[tuple[str, ...] | None] = ("resolver",)
-    resolver: Literal["consul", "system", "fixed", Mover]
+    resolver: Literal["consul", "system", "fixed", VipProvider]
     """The method by which the caller finds the backends; the values are the same as for a store.
     `fixed` needs `haproxy`.
     """

@@ -41,7 +41,7 @@ Look = Literal[
 ]
 """The visual style of a state; the colours are in ``experiments/figures/style.py``."""
 
-CALM: Final[frozenset[Look]] = frozenset({"nominal", "leading", "following", "idle"})
+HEALTHY_STYLES: Final[frozenset[Look]] = frozenset({"nominal", "leading", "following", "idle"})
 """The styles of healthy states."""
 
 States = Mapping[str, Look]

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable
 
 from sengu.models.application.application import Application
-from sengu.models.application.call import Addressed
+from sengu.models.application.call import BackendShare
 from sengu.models.application.spec import StoreUseSpec
 from sengu.models.base.hosts.ground import Infrastructure
 from sengu.models.base.network.connection import End, Port
@@ -89,14 +89,14 @@ def store_resolver(
 
 def backend_resolver(
     section: Listen, instances: tuple[Application, ...]
-) -> Callable[[], tuple[Addressed, ...]]:
+) -> Callable[[], tuple[BackendShare, ...]]:
     """Return the function that lists the backends of a section, with their shares of requests."""
     by_address = {instance.process.path: instance for instance in instances}
 
-    def resolve() -> tuple[Addressed, ...]:
+    def resolve() -> tuple[BackendShare, ...]:
         pairs = zip(section.used, section.shares, strict=True)
         return tuple(
-            Addressed(by_address[line.address], share, section.process) for line, share in pairs
+            BackendShare(by_address[line.address], share, section.process) for line, share in pairs
         )
 
     return resolve

@@ -7,7 +7,7 @@ import pytest
 from sengu.sim.clock import NS_PER_S
 from sengu.sim.distributions import Exponential, Fixed
 from sengu.sim.engine import Kernel
-from sengu.sim.fault_sources import FaultSource, OccasionalSource, source_path
+from sengu.sim.fault_sources import FaultSource, TriggeredSource, source_path
 from sengu.sim.faults import Effect, FaultBoard, ScriptedFault
 from sengu.sim.recorded_faults import RecordedFault, RecordedSource
 from sengu.sim.trace import Trace
@@ -138,4 +138,4 @@ def test_an_impossible_fault_on_boot_is_refused(
     """An invalid fault would silently occur at every boot, or never end."""
     member = ("a", bench.effect)
     with pytest.raises(ValueError, match=error):
-        OccasionalSource(bench.kernel, bench.board, PATH, "wear", "drift", member, p_trigger, lasts)
+        TriggeredSource(bench.kernel, bench.board, PATH, "wear", "drift", member, p_trigger, lasts)

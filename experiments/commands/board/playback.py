@@ -15,7 +15,7 @@ from sengu.experiments.fmea.survey import AFTER_NS
 from sengu.experiments.results.formatting import short_number
 from sengu.experiments.simulation.trials.harm import harm_of
 from sengu.experiments.simulation.trials.trial import TrialConfig, parse_script
-from sengu.experiments.spec.phrases import first_of
+from sengu.experiments.spec.phrases import join_first
 from sengu.sim.clock import to_seconds
 
 if TYPE_CHECKING:
@@ -75,7 +75,7 @@ def _steps(scenes: Sequence[Scene]) -> list[dict[str, Any]]:
 def _changes(old: Scene, new: Scene) -> Iterator[tuple[int, str]]:
     """Yield what differs between two scenes, the most important first."""
     if failed := sorted(_failures(new) - _failures(old)):
-        yield _FAULT, first_of(failed, 2)
+        yield _FAULT, join_first(failed, 2)
     for store, masters in new.masters.items():
         gained, lost = {*masters} - {*old.masters[store]}, {*old.masters[store]} - {*masters}
         if gained:

@@ -30,7 +30,7 @@ from sengu.models.base.spec.host_ranges import (
     expand_range,
     is_range,
 )
-from sengu.models.base.spec.shapes import Shape, known_key, step
+from sengu.models.base.spec.shapes import Shape, child_shape, known_key
 
 Path = tuple[str | int, ...]
 Tree = dict[str, Any]
@@ -181,7 +181,9 @@ def _merge(node: Any, before: Any, now: Any, shape: Shape) -> Any:
     if isinstance(node, CommentedSeq) and any(isinstance(item, list) for item in node):
         # Lists in a list, such as shards.
         if isinstance(before, list) and isinstance(now, list) and len(node) == len(now):
-            node[:] = [_merge(*row, step(shape, 0)) for row in zip(node, before, now, strict=True)]
+            node[:] = [
+                _merge(*row, child_shape(shape, 0)) for row in zip(node, before, now, strict=True)
+            ]
             return node
         return _flow_style(now)
     actual, names, others = [*_names(node)], [*_names(before)], [*_names(now)]
@@ -238,7 +240,7 @@ def _merge_mapping(
     for key, value in now.items():
         if key in written:
             current = node[written[key]]
-            node[written[key]] = _merge(current, before.get(key), value, step(shape, key))
+            node[written[key]] = _merge(current, before.get(key), value, child_shape(shape, key))
         elif key not in before or before[key] != value:
             node[key] = _short(value)
     return node

@@ -11,7 +11,7 @@ from collections.abc import Iterator, Sequence
 from typing import Final, NamedTuple
 
 from sengu.experiments.commands.explain.log_events import Position, merge_spans
-from sengu.models.application.log_lines import ANY_DRIVER, ANY_PROGRAM
+from sengu.models.application.log_lines import DRIVER_ERROR_WORDS, GENERIC_ERRORS
 
 CONTINUOUS_S: Final = 1.0
 """Chosen: errors at most this far apart belong to one period."""
@@ -83,11 +83,13 @@ class ErrorPeriod(NamedTuple):
 
 def classify_error(host: str, tag: str, text: str, words: str) -> ErrorKind | None:
     """Classify a line that contains the driver error ``words``; None if no request failed."""
-    if words in ANY_PROGRAM and _SENTINEL_PORT in text:
+    if words in GENERIC_ERRORS and _SENTINEL_PORT in text:
         return None
-    if words in ANY_DRIVER and _HARMLESS.search(text, 0, 100):
+    if words in DRIVER_ERROR_WORDS and _HARMLESS.search(text, 0, 100):
         return None
-    generic = words in ANY_DRIVER or (words in ANY_PROGRAM and not _NAMES_STORE.search(text))
+    generic = words in DRIVER_ERROR_WORDS or (
+        words in GENERIC_ERRORS and not _NAMES_STORE.search(text)
+    )
     template = _VALUES.sub("#", text)[:200]
     return ErrorKind(host, tag, template, words, generic, bool(_TIMEOUT.search(text)))
 

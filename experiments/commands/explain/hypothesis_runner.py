@@ -9,7 +9,7 @@ from typing import Final, NamedTuple
 from sengu.experiments.commands.explain.hypotheses import FAULT_START_S, FaultHypothesis
 from sengu.experiments.commands.explain.inferred_design import InferredDesign
 from sengu.experiments.commands.explain.log_events import LogSource, Span, merge_spans
-from sengu.experiments.simulation.logs.entries import Entry, entries_of, silences
+from sengu.experiments.simulation.logs.entries import Entry, build_log_entries, silent_periods
 from sengu.experiments.simulation.logs.listener import Listener
 from sengu.experiments.simulation.logs.observed_events import programs_of
 from sengu.experiments.simulation.trials.fault_script import parse_fault
@@ -108,7 +108,7 @@ class HypothesisRunner:
         fault_ns = (
             trial.start_ns + from_seconds(FAULT_START_S) if hypothesis.earlier else trial.fault_ns
         )
-        entries = entries_of(trial, self._listener, hypothesis.stories)
+        entries = build_log_entries(trial, self._listener, hypothesis.stories)
         down = [
             (to_seconds(start - fault_ns), to_seconds(end - fault_ns))
             for service_class, start, end in trial.classes
@@ -149,7 +149,7 @@ class HypothesisRunner:
         self, trial: Trial, entries: Sequence[Entry], end_of_trial_s: float
     ) -> Iterator[tuple[LogSource, Span]]:
         programs = programs_of(trial)
-        for entity, spans in silences(trial, entries, end_of_trial_s).items():
+        for entity, spans in silent_periods(trial, entries, end_of_trial_s).items():
             program = programs.get(entity)
             host = self.design.name(program.host if program else entity)
             log = program.system.log if program else None

@@ -38,7 +38,7 @@ from sengu.experiments.commands.explain.primaries import (
     primary_at,
 )
 from sengu.experiments.commands.explain.stages import find_failover_steps, stage_lengths
-from sengu.models.application.log_lines import NAMES_CAUSE
+from sengu.models.application.log_lines import CAUSE_MESSAGES
 from sengu.models.base.stores.stages import Stage
 
 if TYPE_CHECKING:
@@ -443,7 +443,7 @@ def _faults_from_client_errors(errors: Sequence[ErrorPeriod]) -> Iterator[Fault]
     """Yield the fault that a client error names; Redis does not log ``maxmemory`` itself."""
     for period in errors:
         for run in period.runs:
-            if kind := _KIND_BY_CLIENT_ERROR.get(NAMES_CAUSE.get(run.kind.words, "")):
+            if kind := _KIND_BY_CLIENT_ERROR.get(CAUSE_MESSAGES.get(run.kind.words, "")):
                 clue = Clue(f'clients got the error "{run.kind.words.strip()}" ({run.first})')
                 cause = Cause(kind, at_s=run.start_s, lasted_s=period.end_s - run.start_s)
                 yield Fault(run.start_s, period.end_s, [Hypothesis(cause, [clue])])

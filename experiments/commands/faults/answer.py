@@ -52,7 +52,7 @@ from sengu.experiments.fmea.table import (
 from sengu.experiments.fmea.verdict import design_verdict
 from sengu.experiments.fmea.wording import headline
 from sengu.experiments.spec.catalogue import split_overrides
-from sengu.experiments.spec.phrases import first_of, join_words
+from sengu.experiments.spec.phrases import join_first, join_words
 from sengu.experiments.study.analysis.sweep import label
 from sengu.experiments.study.worker_map import worker_map
 from sengu.sim.clock import NS_PER_S
@@ -160,7 +160,7 @@ def _check_limit(result: Faults | FaultChanges, limit_s: float, limit: str) -> E
     reasons = []
     for kind in filter(None, dict.fromkeys(over.values())):
         faults = [fault for fault, harm in over.items() if harm == kind]
-        reasons.append(f"{kind.format(limit=limit)} after {first_of(faults)}")
+        reasons.append(f"{kind.format(limit=limit)} after {join_first(faults)}")
     return ExitStatus(1 if reasons else 0, tuple(reasons))
 
 

@@ -11,7 +11,7 @@ from sengu.experiments.figures.stored_study import StoredStudy
 from sengu.experiments.figures.timeline import MAX_ROWS, draw_timeline, harm_title
 from sengu.experiments.results.metrics import HARM
 from sengu.experiments.results.wording import cause_label
-from sengu.experiments.simulation.timeline.timeline import Timeline, tables_of
+from sengu.experiments.simulation.timeline.timeline import Timeline, build_timeline
 from sengu.experiments.spec.phrases import capital
 
 if TYPE_CHECKING:
@@ -49,7 +49,7 @@ def _plot_stored(study: StoredStudy, place: Place, kinds: tuple[str, ...] | None
     except (IncidentError, NotReproduced) as error:
         raise NotDrawable(str(error)) from None
     origin_ns = replay.run.recorder.incidents[replay.number].start_ns
-    timeline = tables_of(replay.collector, replay.start_ns, replay.end_ns, origin_ns)
+    timeline = build_timeline(replay.collector, replay.start_ns, replay.end_ns, origin_ns)
     differs, rows = bool(replay.difference), study.choice.rows
     return draw_incident(replay.incident, timeline, place, kinds=kinds, differs=differs, rows=rows)
 

@@ -14,7 +14,7 @@ from typing import TYPE_CHECKING, Any, Final
 
 from sengu.experiments.results.metrics import HARM_COLUMNS
 from sengu.experiments.results.schema import INCIDENTS
-from sengu.experiments.spec.phrases import first_of
+from sengu.experiments.spec.phrases import join_first
 from sengu.models.base.errors import SenguError
 
 if TYPE_CHECKING:
@@ -133,7 +133,7 @@ def find_incident(directory: Path | str, identity: str) -> dict[str, Any]:
     if len(prefix_matches) == 1:
         return find_incident(directory, prefix_matches[0])
     if prefix_matches:
-        examples = first_of(prefix_matches, _MAX_SUGGESTIONS)
+        examples = join_first(prefix_matches, _MAX_SUGGESTIONS)
         raise IncidentError(f"{directory}: '{identity[:200]}' matches several ids: {examples}")
     nearest = [candidate for _, candidate in sorted(scored, key=lambda pair: -pair[0])[:3]]
     hint = f"; did you mean {' or '.join(nearest)}?" if nearest else "; see `sengu incidents`"

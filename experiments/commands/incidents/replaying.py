@@ -13,7 +13,7 @@ from sengu.experiments.commands.incidents.listing import find_incident
 from sengu.experiments.commands.incidents.stored_run import faults_in, order_of, resimulate
 from sengu.experiments.simulation.recording.driven_world import RunOrder
 from sengu.experiments.simulation.recording.rows import Point, stage_rows
-from sengu.experiments.simulation.timeline.timeline import Timeline, tables_of
+from sengu.experiments.simulation.timeline.timeline import Timeline, build_timeline
 from sengu.experiments.simulation.trials.event_log import as_events
 from sengu.models.base.stores.stages import StageSeconds
 from sengu.models.script.blocks import option_for_scripts
@@ -156,7 +156,7 @@ def replay_incident(directory: Path | str, identity: str) -> Replay:
             and (fault.end_ns is None or fault.end_ns >= incident.start_ns)
         ),
         records=tuple(record for record in records if start_ns <= record.time_ns <= end_ns),
-        timeline=tables_of(rerun.collector, start_ns, end_ns, incident.start_ns),
+        timeline=build_timeline(rerun.collector, start_ns, end_ns, incident.start_ns),
         start_ns=incident.start_ns,
         end_ns=incident.end_ns,
         losses_end_ns=rerun.losses_end_ns,

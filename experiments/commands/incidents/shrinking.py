@@ -25,7 +25,7 @@ from sengu.experiments.commands.incidents.stored_run import NotReproduced, fault
 from sengu.experiments.results.formatting import format_clock, format_elapsed, short_number
 from sengu.experiments.results.metrics import HARM_COLUMNS
 from sengu.experiments.simulation.recording.driven_world import build_run
-from sengu.experiments.simulation.world.patch_days import is_chosen
+from sengu.experiments.simulation.world.patch_days import is_independent
 from sengu.sim.clock import from_seconds, to_seconds
 from sengu.sim.recorded_faults import RecordedFault
 
@@ -165,7 +165,7 @@ def _faults_until(original: Replay) -> list[RecordedFault]:
     faults = faults_in(rerun.world.trace.records)
     # A fault that ended later stays active to the end of the replayed period.
     started = (fault for fault in faults if fault.start_ns <= original.end_ns)
-    return [fault for fault in started if is_chosen(fault, original.order.profile)]
+    return [fault for fault in started if is_independent(fault, original.order.profile)]
 
 
 class _Trials:

@@ -15,7 +15,7 @@ from sengu.experiments.simulation.trials.still_failing import still_failing
 from sengu.experiments.simulation.trials.trial import Trial, run_trial
 from sengu.experiments.spec.phrases import join_words
 from sengu.models.assembly.faults.kinds import resolve_target
-from sengu.models.base.hosts.process import OrderlyProgram
+from sengu.models.base.hosts.process import GracefulProgram
 from sengu.models.patroni.patronis import PatroniCluster
 from sengu.models.postgresql.store import PostgresqlStore
 from sengu.sim.clock import NS_PER_S, format_duration
@@ -40,7 +40,7 @@ def remarks_on(trial: Trial) -> Iterator[str]:
         if fault.kind == "kill" and trial.world.processes[fault.target].stays_dead:
             yield f"{label}: the process stays down, because it has no restart setting"
         program = trial.world.processes[fault.target].program if fault.kind == "restart" else None
-        if isinstance(program, OrderlyProgram):
+        if isinstance(program, GracefulProgram):
             yield f"{label}: this kills the process; for a clean stop, use: down {fault.target}"
         if _has_no_effect(trial, index, fault):
             yield f"{label}: no effect in this trial; {_explain_no_effect(trial, fault)}"

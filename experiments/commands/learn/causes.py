@@ -7,7 +7,7 @@ from collections.abc import Mapping
 from typing import Final
 
 from sengu.experiments.commands.learn.host_records import REBOOT
-from sengu.experiments.spec.phrases import first_of
+from sengu.experiments.spec.phrases import join_first
 from sengu.experiments.spec.profile import FaultSpec
 from sengu.models.base.spec.quantities import format_value
 
@@ -109,4 +109,4 @@ class CauseClassifier:
 
 def quote_some(texts: list[str], most: int = 3) -> str:
     """Quote the first few texts for a note: ``'a', 'b' and 4 more``."""
-    return first_of([format_value(text, 40) for text in dict.fromkeys(texts)], most)
+    return join_first([format_value(text, 40) for text in dict.fromkeys(texts)], most)

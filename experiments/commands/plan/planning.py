@@ -23,9 +23,9 @@ from sengu.experiments.commands.plan.host_folders import (
 from sengu.experiments.commands.plan.preparation import find_best_saving
 from sengu.experiments.commands.plan.second_failures import find_second_failures
 from sengu.experiments.commands.plan.strategies import WITH_CARE, search_strategies
-from sengu.experiments.simulation.world.patch_days import work_on
+from sengu.experiments.simulation.world.patch_days import maintenance_for
 from sengu.experiments.simulation.world.planned_rounds import Work
-from sengu.experiments.spec.phrases import first_of
+from sengu.experiments.spec.phrases import join_first
 from sengu.models.assembly.configs.deployment import Deployment
 from sengu.models.assembly.design.design import DesignSpec
 from sengu.models.assembly.systems import SYSTEMS
@@ -161,7 +161,7 @@ def _list_unread(deployment: Deployment, notes: Sequence[str]) -> Iterator[str]:
     named = {Path(word).name for word in used.split()}
     unused = sorted({Path(match[1]).name for match in unread if match} - named)
     if unused:
-        yield f"Files without simulated settings: {first_of(unused, _MAX_LISTED_FILES)}"
+        yield f"Files without simulated settings: {join_first(unused, _MAX_LISTED_FILES)}"
 
 
 def _find_managed_hosts(design: DesignSpec) -> dict[str, str]:
@@ -194,7 +194,7 @@ def _find_system(design: DesignSpec, upgrade: str) -> System:
 
 def _define_work(design: DesignSpec, upgrade: str, hosts: Sequence[str]) -> Work:
     if not upgrade:
-        return work_on(tuple(hosts), None)
+        return maintenance_for(tuple(hosts), None)
     system = _find_system(design, upgrade)
     everything = {f"{program.process}@{program.host}" for program in design.programs()}
     processes: dict[str, None] = {}
@@ -210,4 +210,4 @@ def _define_work(design: DesignSpec, upgrade: str, hosts: Sequence[str]) -> Work
         raise ArgumentError("upgrade", f"{pods[0].partition('@')[2]} is a pod; {advice}")
     if system.upgrade == "reload":
         return Work("reload", tuple(processes), _RESTART)
-    return work_on(tuple(processes), None if system.upgrade == "stop" else _RESTART)
+    return maintenance_for(tuple(processes), None if system.upgrade == "stop" else _RESTART)

@@ -165,7 +165,7 @@ class _ServiceMeters:
     def served(self, application: str) -> float:
         """Return the served share of the instances that receive traffic."""
         active = [
-            instance for instance in self.world.applications[application] if instance.is_asked
+            instance for instance in self.world.applications[application] if instance.is_in_rotation
         ]
         return sum(map(self._served, active)) / len(active) if active else 0.0
 
@@ -173,7 +173,9 @@ class _ServiceMeters:
         """Return the share of an instance's requests that its stores and callees serve."""
         if not (instance.process.running and all(map(self.serves, instance.pools))):
             return 0.0
-        served = min((call.success_for((instance.path,)) for call in instance.calls), default=1.0)
+        served = min(
+            (call.success_share_for((instance.path,)) for call in instance.calls), default=1.0
+        )
         return round(served, 9)  # three thirds are a little less than 1
 
 
@@ -185,5 +187,5 @@ def _serves_reads(pool: Pool) -> bool:
     """Return whether reads are served; most pools keep a server that refuses writes."""
     if pool.reads is not None:
         return pool.reads.serves
-    server = pool.attempts_at
-    return pool.holds_back or (server is not None and server.listening)
+    server = pool.reached_server
+    return pool.is_buffering or (server is not None and server.listening)

@@ -28,7 +28,7 @@ from sengu.experiments.figures.drawings.scene import (
 )
 from sengu.experiments.figures.drawings.topology import Topology, address_of, topology_of
 from sengu.experiments.spec.phrases import join_words
-from sengu.models.base.system import CALM, Look, PlacedProgram, System
+from sengu.models.base.system import HEALTHY_STYLES, Look, PlacedProgram, System
 
 if TYPE_CHECKING:
     from sengu.models.assembly.design.design import DesignSpec
@@ -144,7 +144,7 @@ def drawn_hosts(drawing: Drawing, scene: Scene) -> Iterator[DrawnHost]:
         for program in drawing.topology.programs[name]:
             address = address_of(program)
             word, look = scene.processes.get(address, ProcessState("", "nominal"))
-            if not program.system.stores_data and look in CALM:
+            if not program.system.stores_data and look in HEALTHY_STYLES:
                 word, look = "", "nominal"
             badge = program.system.leader.upper() if word == MASTER else word
             slot = drawing.layout.programs[address]

@@ -13,7 +13,7 @@ from typing import TYPE_CHECKING, Final, Literal, NamedTuple
 from sengu.experiments.simulation.timeline.lanes import lower_lanes
 from sengu.experiments.simulation.timeline.states import STATES
 from sengu.experiments.simulation.trials.trial import Trial, TrialConfig, run_trial
-from sengu.models.base.system import CALM, Lane, Look
+from sengu.models.base.system import HEALTHY_STYLES, Lane, Look
 from sengu.sim.clock import NS_PER_S
 from sengu.sim.watch import Watch
 
@@ -202,7 +202,7 @@ def _server_state(store: Store, server: Server) -> ProcessState:
     look = STATES[store.lane].get(word, "nominal")
     if look == "leading" and not server.accepts_writes:
         return ProcessState("no writes", "alarmed")
-    if look in CALM:
+    if look in HEALTHY_STYLES:
         # "Leading" here is a node of a multi-master cluster that is not the writer.
         return ProcessState(word if look == "leading" else "replica", "following")
     return ProcessState(word, look)
@@ -218,7 +218,7 @@ def _request_hops(world: World) -> Iterator[Pair]:
         routes += [
             (target.proxy, target.backend.process.path)
             for call in instance.calls
-            if instance.process.running and call.success_for(())
+            if instance.process.running and call.success_share_for(())
             for target in call.shares
             if target.share and target.backend.process.running
         ]
@@ -242,5 +242,5 @@ def _notes(world: World) -> Iterator[str]:
         if votes := sum(state in _SENTINEL_VOTES for state in states):
             yield f"{votes} of {len(states)} Sentinels see the master of {name} down"
     for lane in world.cluster_lanes:
-        if STATES[lane.kind].get(state := lane.read()) not in CALM:
+        if STATES[lane.kind].get(state := lane.read()) not in HEALTHY_STYLES:
             yield f"{lane.name}: {state}"

@@ -31,7 +31,7 @@ def design_effect(values: Floats, life_runs: int) -> float:
     return float(np.clip(between / independent, 1.0, life_runs))
 
 
-def allow_for_lives(
+def widen_for_clustering(
     interval: Interval,
     values: Floats,
     life_runs: int,

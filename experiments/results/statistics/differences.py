@@ -41,7 +41,7 @@ from typing import Final
 import numpy as np
 from numpy.typing import NDArray
 
-from sengu.experiments.results.statistics.clustering import allow_for_lives
+from sengu.experiments.results.statistics.clustering import widen_for_clustering
 from sengu.experiments.results.statistics.compound_poisson import unseen_factor
 from sengu.experiments.results.statistics.interval import (
     INCIDENT,
@@ -120,7 +120,9 @@ def difference_of_designs(
     if INCIDENT in {mean.period for mean in means}:
         return difference_of_means(*means, confidence=confidence)
     paired, life_runs = gaps(more, less), means[0].life_runs
-    years = allow_for_lives(difference(paired, confidence), paired, life_runs, (-math.inf, None))
+    years = widen_for_clustering(
+        difference(paired, confidence), paired, life_runs, (-math.inf, None)
+    )
     years = replace(years, needed=needed or None)
     if years.low is None or years.high is None:
         return years

@@ -63,7 +63,7 @@ def look_sizes(first: int, last: int, growth: float = GROWTH) -> Iterator[int]:
     yield last
 
 
-def bound_share(error_share: float) -> float:
+def allowed_half_width(error_share: float) -> float:
     """Return the allowed half-width of an interval, for a relative error of ``error_share``."""
     return error_share / (1.0 + error_share)
 

@@ -7,7 +7,7 @@ from typing import Final, Literal, NamedTuple
 
 from sengu.experiments.simulation.logs.listener import Listener
 from sengu.experiments.simulation.trials.trial import Trial
-from sengu.models.application.log_lines import SAYS
+from sengu.models.application.log_lines import DRIVER_MESSAGES
 from sengu.sim.clock import to_seconds
 
 Style = Literal["line", "traceback", "json"]
@@ -40,7 +40,7 @@ def failures(trial: Trial, listener: Listener) -> Iterator[Failure]:
     for process, (kind, mode, server), start_ns, end_ns in listener.failing:
         spec = design.hosts.get(server)
         address = (spec.address if spec else None) or "10.0.0.12"
-        message = SAYS[kind][mode].format(address=address)
+        message = DRIVER_MESSAGES[kind][mode].format(address=address)
         wait_s = min(timeout_s[process], 30.0) if mode == "silent" else EVERY_S
         start_s = to_seconds(start_ns - trial.start_ns)
         end_s = to_seconds(end_ns - trial.start_ns)

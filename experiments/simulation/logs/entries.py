@@ -51,14 +51,14 @@ Story = Literal["refused", "slow", "full"]
 Stories = Mapping[str, Story]
 
 
-def entries_of(
+def build_log_entries(
     trial: Trial, listener: Listener, stories: Stories = MappingProxyType({})
 ) -> list[Entry]:
     """Return the log lines in order; ``stories`` adds the cause for some processes."""
     return [*_EntryWriter(trial).lines(collect_events(trial, listener), stories)]
 
 
-def silences(trial: Trial, entries: Iterable[Entry], until_s: float) -> dict[str, list[Span]]:
+def silent_periods(trial: Trial, entries: Iterable[Entry], until_s: float) -> dict[str, list[Span]]:
     """Return the periods in which each process or host logs nothing because it is down or hung."""
     since: dict[str, float] = {}
     periods: dict[str, list[Span]] = defaultdict(list)

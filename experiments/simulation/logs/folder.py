@@ -19,17 +19,22 @@ from sengu.experiments.simulation.logs.background import (
     periodic_times,
 )
 from sengu.experiments.simulation.logs.clients import Failure, Style, failures
-from sengu.experiments.simulation.logs.entries import Entry, Stories, entries_of, silences
+from sengu.experiments.simulation.logs.entries import (
+    Entry,
+    Stories,
+    build_log_entries,
+    silent_periods,
+)
 from sengu.experiments.simulation.logs.formats import (
     Form,
     LogRecord,
     Zone,
+    format_cri,
+    format_docker,
+    format_journal,
+    format_kubectl,
     format_line,
-    in_cri,
-    in_docker,
-    in_journal,
-    in_kubectl,
-    in_syslog,
+    format_syslog,
 )
 from sengu.experiments.simulation.logs.listener import Listener
 from sengu.experiments.simulation.trials.trial import Trial, TrialConfig, run_trial
@@ -83,18 +88,18 @@ def write_logs(trial: Trial, listener: Listener, directory: Path, layout: LogLay
         if layout.form not in ("syslog", "journal") and not record.service:
             continue  # container logs lack the host's own lines
         if layout.form == "docker":
-            files["compose.log"].append(in_docker(record, width))
+            files["compose.log"].append(format_docker(record, width))
         elif layout.form == "kubectl":
-            files[f"{record.host}.log"].append(in_kubectl(record))
+            files[f"{record.host}.log"].append(format_kubectl(record))
         elif layout.form == "cri":
-            name, text = in_cri(record)
+            name, text = format_cri(record)
             files[name].append(text)
         elif layout.form == "journal" and not record.file.endswith(record.host):
-            files[f"{record.host}.export"].append(in_journal(record))
+            files[f"{record.host}.export"].append(format_journal(record))
         elif record.file and record.has_timestamp:
             files[f"{record.host}/{record.file}"].append(record.text)
         else:
-            text = in_syslog(record, zone, old=layout.old)
+            text = format_syslog(record, zone, old=layout.old)
             files[f"{record.host}/{record.file or 'syslog'}"].append(text)
     last_s = layout.began.timestamp() + (trial.end_ns - trial.start_ns) / 1e9 + layout.after_s
     paths = []
@@ -123,9 +128,9 @@ class _LogGenerator:
     def __init__(self, trial: Trial, listener: Listener, layout: LogLayout) -> None:
         self._trial, self._listener, self._layout = trial, listener, layout
         self._end_s = (trial.end_ns - trial.start_ns) / 1e9 + layout.after_s
-        self._entries = entries_of(trial, listener, layout.stories)
+        self._entries = build_log_entries(trial, listener, layout.stories)
         self._failures = [*failures(trial, listener)]
-        self._downtimes = silences(trial, self._entries, self._end_s)
+        self._downtimes = silent_periods(trial, self._entries, self._end_s)
 
     @property
     def _time_span(self) -> Span:
@@ -227,7 +232,7 @@ class _LogGenerator:
         self, name: str, host: str, at_s: float, level: str, message: str, thread: str
     ) -> LogRecord:
         at, zone = self._time(at_s, host), self._layout.zones.get(host, Zone())
-        local = at + timedelta(hours=zone.ahead_h)
+        local = at + timedelta(hours=zone.utc_offset_h)
         text = (
             f"{local:%Y-%m-%d %H:%M:%S},{at.microsecond // 1000:03d} {level} [{thread}] {message}"
         )

@@ -20,7 +20,7 @@ _FIELD: Final = re.compile(r" ([\w-]+)=(\S+)")
 class Zone(NamedTuple):
     """The time zone of a host: hours ahead of UTC, and PostgreSQL's abbreviation."""
 
-    ahead_h: float = 0.0
+    utc_offset_h: float = 0.0
     name: str = " UTC"
 
 
@@ -44,7 +44,7 @@ class LogRecord(NamedTuple):
 def format_line(entry: Entry, at: datetime, zone: Zone) -> LogRecord:
     """Format a line of a program's table as the program writes it; ``at`` is UTC."""
     log, line = entry.program, entry.line
-    local = at + timedelta(hours=zone.ahead_h)
+    local = at + timedelta(hours=zone.utc_offset_h)
     milliseconds = f"{at.microsecond // 1000:03d}"
     pid = 300 + sum(map(ord, entry.process)) % 900
     earlier = f"{local - timedelta(seconds=40):%Y-%m-%d %H:%M:%S}{zone.name}"
@@ -69,10 +69,10 @@ def format_line(entry: Entry, at: datetime, zone: Zone) -> LogRecord:
     )
 
 
-def in_syslog(record: LogRecord, zone: Zone, *, old: bool = False) -> str:
+def format_syslog(record: LogRecord, zone: Zone, *, old: bool = False) -> str:
     """Format a line as rsyslog does. With ``old``, use local time and omit the year."""
-    local = record.at + timedelta(hours=zone.ahead_h)
-    minutes = round(zone.ahead_h * 60)
+    local = record.at + timedelta(hours=zone.utc_offset_h)
+    minutes = round(zone.utc_offset_h * 60)
     offset = f"{'-' if minutes < 0 else '+'}{abs(minutes) // 60:02d}:{abs(minutes) % 60:02d}"
     stamp = f"{local:%b} {local.day:2d} {local:%H:%M:%S}"
     if not old:
@@ -81,7 +81,7 @@ def in_syslog(record: LogRecord, zone: Zone, *, old: bool = False) -> str:
     return f"{stamp} {record.host} {record.tag}{pid}: {record.text}"
 
 
-def in_journal(record: LogRecord) -> str:
+def format_journal(record: LogRecord) -> str:
     """Format an entry as ``journalctl -o export`` does."""
     fields = {
         "__REALTIME_TIMESTAMP": str(round(record.at.timestamp() * 1e6)),
@@ -93,18 +93,18 @@ def in_journal(record: LogRecord) -> str:
     return "".join(f"{name}={value}\n" for name, value in fields.items())
 
 
-def in_docker(record: LogRecord, width: int) -> str:
+def format_docker(record: LogRecord, width: int) -> str:
     """Format a line as ``docker compose logs --timestamps`` does."""
     container = f"{record.service}-{record.host}-1"
     return f"{container:{width}} | {_collector_timestamp(record)} {record.text}"
 
 
-def in_kubectl(record: LogRecord) -> str:
+def format_kubectl(record: LogRecord) -> str:
     """Format a line as ``kubectl logs --prefix --timestamps`` does; each host is a pod."""
     return f"[pod/{record.host}/{record.service}] {_collector_timestamp(record)} {record.text}"
 
 
-def in_cri(record: LogRecord) -> tuple[str, str]:
+def format_cri(record: LogRecord) -> tuple[str, str]:
     """Return the path below ``/var/log`` and the line, as a container runtime writes them."""
     pod = f"default_{record.host}_{uuid5(NAMESPACE_DNS, record.host)}"
     return (

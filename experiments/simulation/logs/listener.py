@@ -8,7 +8,7 @@ from typing import Any, NamedTuple
 
 from sengu.experiments.simulation.trials.trial import Trial
 from sengu.models.application.application import Application
-from sengu.models.application.log_lines import SAYS, Failing
+from sengu.models.application.log_lines import DRIVER_MESSAGES, WriteFailure
 from sengu.models.application.pool import Pool
 from sengu.models.base.hosts.process import Process
 from sengu.models.base.log_lines import Notice
@@ -19,7 +19,7 @@ class FailingWrites(NamedTuple):
     """The failure mode of an application's writes: kind of store, error and host."""
 
     store: str
-    how: Failing
+    how: WriteFailure
     host: str
 
 
@@ -48,7 +48,7 @@ class Listener:
         """Start recording a trial."""
         world = trial.world
         design = world.service.design
-        kinds = {name: block for block in SAYS for name in design.stores_in(block)}
+        kinds = {name: block for block in DRIVER_MESSAGES for name in design.stores_in(block)}
         for instance in world.instances:
             self._record_symptoms(
                 instance.process, partial(_find_failing_writes, instance, kinds), self.failing
@@ -102,11 +102,11 @@ def _find_failing_writes(instance: Application, kinds: dict[str, str]) -> Failin
     return None
 
 
-def _failure_mode(pool: Pool) -> Failing | None:
+def _failure_mode(pool: Pool) -> WriteFailure | None:
     """Return how a pool's writes fail; None if they wait, which no application logs."""
-    server = pool.attempts_at
+    server = pool.reached_server
     if server is not None:
         return "read-only" if server.read_only else None
     if pool.connection is not None:
         return "silent"
-    return "silent" if pool.outlook.attempt.takes_ns else "refused"
+    return "silent" if pool.next_attempt.attempt.takes_ns else "refused"

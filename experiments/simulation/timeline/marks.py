@@ -29,7 +29,7 @@ _MEMBER_EVENTS: Final = {"EventMemberFailed": "failed", "EventMemberJoin": "join
 
 
 @dataclass(frozen=True)
-class Places:
+class LaneMap:
     """A mapping from trace entities to timeline lanes."""
 
     targets: TargetNames
@@ -40,7 +40,7 @@ class Places:
     consul: str = "consul"
 
     @classmethod
-    def in_world(cls, world: World) -> Places:
+    def in_world(cls, world: World) -> LaneMap:
         """Build the mapping for a world."""
         host = names_host(world)
         return cls(
@@ -97,8 +97,8 @@ class MarkedEvent(NamedTuple):
     label: str
 
 
-def marks_of(
-    records: Iterable[Record], lanes: Collection[str], places: Places
+def collect_marks(
+    records: Iterable[Record], lanes: Collection[str], places: LaneMap
 ) -> list[MarkedEvent]:
     """Return the marks of a trace that fall on one of the ``lanes``."""
     marks = []
@@ -125,7 +125,7 @@ def is_marked(record: Record) -> bool:
 Place = tuple[str, str] | None
 
 
-def _mark_fault(record: Record, fields: Fields, places: Places) -> Place:
+def _mark_fault(record: Record, fields: Fields, places: LaneMap) -> Place:
     kind, target = str(fields["kind"]), str(fields["target"])
     begins = record.event == "fault-begin"
     if kind in ("kill", "kill-backend"):
@@ -137,7 +137,7 @@ def _mark_fault(record: Record, fields: Fields, places: Places) -> Place:
     return places.of_target(target), label
 
 
-def _mark_check_status(record: Record, fields: Fields, places: Places) -> Place:
+def _mark_check_status(record: Record, fields: Fields, places: LaneMap) -> Place:
     if "status" not in fields:
         return None
     host = record.entity.partition("@")[2]
@@ -147,53 +147,53 @@ def _mark_check_status(record: Record, fields: Fields, places: Places) -> Place:
     return lane, status if lane.startswith("load on ") else f"{host} {status}"
 
 
-def _mark_node(record: Record, fields: Fields, places: Places) -> Place:
+def _mark_node(record: Record, fields: Fields, places: LaneMap) -> Place:
     verb = record.event.partition("-")[0]
     return places.of_nodes.get(str(fields["node"]), ""), f"{verb}ed"
 
 
-def _mark_rendered_file(record: Record, fields: Fields, places: Places) -> Place:
+def _mark_rendered_file(record: Record, fields: Fields, places: LaneMap) -> Place:
     return places.of_files.get(record.entity, ""), "rewritten"
 
 
-def _mark_leader_loss(record: Record, fields: Fields, places: Places) -> Place:
+def _mark_leader_loss(record: Record, fields: Fields, places: LaneMap) -> Place:
     return places.consul, record.event
 
 
-def _mark_member_event(record: Record, fields: Fields, places: Places) -> Place:
+def _mark_member_event(record: Record, fields: Fields, places: LaneMap) -> Place:
     return places.consul, f"{fields['node']} {_MEMBER_EVENTS[record.event]}"
 
 
-def _mark_swap(record: Record, fields: Fields, places: Places) -> Place:
+def _mark_swap(record: Record, fields: Fields, places: LaneMap) -> Place:
     return places.of_stores.get(record.entity.rpartition("/")[2], ""), record.event
 
 
-def _mark_manual_action(record: Record, fields: Fields, places: Places) -> Place:
+def _mark_manual_action(record: Record, fields: Fields, places: LaneMap) -> Place:
     return str(fields["server"]), record.event
 
 
-def _mark_restore(record: Record, fields: Fields, places: Places) -> Place:
+def _mark_restore(record: Record, fields: Fields, places: LaneMap) -> Place:
     return str(fields["what"]).partition(" ")[0], record.event
 
 
-def _mark_job(record: Record, fields: Fields, places: Places) -> Place:
+def _mark_job(record: Record, fields: Fields, places: LaneMap) -> Place:
     """Mark an operator's job on the users' lane, because such jobs end most long outages."""
     return CLASS_LANE, "operator paged" if record.event == "page" else "operator's fix done"
 
 
-def _mark_failed_fix(record: Record, fields: Fields, places: Places) -> Place:
+def _mark_failed_fix(record: Record, fields: Fields, places: LaneMap) -> Place:
     return CLASS_LANE, "operator finds no fix"
 
 
-def _mark_reconnect(record: Record, fields: Fields, places: Places) -> Place:
+def _mark_reconnect(record: Record, fields: Fields, places: LaneMap) -> Place:
     return str(fields["application"]), record.event
 
 
-def _mark_sentinel_move(record: Record, fields: Fields, places: Places) -> Place:
+def _mark_sentinel_move(record: Record, fields: Fields, places: LaneMap) -> Place:
     return str(fields["stopped"]), "moved"
 
 
-_READERS: Final[dict[str, Callable[[Record, Fields, Places], Place]]] = {
+_READERS: Final[dict[str, Callable[[Record, Fields, LaneMap], Place]]] = {
     **dict.fromkeys(_SWAP_EVENTS, _mark_swap),
     **dict.fromkeys(_MEMBER_EVENTS, _mark_member_event),
     "fault-begin": _mark_fault,

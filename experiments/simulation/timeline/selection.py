@@ -9,7 +9,7 @@ from sengu.experiments.simulation.timeline.collector import Collector
 from sengu.experiments.simulation.timeline.lanes import SPLIT_BRAIN_LANE
 from sengu.experiments.simulation.timeline.states import STATES
 from sengu.models.base.spec.host_ranges import format_host_range
-from sengu.models.base.system import CALM
+from sengu.models.base.system import HEALTHY_STYLES
 from sengu.sim.clock import NS_PER_S
 
 if TYPE_CHECKING:
@@ -45,7 +45,7 @@ def rows_between(collector: Collector, start_ns: int, end_ns: int) -> dict[str, 
     }
 
 
-def shown_rows(
+def select_rows(
     rows: Mapping[str, list[Row]], groups: Mapping[str, str], marked: Collection[str]
 ) -> list[Row]:
     """Return the bars of the lanes to show, in drawing order. ``marked`` are the lanes with marks.
@@ -68,7 +68,7 @@ def shown_rows(
 
 def _is_eventful(rows: Sequence[Row]) -> bool:
     styles = [STATES[row.kind].get(row.state) for row in rows]
-    is_calm = all(style in CALM for style in styles)
+    is_calm = all(style in HEALTHY_STYLES for style in styles)
     return (
         any(row.kind == "class" for row in rows)
         or len({row.state for row in rows}) > 1
@@ -104,7 +104,7 @@ TOLERANCE_NS: Final = NS_PER_S
 """State changes within this tolerance count as simultaneous; clients retry at different times."""
 
 
-def with_shared_lanes(
+def merge_identical_lanes(
     rows: Mapping[str, list[Row]],
     marks: Iterable[MarkedEvent],
     applications: Mapping[str, Sequence[Application]],

@@ -11,11 +11,11 @@ from typing import TYPE_CHECKING
 
 from sengu.experiments.simulation.timeline.collector import Collector
 from sengu.experiments.simulation.timeline.lanes import CLASS_LANE, SPLIT_BRAIN_LANE
-from sengu.experiments.simulation.timeline.marks import MarkedEvent, Places, marks_of
+from sengu.experiments.simulation.timeline.marks import LaneMap, MarkedEvent, collect_marks
 from sengu.experiments.simulation.timeline.selection import (
+    merge_identical_lanes,
     rows_between,
-    shown_rows,
-    with_shared_lanes,
+    select_rows,
 )
 from sengu.experiments.simulation.trials.still_failing import still_failing
 from sengu.experiments.simulation.trials.trial import Trial, TrialConfig, run_trial
@@ -55,7 +55,7 @@ def trial_timeline(order: TrialConfig) -> tuple[Trial, Timeline]:
     if trial.world.service.second == "split-brain":
         end_ns = trial.end_ns
     last_marks = _last_marks(collector, start_ns, trial.end_ns - end_ns)
-    return trial, tables_of(collector, start_ns, end_ns, trial.start_ns, last_marks)
+    return trial, build_timeline(collector, start_ns, end_ns, trial.start_ns, last_marks)
 
 
 def _last_marks(collector: Collector, start_ns: int, remaining_ns: int) -> list[MarkedEvent]:
@@ -85,7 +85,7 @@ def _last_marks(collector: Collector, start_ns: int, remaining_ns: int) -> list[
     ]
 
 
-def tables_of(
+def build_timeline(
     collector: Collector,
     start_ns: int,
     end_ns: int,
@@ -98,9 +98,9 @@ def tables_of(
     world = collector.world
     records = [record for record in world.trace.records if start_ns <= record.time_ns <= end_ns]
     all_rows = rows_between(collector, start_ns, end_ns)
-    own_marks = [*marks_of(records, collector.lanes, Places.in_world(world)), *more_marks]
-    all_rows, marks = with_shared_lanes(all_rows, own_marks, world.applications)
-    rows = shown_rows(all_rows, collector.groups, {mark.lane for mark in marks})
+    own_marks = [*collect_marks(records, collector.lanes, LaneMap.in_world(world)), *more_marks]
+    all_rows, marks = merge_identical_lanes(all_rows, own_marks, world.applications)
+    rows = select_rows(all_rows, collector.groups, {mark.lane for mark in marks})
     lanes = {row.lane for row in rows}
     intervals = pd.DataFrame(
         [

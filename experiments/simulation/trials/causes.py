@@ -175,7 +175,7 @@ class CauseRecorder:
             cause = self._describe_unreachable(blocker)
             if manager.store.accepting != (first,):
                 return cause, cause
-            if obstacle := _describe_obstacle(manager, manager.awaits, ""):
+            if obstacle := _describe_obstacle(manager, manager.current_stage, ""):
                 return (f"{cause}, and {obstacle}",) * 2
             return cause, _describe_delay("detect", manager)
         stalled = "" if manager.store.accepting else self._describe_stalled_master(manager)

@@ -14,12 +14,12 @@ from typing import Final
 from sengu.models.assembly.faults.kinds import FAULT_KINDS, effect_of, resolve_target
 from sengu.models.assembly.faults.operations import boot_time_ns
 from sengu.models.assembly.faults.options import FaultOptions
-from sengu.models.assembly.faults.targets import Sort, TargetNames, Targets
+from sengu.models.assembly.faults.targets import TargetNames, Targets, TargetType
 from sengu.models.base.spec.quantities import did_you_mean
 from sengu.sim.clock import YEAR_NS, format_duration, parse_duration
 from sengu.sim.faults import SCRIPT, FaultBoard, ScriptedFault
 
-_EXAMPLE: Final[dict[Sort, str]] = {
+_EXAMPLE: Final[dict[TargetType, str]] = {
     "process": "redis@a01",
     "host": "a01",
     "site": "east",
@@ -108,7 +108,7 @@ def parse_fault(text: str, names: TargetNames) -> FaultCommand:
         raise ValueError(f"fault '{' '.join(words)}': {error}") from None
 
 
-def usage(kind: str, sort: Sort) -> str:
+def usage(kind: str, sort: TargetType) -> str:
     """Return an example command for a fault kind, with optional clauses in brackets."""
     fault_kind, lasting = FAULT_KINDS[kind], _lasting_word(kind)
     clauses = [(lasting, fault_kind.duration == "needed")] if lasting else []
@@ -123,7 +123,7 @@ def usage(kind: str, sort: Sort) -> str:
 def option_words(options: FaultOptions) -> str:
     """Return the clauses that set these options, such as ``p 0.3``."""
     words = []
-    for option in options.given():
+    for option in options.non_default_names():
         value = getattr(options, option)
         if isinstance(value, str):
             words += [value] if value in _WORDS[option] else []
@@ -178,7 +178,7 @@ def _check_target(verb: str, text: str, names: TargetNames) -> str:
     raise ValueError(errors[0])
 
 
-def _example(verb: str, sort: Sort) -> str:
+def _example(verb: str, sort: TargetType) -> str:
     """Return an example target for a fault kind."""
     programs = FAULT_KINDS[verb].programs
     return f"{programs[0]}@a01" if programs else _EXAMPLE[sort]

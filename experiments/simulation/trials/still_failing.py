@@ -39,7 +39,7 @@ def _reason(world: World, instance: Application) -> str:
     if instance.overloaded:
         return "more requests than it can serve"
     for call in instance.calls:
-        if call.success_for(()) < 1.0:
+        if call.success_share_for(()) < 1.0:
             lookup = instance.spec.calls[call.callee].lookup
             return _unknown_name(world, call.callee, lookup) or f"calls to {call.callee} fail"
     return ""
@@ -69,7 +69,7 @@ def _reason_of_pool(world: World, pool: Pool) -> str:
     if pool.writes_to is not None:
         replaced = world.managers[pool.store].superseded(server)
         return f"writes to {server.address}, which has been replaced" if replaced else ""
-    if pool.attempts_at is None:
+    if pool.reached_server is None:
         return f"no answer from {server.address}"
     if server.is_master:
         return f"{server.address} {server.refusal[0]}"

@@ -225,7 +225,7 @@ def _trace_calls(world: World) -> None:
 
     def listen(instance: Application, call: Call) -> None:
         def failing() -> float:
-            return round(1.0 - call.success_for(()), 3) if instance.process.running else 0.0
+            return round(1.0 - call.success_share_for(()), 3) if instance.process.running else 0.0
 
         def record(share: float) -> None:
             event = "calls-fail" if share else "calls-succeed"

@@ -102,16 +102,16 @@ def _connect_store(
     several.
     """
     is_cluster = use.resolver == "cluster"
-    spec = use.of_shards(len(stores)) if is_cluster else use
+    spec = use.for_shard(len(stores)) if is_cluster else use
     pools = []
     for store in stores:
         connections = directory.initial_connections(store, spec, instance.process)
-        pool_spec = spec.part_of(len(connections))
+        pool_spec = spec.split_among(len(connections))
         resolve = directory.resolver(store, pool_spec, instance.process)
         for number, connection in enumerate(connections):
             process, network, place = instance.process, ground.network, (number, len(connections))
             pool = Pool(ground.kernel, process, store.name, pool_spec, network, resolve, place)
-            pool.held_ns, pool.alike = store.held_ns, store.co_writers
+            pool.held_ns, pool.co_writers = store.held_ns, store.co_writers
             pool.settle(*connection)
             if pool_spec.reads is not None and not number:
                 pool.reads = _connect_reads(ground, instance, store, spec, directory)

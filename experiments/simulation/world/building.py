@@ -9,11 +9,11 @@ from typing import TYPE_CHECKING, Literal
 
 from sengu.experiments.simulation.world.applications import build_instances, connect
 from sengu.experiments.simulation.world.callees import Callees
-from sengu.experiments.simulation.world.faults import draw_faults, repeat_faults
+from sengu.experiments.simulation.world.faults import draw_faults, replay_faults
 from sengu.experiments.simulation.world.kinds import CLUSTERS, FRONTS, MANAGERS, STORES, StoreKind
 from sengu.experiments.simulation.world.lookups import Directory, published_names
 from sengu.experiments.simulation.world.operators import start_operators, switch_over
-from sengu.experiments.simulation.world.patch_days import plan_patch_days
+from sengu.experiments.simulation.world.patch_days import schedule_planned_work
 from sengu.experiments.simulation.world.planned_swaps import PlannedSwaps
 from sengu.experiments.simulation.world.pod_operations import (
     RollingUpdate,
@@ -86,7 +86,7 @@ def build_world(
     crew, on_call = _build_crews(kernel, profile, ground.trace)
     sources: tuple[FaultSource, ...] = ()
     if faults is not None:
-        repeat_faults(faults, design, profile, targets, board, crew)
+        replay_faults(faults, design, profile, targets, board, crew)
     else:
         sources = draw_faults(design, profile, targets, board, crew, driven=driven)
     world = World(
@@ -109,7 +109,7 @@ def build_world(
     )
     built.append(world)
     _start_runbook_users(world, ground, kinds, on_call)
-    plan_patch_days(world, design, profile, faults)
+    schedule_planned_work(world, design, profile, faults)
     return _settle(world)
 
 
@@ -295,7 +295,7 @@ def start_scripts(world: World, ground: Infrastructure, runbooks: Mapping[str, R
     """Start the scripts. A script may contact any host, so all routes are created."""
     if not ground.design.scripts:
         return
-    question = Callees(world, runbooks).question
+    question = Callees(world, runbooks).build_request
     for name, spec in sorted(ground.design.scripts.items()):
         for host in sorted(spec.hosts):
             process = world.processes[f"{name}@{host}"]

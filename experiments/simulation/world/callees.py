@@ -71,7 +71,7 @@ class Callees:
         groups = (_host_callees(world), _program_callees(world), _server_callees(world, runbooks))
         self._by_name = {name: callee for group in groups for name, callee in group}
 
-    def question(self, host: str, target: str, command_line: str, via: str = "") -> Request:
+    def build_request(self, host: str, target: str, command_line: str, via: str = "") -> Request:
         """Return the request that a script on ``host`` sends to ``target``.
 
         With ``via``, the request is sent from that host instead. Raises ValueError for an unknown
@@ -100,10 +100,10 @@ class Callees:
         self, host: str, target: str, command_line: str
     ) -> tuple[Callable[[], object], bool]:
         """Return a function that sends the request from ``host``, and whether it changes state."""
-        question = self.question(host, target, command_line)
+        request = self.build_request(host, target, command_line)
 
         def send() -> object:
-            outcome = outcome_of(self._network, host, question)
+            outcome = outcome_of(self._network, host, request)
             if outcome.kind in ("silent", "hung"):
                 raise TimeoutError
             if outcome.kind == "refused":
@@ -112,7 +112,7 @@ class Callees:
                 raise OSError(outcome.value)
             return outcome.value
 
-        return send, question.acts
+        return send, request.acts
 
 
 def _host_callees(world: World) -> Iterator[tuple[str, Callee]]:

@@ -15,7 +15,7 @@ from sengu.models.base.hosts.process import Process
 from sengu.models.base.spec.blocks import shortest_timeout_ns
 from sengu.models.base.system import System
 from sengu.sim.distributions import Distribution
-from sengu.sim.fault_sources import FaultSource, OccasionalSource, source_path
+from sengu.sim.fault_sources import FaultSource, TriggeredSource, source_path
 from sengu.sim.faults import Effect, FaultBoard
 from sengu.sim.recorded_faults import RecordedFault, RecordedSource
 from sengu.sim.repair import Crew
@@ -68,7 +68,7 @@ def draw_faults(
             )
             sources.append(source)
         elif spec.at_boot is not None:
-            boot_source = OccasionalSource(
+            boot_source = TriggeredSource(
                 board.kernel,
                 board,
                 group.path,
@@ -96,7 +96,7 @@ def _min_effective_ns(spec: FaultSpec, design: DesignSpec) -> int:
     return min(spec.felt_from, shortest_timeout_ns(design) or spec.felt_from)
 
 
-def repeat_faults(
+def replay_faults(
     recorded: Sequence[RecordedFault],
     design: DesignSpec,
     profile: ProfileSpec,
@@ -185,7 +185,7 @@ def first_store(design: DesignSpec) -> str:
     return next((name.partition("@")[2] for name in servers), min(design.hosts))
 
 
-def never_killed(design: DesignSpec, profile: ProfileSpec) -> list[System]:
+def stores_never_killed(design: DesignSpec, profile: ProfileSpec) -> list[System]:
     """Return the kinds of data stores that the profile never kills, if it kills any program."""
     kills = [spec for spec in profile.faults.values() if spec.fault == "kill"]
     killed = {name for spec in kills for name in targets_of(spec, design)}
@@ -197,7 +197,7 @@ def never_killed(design: DesignSpec, profile: ProfileSpec) -> list[System]:
     ]
 
 
-def killed_for_good(
+def unsupervised_kill_targets(
     design: DesignSpec, profile: ProfileSpec, processes: Mapping[str, Process]
 ) -> dict[str, list[str]]:
     """Return, by cause, the processes that stay down after a kill as they have no supervisor."""

@@ -11,8 +11,8 @@ from itertools import takewhile
 from typing import TYPE_CHECKING, Final, Literal, NamedTuple, get_args
 
 from sengu.models.application.application import Application
-from sengu.models.application.call import Addressed
-from sengu.models.application.spec import CallSpec, Mover, Runtime, StoreUseSpec
+from sengu.models.application.call import BackendShare
+from sengu.models.application.spec import CallSpec, Runtime, StoreUseSpec, VipProvider
 from sengu.models.assembly.design.design import DesignSpec
 from sengu.models.base.hosts.ground import Infrastructure
 from sengu.models.base.hosts.process import Process
@@ -138,13 +138,13 @@ class Directory:
         self, store: Store, use: StoreUseSpec, process: Process
     ) -> Callable[[], Resolution]:
         """Return the function by which an instance finds the master of a store."""
-        if use.resolver in get_args(Mover):
+        if use.resolver in get_args(VipProvider):
             return self._virtual_ip_resolver(store, use, process, use.haproxy)
         if use.haproxy is not None:
             section = self.proxies.near(use.haproxy, process.host.name)
             return store_resolver(section, store, End(process, self.network), use)
         if proxy := self._routing_proxy(store, use, process):
-            return proxy.leads(End(process, self.network), use)
+            return proxy.make_resolver(End(process, self.network), use)
         if use.resolver == "fixed":
             written = self.written[store.name]
             return lambda: Resolution((written.read(process.host.name),))
@@ -216,7 +216,7 @@ class Directory:
         """Return the function by which an instance finds servers to read from."""
         listen = use.reads.haproxy if use.reads is not None else None
         if listen is not None:
-            if use.resolver in get_args(Mover) and self._listens_on_all_holders(
+            if use.resolver in get_args(VipProvider) and self._listens_on_all_holders(
                 self.address(use), listen
             ):
                 return self._virtual_ip_resolver(store, use, process, listen)
@@ -242,7 +242,7 @@ class Directory:
 
         ``listen`` is the HAProxy section that accepts the connection on that host, if any.
         """
-        entry = self.address(use).seen_from(process.host.name)
+        entry = self.address(use).arp_entry_of(process.host.name)
         client = End(process, self.network)
         resolvers = {
             section.process.host: store_resolver(section, store, client, use)
@@ -287,9 +287,9 @@ class Directory:
     ) -> tuple[Relay | None, Address | None]:
         """Return the proxy and the virtual IP of the connection to the initial master."""
         host, address = process.host.name, self._moving_endpoint(store, use)
-        if use.resolver in get_args(Mover):
+        if use.resolver in get_args(VipProvider):
             virtual_ip = self.address(use)
-            host, address = virtual_ip.first.host, virtual_ip.seen_from(host)
+            host, address = virtual_ip.first.host, virtual_ip.arp_entry_of(host)
         if use.haproxy is None:
             return None, address
         lines = self.proxies.near(use.haproxy, host).lines
@@ -300,9 +300,9 @@ class Directory:
 
     def backends(
         self, callee: str, call: CallSpec, process: Process
-    ) -> Callable[[], tuple[Addressed, ...]]:
+    ) -> Callable[[], tuple[BackendShare, ...]]:
         """Return the function by which a process finds the instances of another application."""
-        if call.resolver in get_args(Mover):
+        if call.resolver in get_args(VipProvider):
             return self._virtual_ip_backends(callee, call, process)
         if call.haproxy is not None:
             return backend_resolver(
@@ -312,11 +312,11 @@ class Directory:
         answer = self.look_up(call.resolver, name, process, call.runtime)
         by_host = {instance.process.host.name: instance for instance in self.applications[callee]}
 
-        def resolve() -> tuple[Addressed, ...]:
+        def resolve() -> tuple[BackendShare, ...]:
             hosts, shares, _, is_ordered = answer()
             pairs = zip(hosts, shares, strict=True)
             return tuple(
-                Addressed(by_host[host], share, None, is_ordered)
+                BackendShare(by_host[host], share, None, is_ordered)
                 for host, share in pairs
                 if host in by_host
             )
@@ -325,22 +325,22 @@ class Directory:
 
     def _virtual_ip_backends(
         self, callee: str, call: CallSpec, process: Process
-    ) -> Callable[[], tuple[Addressed, ...]]:
+    ) -> Callable[[], tuple[BackendShare, ...]]:
         """Return the function that finds backends through a virtual IP, with or without HAProxy."""
-        entry = self.address(call).seen_from(process.host.name)
+        entry = self.address(call).arp_entry_of(process.host.name)
         instances = self.applications[callee]
         resolvers = {
             section.process.host: backend_resolver(section, instances)
             for section in (self.proxies.sections[call.haproxy] if call.haproxy else ())
         }
 
-        def resolve() -> tuple[Addressed, ...]:
+        def resolve() -> tuple[BackendShare, ...]:
             if (host := entry.host) is None:
                 return ()
             if resolvers:
                 return resolvers[host]()
             return tuple(
-                Addressed(backend, 1.0) for backend in instances if backend.process.host is host
+                BackendShare(backend, 1.0) for backend in instances if backend.process.host is host
             )
 
         return resolve

@@ -12,10 +12,10 @@ from sengu.models.base.hosts.ground import Infrastructure
 from sengu.models.base.hosts.process import Process
 from sengu.models.base.people.on_call import (
     OnCall,
-    promote_by_hand,
-    reconnect_clients,
-    settle_two_masters,
-    start_dead_programs,
+    add_dead_program_alert,
+    add_promotion_alert,
+    add_split_brain_alert,
+    add_stuck_client_alert,
 )
 from sengu.models.base.people.operator import DEFAULT_OPERATOR, Operator, RestoreSpec
 from sengu.models.base.stores.runbook import Runbook
@@ -83,7 +83,7 @@ def start_operators(
     if crew is not None and spec.on_call:
         on_call = OnCall(crew, spec, ground.trace, world.board)
     if on_call is not None:
-        start_dead_programs(
+        add_dead_program_alert(
             on_call, _sorted_processes(world), partial(_is_user_visible, world.service)
         )
     for _, runbook in sorted(runbooks.items()):
@@ -93,13 +93,13 @@ def start_operators(
             written = world.directory.written[name]
             addresses = world.fronts.get("vip_manager") if name in ground.design.patroni else None
             is_misrouted = partial(find_stale_daemons, addresses, runbook.store)
-            reconnect_clients(on_call, _pools_of(world, name), runbook, written, is_misrouted)
+            add_stuck_client_alert(on_call, _pools_of(world, name), runbook, written, is_misrouted)
     for name, runbook in sorted(runbooks.items()):
         if on_call is not None:
             if name in spec.promote_by_hand:
-                promote_by_hand(on_call, runbook)
+                add_promotion_alert(on_call, runbook)
             if not runbook.manager.demotes:
-                settle_two_masters(on_call, runbook)
+                add_split_brain_alert(on_call, runbook)
         if spec.restore_redundancy is not None:
             Restorer(spec.restore_redundancy, runbook, _add_operator(world, f"restorer/{name}"))
         if spec.swaps is not None and name in spec.swaps.stores:

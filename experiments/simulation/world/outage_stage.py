@@ -3,8 +3,8 @@
 The stages are defined in ``models/base/stores/stages.py`` and ``docs/reference/metrics.md``.
 
 An outage is traced from the failing application to its instances, from each instance to its
-dependencies, and from a store to the stage of its failover (:attr:`ManagerOf.awaits`). If there are
-several causes at once, the one furthest from recovery counts.
+dependencies, and from a store to the stage of its failover (:attr:`ManagerOf.current_stage`).
+If there are several causes at once, the one furthest from recovery counts.
 """
 
 from __future__ import annotations
@@ -112,7 +112,7 @@ class OutageStage(Entity):
     def _application_blockers(
         self, group: tuple[Application, ...], visited: set[Application]
     ) -> Iterator[Blocker]:
-        in_rotation = [instance for instance in group if instance.is_asked]
+        in_rotation = [instance for instance in group if instance.is_in_rotation]
         for instance in in_rotation:
             if instance.success_share < 1.0:
                 yield from self._instance_blockers(instance, visited)
@@ -182,7 +182,9 @@ class OutageStage(Entity):
             return "planned-swap"
         is_false_alarm = any(alarm.store == store.name for alarm in self.false_alarms)
         if not store.accepting:
-            return "false-alarm" if is_false_alarm else self.service.managers[store.name].awaits
+            return (
+                "false-alarm" if is_false_alarm else self.service.managers[store.name].current_stage
+            )
         masters = [server for master in store.accepting for server in store.co_writers(master)]
         host = pool.process.host.name
         if not any(self._is_reachable(host, server) for server in masters):
@@ -191,7 +193,7 @@ class OutageStage(Entity):
             return "repair"
         resolved, proxy = pool.resolution.servers, pool.resolution.proxy
         is_published = bool(resolved) and {*resolved} <= {*masters}
-        if is_published and pool.attempts_at is not None and pool.attempts_at.read_only:
+        if is_published and pool.reached_server is not None and pool.reached_server.read_only:
             return "stuck"
         if is_false_alarm:
             return "false-alarm"

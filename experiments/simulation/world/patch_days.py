@@ -28,14 +28,14 @@ matches the measured rounds (tests/fidelity/data/planned-real).
 """
 
 
-def work_on(targets: tuple[str, ...], lasts: Distribution | None) -> Work:
+def maintenance_for(targets: tuple[str, ...], lasts: Distribution | None) -> Work:
     """Return the work for these targets: a reboot for hosts, an upgrade for processes."""
     if any("@" in target for target in targets):
         return Work("down", targets, lasts or UNPACK_TIME)
     return Work("reboot", targets, lasts)
 
 
-def plan_patch_days(
+def schedule_planned_work(
     world: World,
     design: DesignSpec,
     profile: ProfileSpec,
@@ -50,7 +50,7 @@ def plan_patch_days(
             PatchDays(world, cause, planned, targets, recorded)
 
 
-def is_chosen(fault: RecordedFault, profile: ProfileSpec) -> bool:
+def is_independent(fault: RecordedFault, profile: ProfileSpec) -> bool:
     """Return whether a fault occurs independently, by its own distribution or schedule.
 
     A maintenance round and its switchovers are recorded too, but they follow from the work on its
@@ -71,7 +71,7 @@ class PatchDays:
         recorded: Sequence[RecordedFault] | None,
     ) -> None:
         self.world, self.cause, self.spec, self.recorded = world, cause, spec, recorded
-        self.work: Final = work_on(targets, spec.lasts)
+        self.work: Final = maintenance_for(targets, spec.lasts)
         self.round: Round | None = None
         kernel = world.kernel
         self._call_at: Final[Callable[[int], object]] = partial(

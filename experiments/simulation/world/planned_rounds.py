@@ -27,7 +27,7 @@ from sengu.models.assembly.systems import SYSTEMS
 from sengu.models.base.hosts.process import Process
 from sengu.models.base.stores.fronts import Addresses
 from sengu.models.base.stores.store import Store
-from sengu.models.base.system import CALM
+from sengu.models.base.system import HEALTHY_STYLES
 from sengu.sim.clock import to_seconds
 from sengu.sim.distributions import Distribution
 from sengu.sim.environment import Environment
@@ -316,7 +316,7 @@ class Round:
         """Return whether all enabled programs run and all clusters are healthy."""
         styles = {kind: styles for system in SYSTEMS for kind, styles in system.lanes.items()}
         is_healthy = all(
-            styles[lane.kind][lane.read()] in CALM for lane in self.world.cluster_lanes
+            styles[lane.kind][lane.read()] in HEALTHY_STYLES for lane in self.world.cluster_lanes
         )
         # Autopilot removes a server after a long absence, and restores its vote only later.
         consul = self.world.clusters.get("consul")

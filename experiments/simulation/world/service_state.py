@@ -81,10 +81,10 @@ class ServiceState(Entity):
     def is_hung(self, instance: Application) -> bool:
         """Return whether an instance hangs while another could take over its requests."""
         return (
-            instance.is_asked
+            instance.is_in_rotation
             and not instance.process.running
             and any(
-                other.is_asked and other.process.running
+                other.is_in_rotation and other.process.running
                 for other in self.applications[instance.name]
             )
         )
@@ -123,9 +123,9 @@ class ServiceState(Entity):
         return tuple(name for name, share in shares.items() if share < specs[name].down_below)
 
     @computed
-    def holds_back(self) -> bool:
+    def is_buffering(self) -> bool:
         """Whether any instance has requests waiting in a buffer."""
-        return any(instance.holds_back for instance in self.instances)
+        return any(instance.is_buffering for instance in self.instances)
 
     @computed
     def second(self) -> SecondClass:
@@ -139,7 +139,7 @@ class ServiceState(Entity):
         """The availability class that users experience, whether or not there is a split brain."""
         if self.failing:
             return "down"
-        if self.success_share < 1.0 or self.holds_back:
+        if self.success_share < 1.0 or self.is_buffering:
             return "degraded"
         return "good" if self.protected else "unprotected"
 
@@ -150,7 +150,7 @@ class ServiceState(Entity):
 
 
 def _share_of(group: tuple[Application, ...]) -> float:
-    in_rotation = [instance for instance in group if instance.is_asked]
+    in_rotation = [instance for instance in group if instance.is_in_rotation]
     served = sum(instance.request_weight * instance.success_share for instance in in_rotation)
     return served / sum(instance.request_weight for instance in in_rotation) if served else 0.0
 

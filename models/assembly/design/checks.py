@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, Final
 
-from sengu.models.assembly.faults.options import LONGEST_DELAY_NS
+from sengu.models.assembly.faults.options import MAX_DELAY_NS
 from sengu.models.base.spec.base import FieldError
 from sengu.models.base.spec.blocks import Place, listed
 from sengu.sim.clock import NS_PER_S, YEAR_NS, format_duration
@@ -81,8 +81,8 @@ def _check_operator(design: DesignSpec) -> None:
 def _check_durations(design: DesignSpec) -> None:
     network, operator = design.network, design.operator
     bounded = [
-        (("network", "within-site"), network.within_site, 0, LONGEST_DELAY_NS),
-        (("network", "between-sites"), network.between_sites, 0, LONGEST_DELAY_NS),
+        (("network", "within-site"), network.within_site, 0, MAX_DELAY_NS),
+        (("network", "between-sites"), network.between_sites, 0, MAX_DELAY_NS),
         *(
             (("hosts", name, "fsync"), host.fsync, 0, MAX_FSYNC_NS)
             for name, host in design.hosts.items()

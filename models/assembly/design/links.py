@@ -11,7 +11,7 @@ from collections.abc import Iterator
 from itertools import pairwise
 from typing import get_args
 
-from sengu.models.application.spec import CallSpec, Mover, StoreUseSpec
+from sengu.models.application.spec import CallSpec, StoreUseSpec, VipProvider
 from sengu.models.assembly.design.design import DesignSpec
 
 
@@ -40,7 +40,7 @@ def _dependencies(design: DesignSpec) -> Iterator[tuple[str, list[str]]]:
         uses: list[StoreUseSpec | CallSpec] = [*application.stores.values()]
         uses += application.calls.values()
         for use in uses:
-            if use.resolver in get_args(Mover):
+            if use.resolver in get_args(VipProvider):
                 addresses = getattr(design, use.resolver.replace("-", "_"))
                 yield name, [use.lookup] if use.lookup else [*addresses]
     for name, proxy in design.haproxy.items():

@@ -10,7 +10,7 @@ from collections.abc import Callable, Iterable
 from functools import cache, partial
 from typing import Final
 
-from sengu.models.assembly.faults.registry import FaultContext, all_of, register_effect
+from sengu.models.assembly.faults.registry import FaultContext, combine_effects, register_effect
 from sengu.models.assembly.faults.targets import Target
 from sengu.sim.clock import from_seconds
 from sengu.sim.engine import Kernel
@@ -157,7 +157,7 @@ def _site_effect(fault: FaultContext, host_effect: Callable[[FaultContext], Effe
     effects = {
         name: host_effect(fault._replace(target=Target("host", name, (name,)))) for name in names
     }
-    active = all_of([])
+    active = combine_effects([])
 
     def is_affected(name: str) -> bool:
         kernel = fault.targets.hosts[name].kernel
@@ -166,7 +166,7 @@ def _site_effect(fault: FaultContext, host_effect: Callable[[FaultContext], Effe
 
     def begin() -> None:
         nonlocal active
-        active = all_of([effect for name, effect in effects.items() if is_affected(name)])
+        active = combine_effects([effect for name, effect in effects.items() if is_affected(name)])
         active.begin()
 
     def end() -> None:
@@ -421,7 +421,7 @@ def add_latency(fault: FaultContext) -> Effect:
 )
 def detour(fault: FaultContext) -> Effect:
     """Reroute traffic over a worse route, with added latency and packet loss."""
-    return all_of([add_latency(fault), drop_packets(fault)])
+    return combine_effects([add_latency(fault), drop_packets(fault)])
 
 
 @register_effect(

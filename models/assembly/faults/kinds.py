@@ -24,7 +24,7 @@ from typing import Final, Literal, get_args
 from sengu.models.assembly.faults import effects, operations  # noqa: F401  (they fill EFFECTS)
 from sengu.models.assembly.faults.options import FaultOptions
 from sengu.models.assembly.faults.registry import EFFECTS, EffectDefinition, FaultContext
-from sengu.models.assembly.faults.targets import Sort, Target, TargetNames, Targets
+from sengu.models.assembly.faults.targets import Target, TargetNames, Targets, TargetType
 from sengu.models.assembly.systems import SYSTEMS
 from sengu.models.base.hosts.host import Host
 from sengu.sim.faults import Effect
@@ -52,9 +52,9 @@ class FaultKind:
     programs: tuple[str, ...] = ()
 
     @cached_property
-    def rows(self) -> dict[Sort, EffectDefinition]:
+    def rows(self) -> dict[TargetType, EffectDefinition]:
         """The effect on each type of target."""
-        sorts = get_args(Sort)
+        sorts = get_args(TargetType)
         by_sort = {row.sort: row for row in EFFECTS if row.kind == self.name}
         return {sort: by_sort[sort] for sort in sorts if sort in by_sort}
 
@@ -119,7 +119,7 @@ _HOST_EQUIVALENTS: Final = {"kill": "down", "restart": "reboot"}
 def check_options(kind: str, options: FaultOptions) -> None:
     """Raise ValueError if an option does not apply to this kind, or a required one is missing."""
     fault_kind = FAULT_KINDS[kind]
-    specified = options.given()
+    specified = options.non_default_names()
     for name in specified:
         if name not in fault_kind.options:
             raise ValueError(f"{kind} has no option {name}")

@@ -6,7 +6,7 @@ from collections.abc import Callable
 from functools import partial
 from typing import Final
 
-from sengu.models.assembly.faults.registry import FaultContext, all_of, register_effect
+from sengu.models.assembly.faults.registry import FaultContext, combine_effects, register_effect
 from sengu.models.assembly.faults.targets import Target, Targets
 from sengu.models.base.hosts.process import FencingProgram, Process, ReloadableProgram
 from sengu.sim.clock import from_seconds
@@ -33,7 +33,7 @@ _POLL_NS: Final = from_seconds(1)
 )
 def shut_down(fault: FaultContext) -> Effect:
     """Shut the host down cleanly, and boot it when the fault ends."""
-    return _shut_down(fault, boots_during_fault=False)
+    return _shut_down(fault, includes_boot=False)
 
 
 @register_effect(
@@ -48,7 +48,7 @@ def reboot(fault: FaultContext) -> Effect:
     if fault.target.text in fault.targets.pods.names:
         # An operator who reboots a node first disables any disruption budget that blocks its drain.
         return _evict(fault, waits_for_switchover=lambda: True)
-    return _shut_down(fault, boots_during_fault=True)
+    return _shut_down(fault, includes_boot=True)
 
 
 @register_effect(
@@ -61,7 +61,7 @@ def stop_all(fault: FaultContext) -> Effect:
     """Shut down every host of a data store, as before an announced power cut."""
     names = sorted({*fault.targets.members[fault.target.text]})
     hosts = [fault._replace(target=Target("host", name, (name,))) for name in names]
-    shutdowns = all_of([_shut_down(host, boots_during_fault=False) for host in hosts])
+    shutdowns = combine_effects([_shut_down(host, includes_boot=False) for host in hosts])
     kernel = fault.targets.network.kernel
     poll = Timer(kernel, f"stop-all/{fault.cause}/{fault.target.text}")
 
@@ -124,7 +124,7 @@ def drain(fault: FaultContext) -> Effect:
 def _evict(fault: FaultContext, waits_for_switchover: Callable[[], bool]) -> Effect:
     """Poll once a second whether the pod may be evicted, and stop it one second after that."""
     shutdown, kernel = (
-        _shut_down(fault, boots_during_fault=True, waits_for_exit=True),
+        _shut_down(fault, includes_boot=True, waits=True),
         fault.host.kernel,
     )
     poll, is_over = Timer(kernel, f"{fault.host.path}/{fault.cause}/drain"), False
@@ -186,14 +186,11 @@ def boot_time_ns(targets: Targets, name: str) -> int:
     return 0 if boot is None else boot.sample_ns(host.kernel.stream(host.path, "reboot"))
 
 
-def _shut_down(
-    fault: FaultContext, *, boots_during_fault: bool, waits_for_exit: bool = False
-) -> Effect:
+def _shut_down(fault: FaultContext, *, includes_boot: bool, waits: bool = False) -> Effect:
     """Send SIGTERM to all units at once, and then power the host off.
 
-    The units have until the end of the fault to exit, or as long as they need if ``waits_for_exit``
-    is true. With ``boots_during_fault``, the boot time is part of the fault, so the programs start
-    as soon as it ends. A process that is managed by another program exits with that program.
+    Units have until the end of the fault to exit, or longer if ``waits``. With ``includes_boot``,
+    they start as soon as the fault ends. A managed process exits with the program that manages it.
     """
     host = fault.host
     processes = fault.targets.processes_on(host)
@@ -204,7 +201,7 @@ def _shut_down(
     def begin() -> None:
         nonlocal stopping, disabled, is_redundant
         # A reboot has no effect during a shutdown.
-        if is_redundant := boots_during_fault and host.halting > 0:
+        if is_redundant := includes_boot and host.halting > 0:
             return
         stopping = disabled = tuple(
             process for process in processes if process.enabled and process.boot is not None
@@ -234,14 +231,14 @@ def _shut_down(
     def end() -> None:
         nonlocal should_power_on
         should_power_on = not is_redundant
-        if should_power_on and not (waits_for_exit and host.halting):
+        if should_power_on and not (waits and host.halting):
             halt()
 
     def power_on() -> None:
         nonlocal should_power_on
         should_power_on = False
         host.power_on()
-        for process in stopping if boots_during_fault else ():
+        for process in stopping if includes_boot else ():
             process.start()
 
     def all_exited() -> bool:

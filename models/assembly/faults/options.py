@@ -7,8 +7,8 @@ from typing import Final, Literal
 
 from sengu.sim.clock import NS_PER_S
 
-LARGEST_FACTOR: Final = 1e6
-LONGEST_DELAY_NS: Final = NS_PER_S
+MAX_FACTOR: Final = 1e6
+MAX_DELAY_NS: Final = NS_PER_S
 
 
 @dataclass(frozen=True)
@@ -43,9 +43,9 @@ class FaultOptions:
     """The length of one cycle of a flapping link, ns."""
 
     def __post_init__(self) -> None:
-        if self.factor is not None and not 1 <= self.factor <= LARGEST_FACTOR:
+        if self.factor is not None and not 1 <= self.factor <= MAX_FACTOR:
             raise ValueError(
-                f"the factor must be between 1 and {LARGEST_FACTOR:g}, not {self.factor:g}"
+                f"the factor must be between 1 and {MAX_FACTOR:g}, not {self.factor:g}"
             )
         if self.p_loss is not None and not 0 < self.p_loss <= 1:
             raise ValueError(
@@ -53,7 +53,7 @@ class FaultOptions:
             )
         if self.share is not None and not 0 < self.share <= 1:
             raise ValueError(f"the share must be above 0 and at most 1, not {self.share:g}")
-        if self.added_delay_ns is not None and self.added_delay_ns > LONGEST_DELAY_NS:
+        if self.added_delay_ns is not None and self.added_delay_ns > MAX_DELAY_NS:
             # The models time out on silence only; they do not compare timeouts with latency.
             raise ValueError("the added delay must be at most 1s; for a longer one, use cut")
         for name in ("added_fsync_ns", "added_delay_ns", "period_ns"):
@@ -61,6 +61,6 @@ class FaultOptions:
             if added_ns is not None and added_ns <= 0:
                 raise ValueError(f"{name} must be above 0, not {added_ns}")
 
-    def given(self) -> tuple[str, ...]:
+    def non_default_names(self) -> tuple[str, ...]:
         """Return the names of the options that differ from their defaults."""
         return tuple(item.name for item in fields(self) if getattr(self, item.name) != item.default)

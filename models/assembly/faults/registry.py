@@ -6,7 +6,7 @@ from collections.abc import Callable, Sequence
 from typing import Final, NamedTuple
 
 from sengu.models.assembly.faults.options import FaultOptions
-from sengu.models.assembly.faults.targets import Sort, Target, Targets
+from sengu.models.assembly.faults.targets import Target, Targets, TargetType
 from sengu.models.base.hosts.host import Host
 from sengu.models.base.hosts.process import Process
 from sengu.sim.faults import Effect
@@ -31,7 +31,7 @@ class FaultContext(NamedTuple):
         return self.targets.hosts[self.target.text]
 
 
-def all_of(effects: Sequence[Effect]) -> Effect:
+def combine_effects(effects: Sequence[Effect]) -> Effect:
     """Combine effects into one that begins and ends them all."""
 
     def begin() -> None:
@@ -52,7 +52,7 @@ class EffectDefinition(NamedTuple):
     """
 
     kind: str
-    sort: Sort
+    sort: TargetType
     during: str
     after: str
     build: Callable[[FaultContext], Effect]
@@ -62,7 +62,7 @@ EFFECTS: Final[list[EffectDefinition]] = []
 
 
 def register_effect(
-    kind: str, sort: Sort, *, during: str, after: str
+    kind: str, sort: TargetType, *, during: str, after: str
 ) -> Callable[[Callable[[FaultContext], Effect]], Callable[[FaultContext], Effect]]:
     """Register the decorated function as the effect of ``kind`` on a type of target."""
 

@@ -18,9 +18,9 @@ from sengu.models.base.hosts.process import Process
 from sengu.models.base.spec.quantities import did_you_mean
 from sengu.sim.network import Network, Path
 
-Sort = Literal["process", "host", "site", "pair", "store", "group"]
+TargetType = Literal["process", "host", "site", "pair", "store", "group"]
 
-_LABELS: Final[dict[Sort, str]] = {
+_LABELS: Final[dict[TargetType, str]] = {
     "process": "process",
     "host": "host",
     "site": "site",
@@ -38,7 +38,7 @@ _MAX_LISTED: Final = 12
 class Target(NamedTuple):
     """A resolved target: its type, its full name, and the names of its parts."""
 
-    sort: Sort
+    sort: TargetType
     text: str
     names: tuple[str, ...]
 
@@ -94,7 +94,7 @@ class TargetNames:
             return (end,)
         return tuple(sorted(host for host, site in self.site_of.items() if site == end))
 
-    def resolve(self, text: str, sorts: tuple[Sort, ...]) -> Target:
+    def resolve(self, text: str, sorts: tuple[TargetType, ...]) -> Target:
         """Return the target that ``text`` names, which must be of one of the types in ``sorts``.
 
         Raises ValueError, with a suggestion, if the name is unknown or ambiguous.
@@ -131,7 +131,7 @@ class TargetNames:
             f"unknown {expected} '{text}'{did_you_mean(text, sorted(known)) or listing}"
         )
 
-    def _find(self, text: str, sort: Sort) -> Target | None:
+    def _find(self, text: str, sort: TargetType) -> Target | None:
         if sort == "host":
             return Target(sort, text, (text,)) if text in self.site_of else None
         if sort == "process":
@@ -183,7 +183,7 @@ class TargetNames:
             raise ValueError(f"'{text}' names '{first}' twice; a pair needs two different ends")
         return Target("pair", text, matches[0])
 
-    def _known_names(self, sorts: tuple[Sort, ...]) -> list[str]:
+    def _known_names(self, sorts: tuple[TargetType, ...]) -> list[str]:
         known: list[str] = []
         if "process" in sorts:
             bare = [name.split("@")[0] for name in self.processes]

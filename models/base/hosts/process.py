@@ -40,7 +40,7 @@ class Program(Protocol):
 
 
 @runtime_checkable
-class OrderlyProgram(Program, Protocol):
+class GracefulProgram(Program, Protocol):
     """A program with a graceful shutdown."""
 
     def terminate(self) -> None:
@@ -237,7 +237,7 @@ class Process(Entity):
 
     def terminate(self) -> None:
         """Disable the process and shut it down gracefully, like ``systemctl stop``."""
-        if self.running and isinstance(self.program, OrderlyProgram):
+        if self.running and isinstance(self.program, GracefulProgram):
             self.enabled = False
             self._cancel_start()
             self.program.terminate()

@@ -63,7 +63,13 @@ class ArpEntry(Entity):
         self.cached = cached
         self.expired = Alarm(kernel, f"{path}/expired")
         no_responders: tuple[Holder, ...] = ()
-        Watch(kernel, f"{path}/wrong", lambda: self.leads_to is None, self._on_stale, initial=False)
+        Watch(
+            kernel,
+            f"{path}/wrong",
+            lambda: self.valid_holder is None,
+            self._on_stale,
+            initial=False,
+        )
         Watch(
             kernel,
             f"{path}/found",
@@ -74,7 +80,7 @@ class ArpEntry(Entity):
         client.at_boot(lambda: self.expired.arm(kernel.now))
 
     @property
-    def leads_to(self) -> Holder | None:
+    def valid_holder(self) -> Holder | None:
         """The cached holder if it still has the address, otherwise None."""
         return self.cached if self.cached is not None and self.cached.holds else None
 
@@ -86,9 +92,9 @@ class ArpEntry(Entity):
         )
         if local is not None and local.holds:
             return self.client
-        return self.leads_to.process.host if self.leads_to is not None else None
+        return self.valid_holder.process.host if self.valid_holder is not None else None
 
-    def hear(self, holder: Holder) -> None:
+    def on_gratuitous_arp(self, holder: Holder) -> None:
         """Update the entry from a gratuitous ARP, if the packet reaches the client."""
         if self.client.running and self.network.path(holder.host, self.client.name).open:
             self.cached = holder

@@ -66,7 +66,7 @@ class Attempt(NamedTuple):
     succeeds: bool
     takes_ns: int
 
-    def logged_in(self, server: Server, timeout_ns: int) -> Attempt:
+    def with_login(self, server: Server, timeout_ns: int) -> Attempt:
         """Return the outcome of the attempt including the login, which a hung server times out."""
         hangs = self.succeeds and not server.process.running
         return Attempt(False, timeout_ns) if hangs else self
@@ -190,7 +190,7 @@ class Connection(NamedTuple):
         is_open = server.alive and self._is_open_at_server
         return self._connecting_end(client).reaches_host_of(server) and not is_open
 
-    def patience_ns(self, client: End, answer_ns: int, tcp_ns: int) -> int:
+    def reply_timeout_ns(self, client: End, answer_ns: int, tcp_ns: int) -> int:
         """Return the time, in ns, until a connection that becomes unresponsive now times out.
 
         The client times out after ``answer_ns``, unless the proxy does first. TCP times out after

@@ -128,7 +128,7 @@ class Alert(Operator):
             super().record(event, **fields)
 
 
-def promote_by_hand(on_call: OnCall, runbook: Runbook) -> None:
+def add_promotion_alert(on_call: OnCall, runbook: Runbook) -> None:
     """Add an alert for manual failover: promote a replica when no server accepts writes.
 
     Nothing is done if the master has recovered meanwhile.
@@ -150,7 +150,7 @@ def promote_by_hand(on_call: OnCall, runbook: Runbook) -> None:
     on_call.add_alert(f"{PROMOTE}/{store.name}", needs_promotion, promote, verify_first=False)
 
 
-def settle_two_masters(on_call: OnCall, runbook: Runbook) -> None:
+def add_split_brain_alert(on_call: OnCall, runbook: Runbook) -> None:
     """Add an alert for a split brain that no program resolves.
 
     Without it, a split brain could last for the rest of the year and dominate the mean.
@@ -170,7 +170,7 @@ def settle_two_masters(on_call: OnCall, runbook: Runbook) -> None:
     on_call.add_alert(f"{TWO_MASTERS}/{store.name}", has_two_masters, resolve)
 
 
-def start_dead_programs(
+def add_dead_program_alert(
     on_call: OnCall, programs: Iterable[Process], is_noticed: Callable[[], bool]
 ) -> None:
     """Add an alert that restarts crashed, unsupervised programs once ``is_noticed()`` is true.
@@ -192,7 +192,7 @@ def start_dead_programs(
     on_call.add_alert("dead-programs", has_dead_program, start)
 
 
-def reconnect_clients(
+def add_stuck_client_alert(
     on_call: OnCall,
     pools: tuple[Pool, ...],
     runbook: Runbook,

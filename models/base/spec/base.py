@@ -26,7 +26,7 @@ from sengu.models.base.spec.quantities import (
     check_bounded,
     check_positive,
     file_key,
-    rate_reader,
+    make_rate_parser,
     read_distribution,
     read_duration,
     read_name,
@@ -120,7 +120,7 @@ PositiveDuration = Annotated[Duration, AfterValidator(check_positive)]
 
 Rate = Annotated[
     float,
-    BeforeValidator(rate_reader(YEAR_NS, "12/y", ("y", "d"))),
+    BeforeValidator(make_rate_parser(YEAR_NS, "12/y", ("y", "d"))),
     PlainSerializer(lambda rate: f"{rate!r}/y", return_type=str, when_used="json"),
     _text_schema("rate", _RATE_PATTERN, "12/y", "0.56/y", "1/30d"),
 ]
@@ -128,7 +128,7 @@ Rate = Annotated[
 
 PerSecond = Annotated[
     float,
-    BeforeValidator(rate_reader(NS_PER_S, "100/s", ("s", "min"))),
+    BeforeValidator(make_rate_parser(NS_PER_S, "100/s", ("s", "min"))),
     PlainSerializer(lambda rate: f"{rate!r}/s", return_type=str, when_used="json"),
     _text_schema("rate", _RATE_PATTERN, "100/s", "3/min"),
 ]

@@ -101,7 +101,7 @@ def check_positive(value_ns: int) -> int:
     return value_ns
 
 
-def rate_reader(
+def make_rate_parser(
     per_ns: int, example: str, units: tuple[str, str]
 ) -> Callable[[object, ValidationInfo], float]:
     """Return a parser of rates in events per `per_ns` nanoseconds; its errors suggest `units`."""

@@ -34,7 +34,7 @@ def shape_of(annotation: Any) -> Shape:
     return () if annotation is type(None) else (annotation,)
 
 
-def step(shape: Shape, key: str | int) -> Shape:
+def child_shape(shape: Shape, key: str | int) -> Shape:
     """Return the shape of the child at `key`, which is empty if it is unknown."""
     return tuple(part for type_ in shape for part in _child_shape_of_type(type_, key))
 

@@ -82,7 +82,7 @@ class ManagerOf(Entity, Generic[D_co]):
         return self.by_hand
 
     @computed
-    def awaits(self) -> Stage:
+    def current_stage(self) -> Stage:
         """The current failover stage, which is meaningful only while no server accepts writes.
 
         It is one of detect, agree, elect, promote, repair and no-spare.

@@ -69,9 +69,9 @@ class VirtualAddress:
 
     def _announce(self, holder: Holder) -> None:
         for entry in self.entries.values():
-            entry.hear(holder)
+            entry.on_gratuitous_arp(holder)
 
-    def seen_from(self, host: str) -> ArpEntry:
+    def arp_entry_of(self, host: str) -> ArpEntry:
         """Return the ARP entry of a client host. Call this while the world is built."""
         if host not in self.entries:
             client, network = self.ground.hosts[host], self.ground.network

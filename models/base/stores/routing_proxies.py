@@ -66,7 +66,7 @@ class RoutingProxy(Entity):
         """The timeline label of the running proxy."""
         raise NotImplementedError
 
-    def leads(self, client: End, use: StoreUseSpec) -> Callable[[], Resolution]:
+    def make_resolver(self, client: End, use: StoreUseSpec) -> Callable[[], Resolution]:
         """Return the lookup function of a client that connects through this proxy."""
 
         def find() -> Resolution:

@@ -13,9 +13,9 @@ from sengu.experiments.figures.timeline import draw_timeline
 from sengu.experiments.simulation.recording.driven_world import RunOrder, build_run
 from sengu.experiments.simulation.timeline.collector import Collector
 from sengu.experiments.simulation.timeline.lanes import CLASS_LANE, SPLIT_BRAIN_LANE
-from sengu.experiments.simulation.timeline.marks import Places, marks_of
+from sengu.experiments.simulation.timeline.marks import LaneMap, collect_marks
 from sengu.experiments.simulation.timeline.selection import MAX_LANES
-from sengu.experiments.simulation.timeline.timeline import Timeline, tables_of, trial_timeline
+from sengu.experiments.simulation.timeline.timeline import Timeline, build_timeline, trial_timeline
 from sengu.experiments.simulation.trials.trial import TrialConfig, parse_script
 from sengu.experiments.simulation.world.building import build_world
 from sengu.experiments.spec.catalogue import load_design, load_profile
@@ -102,13 +102,13 @@ def test_marks_are_on_the_lane_of_the_entity_that_logged_them(cut: Timeline) -> 
 def test_operator_actions_are_marked() -> None:
     """If this fails, an outage seems to end by itself although an operator was paged."""
     (_, design), (_, profile) = load_design("deck-redis"), load_profile("cloud-2015")
-    places = Places.in_world(build_world(design, profile, Kernel(), traced=False))
+    places = LaneMap.in_world(build_world(design, profile, Kernel(), traced=False))
     records = [
         Record(1, "on-call", "page", (("job", "stuck/foo"),)),
         Record(2, "on-call", "fixed", (("job", "stuck/foo"),)),
         Record(2, "operator/clients/foo", "reconnects", (("application", "app1@a01"),)),
     ]
-    assert marks_of(records, {CLASS_LANE, "app1@a01"}, places) == [
+    assert collect_marks(records, {CLASS_LANE, "app1@a01"}, places) == [
         (CLASS_LANE, 1, "operator paged"),
         (CLASS_LANE, 2, "operator's fix done"),
         ("app1@a01", 2, "reconnects"),
@@ -139,7 +139,7 @@ def timeline_of(order: RunOrder, start_s: float, end_s: float) -> Timeline:
     collector = Collector(run.world)
     run.kernel.run_until(end_ns)
     collector.close()
-    return tables_of(collector, start_ns, end_ns, start_ns)
+    return build_timeline(collector, start_ns, end_ns, start_ns)
 
 
 def test_a_window_of_a_year_is_clipped_to_its_bounds() -> None:

@@ -19,7 +19,7 @@ from sengu.experiments.results.statistics.interval import Interval
 from sengu.experiments.results.statistics.stopping import (
     GROWTH,
     MIN_EVENTS,
-    bound_share,
+    allowed_half_width,
     look_sizes,
     relative_half_width,
 )
@@ -109,7 +109,7 @@ def test_check_sizes_are_predetermined() -> None:
 def test_the_relative_error_is_met_if_the_interval_covers() -> None:
     """`5 %` would be relative to the estimate, and could exceed 5 % of the true value."""
     error_share = 0.25
-    reach = bound_share(error_share)
+    reach = allowed_half_width(error_share)
     for truth in (1 - reach, 1 + reach):
         assert abs(1 - truth) / truth <= error_share + 1e-12
 

@@ -91,12 +91,12 @@ def test_no_request_fails_before_overflow_or_timeout(size: int, timeout_s: float
     first_s = simulate_requests(20.0, size, timeout_s).first_failure_s
     world.run_until(10.0 + first_s - 0.1)
     assert buffer.is_buffering and world.pool.serves
-    assert world.application.success_share == 1.0 and world.application.holds_back
+    assert world.application.success_share == 1.0 and world.application.is_buffering
     world.run_until(10.0 + first_s + 0.1)
     assert not buffer.is_buffering and not world.pool.serves
-    assert world.application.success_share == 0.0 and not world.application.holds_back
+    assert world.application.success_share == 0.0 and not world.application.is_buffering
     world.run_until(31.0)
-    assert world.application.success_share == 1.0 and not world.application.holds_back
+    assert world.application.success_share == 1.0 and not world.application.is_buffering
 
 
 def test_each_outage_begins_with_an_empty_buffer() -> None:
@@ -120,7 +120,7 @@ def test_a_dead_instance_drops_waiting_requests() -> None:
     world.at(12.5, lambda: setattr(world.servers[0], "accepts", True))
     world.at(13.0, world.application.process.start)
     world.run_until(12.25)
-    assert not world.application.holds_back
+    assert not world.application.is_buffering
     world.run_until(40.0)
     # The 400 waiting requests are lost. New ones wait until the first connection is open.
     assert buffer.failed_late == pytest.approx(400)

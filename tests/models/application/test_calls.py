@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 from sengu.models.application.application import Application
-from sengu.models.application.call import Addressed, Call
+from sengu.models.application.call import BackendShare, Call
 from sengu.models.application.spec import ApplicationSpec, CallSpec
 from sengu.models.base.hosts.host import Host
 from sengu.models.base.hosts.process import Process
@@ -22,7 +22,7 @@ LOAD_PER_S = 80.0
 class Lookup(Entity):
     """The result of looking up the called application."""
 
-    backends: tuple[Addressed, ...] = state(())
+    backends: tuple[BackendShare, ...] = state(())
 
 
 class CallWorld:
@@ -65,7 +65,7 @@ class CallWorld:
 
     def spread(self, *shares: float) -> None:
         pairs = zip(self.backs, shares, strict=False)
-        self.lookup.backends = tuple(Addressed(back, share) for back, share in pairs)
+        self.lookup.backends = tuple(BackendShare(back, share) for back, share in pairs)
 
     @property
     def loads(self) -> list[float]:
@@ -187,7 +187,7 @@ def test_a_backend_without_its_store_fails_its_callers() -> None:
     store.servers[0].accepts = False
     store.kernel.settle()
     assert world.backs[0].success_share == 0.0
-    assert world.front.success_for(()) == 0.0
+    assert world.front.success_share_for(()) == 0.0
 
 
 def test_a_call_cycle_is_followed_once() -> None:
@@ -195,7 +195,7 @@ def test_a_call_cycle_is_followed_once() -> None:
     world = CallWorld()
     world.spread(1.0)
     back, call_spec = world.backs[0], world.call.spec
-    to_front = (Addressed(world.front, 1.0),)
+    to_front = (BackendShare(world.front, 1.0),)
     call = Call(world.kernel, back.process, "front", call_spec, world.network, lambda: to_front)
     back.calls = (call,)
     world.kernel.settle()

@@ -51,7 +51,7 @@ def test_an_error_reply_keeps_the_connection(condition: str) -> None:
     world.at(1.0, turn)
     world.run_until(600.0)
     assert world.pool.server is world.servers[0]
-    assert world.pool.attempts_at is world.servers[0]
+    assert world.pool.reached_server is world.servers[0]
     assert world.pool.writes_to is None and not world.pool.serves
     assert not disconnections(world)
 

@@ -19,7 +19,7 @@ from sengu.models.sentinel.timers import TILT_TRIGGER_NS
 from sengu.sim.clock import NS_PER_MS, NS_PER_S, from_seconds, to_seconds
 from sengu.sim.distributions import Exponential, Fixed
 from sengu.sim.engine import Engine, Kernel
-from sengu.sim.fault_sources import FaultSource, OccasionalSource, source_path
+from sengu.sim.fault_sources import FaultSource, TriggeredSource, source_path
 from sengu.sim.faults import Effect, Fault, FaultBoard, ScriptedFault
 from sengu.sim.network import Network
 from sengu.sim.repair import Crew
@@ -326,7 +326,7 @@ def _boots(
     """Boot each host every 1000 s, overwriting resolv.conf with the given probability."""
     world = World(hosts=hosts)
     for host in hosts:
-        source = OccasionalSource(
+        source = TriggeredSource(
             world.kernel,
             world.board,
             source_path("dhcp", host),
@@ -423,11 +423,11 @@ def test_a_source_of_occasions_is_checked() -> None:
     member = ("db01", world.effect("resolv-conf", "db01"))
     args = (world.kernel, world.board, "fault/dhcp/db01", "dhcp", "resolv-conf", member)
     with pytest.raises(ValueError, match="either a duration or a repair crew"):
-        OccasionalSource(*args, 0.5, None)
+        TriggeredSource(*args, 0.5, None)
     with pytest.raises(ValueError, match="either a duration or a repair crew"):
-        OccasionalSource(*args, 0.5, Fixed(1.0), world.crew)
+        TriggeredSource(*args, 0.5, Fixed(1.0), world.crew)
     with pytest.raises(ValueError, match=r"between 0 and 1, not 1\.5"):
-        OccasionalSource(*args, 1.5, Fixed(1.0))
+        TriggeredSource(*args, 1.5, Fixed(1.0))
 
 
 def test_a_boot_fault_follows_its_target_host() -> None:

@@ -56,7 +56,7 @@ def test_several_stores_can_share_their_managers(monkeypatch: pytest.MonkeyPatch
     assert [lanes.count(f"node {node.path}") for node in _NODES] == [1, 1, 1, 1]
     for server in first.store.servers.values():
         server.process.kill()
-    assert (first.awaits, second.awaits) == ("no-spare", "elect")
+    assert (first.current_stage, second.current_stage) == ("no-spare", "elect")
 
 
 def test_manual_failover_has_no_detection_time() -> None:

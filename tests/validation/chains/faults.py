@@ -60,7 +60,12 @@ class Fault:
         action = actions.get((command.kind, self.target.sort))
         by_patroni = command.kind in ("restart", "down") and "postgresql@" in command.target
         is_daemon = self.target.text.startswith("dnsmasq@")
-        if action is None or by_patroni or is_daemon or set(command.options.given()) - _OPTIONS:
+        if (
+            action is None
+            or by_patroni
+            or is_daemon
+            or set(command.options.non_default_names()) - _OPTIONS
+        ):
             raise ValueError(f"the lab cannot do this: {command.kind} {command.target}")
         self._action = action
 

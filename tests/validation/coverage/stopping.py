@@ -21,7 +21,7 @@ from sengu.experiments.results.statistics.compound_poisson import compound_bound
 from sengu.experiments.results.statistics.stopping import (
     FIRST_LOOK,
     MIN_EVENTS,
-    bound_share,
+    allowed_half_width,
     look_sizes,
 )
 from sengu.experiments.study.workers import map_in_order, process_pool, processors
@@ -68,7 +68,7 @@ class Scenario(NamedTuple):
         """The years needed if only the mean were unknown."""
         s = LOG_SDS[self.distribution]
         second_moment = math.exp(s * s) if s else 2.0
-        return (1.96 / bound_share(self.error_share)) ** 2 * second_moment / self.per_year
+        return (1.96 / allowed_half_width(self.error_share)) ** 2 * second_moment / self.per_year
 
 
 class StoppingResult(NamedTuple):
@@ -153,7 +153,7 @@ def measure(scenario: Scenario, studies: int = STUDIES) -> StoppingResult:
         low, high = state.bounds(seen, years)
         centre = state.total[seen]
         half_width = np.maximum(high - centre, centre - low) / centre
-        is_precise = (half_width <= bound_share(scenario.error_share)) | (years == MAX_YEARS)
+        is_precise = (half_width <= allowed_half_width(scenario.error_share)) | (years == MAX_YEARS)
         for row, values in enumerate((low / years, high / years, centre / years)):
             results[row, seen[is_precise]] = values[is_precise]
         results[3, seen[is_precise]] = years

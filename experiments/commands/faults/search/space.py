@@ -14,7 +14,7 @@ from sengu.experiments.simulation.trials.trial import no_faults
 from sengu.experiments.simulation.world.building import build_world
 from sengu.models.assembly.design.design import DesignSpec
 from sengu.models.assembly.faults.kinds import resolve_target
-from sengu.models.assembly.faults.targets import Sort
+from sengu.models.assembly.faults.targets import TargetType
 from sengu.models.base.spec.blocks import design_timeouts_ns
 from sengu.sim.clock import NS_PER_S
 from sengu.sim.engine import Kernel
@@ -24,7 +24,7 @@ class Variant(NamedTuple):
     """A fault kind on one type of target, and its weight in the search."""
 
     kind: str
-    sort: Sort
+    sort: TargetType
     weight: float
     options: str = ""
 

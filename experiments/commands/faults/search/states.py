@@ -88,7 +88,9 @@ class StateRecorder:
 
 def _read(world: World) -> State:
     servers = (server for store in world.stores.values() for server in _servers(store))
-    stages = (manager.awaits for manager in world.managers.values() if not manager.store.accepting)
+    stages = (
+        manager.current_stage for manager in world.managers.values() if not manager.store.accepting
+    )
     clusters = (lane.read() for lane in world.cluster_lanes)
     return State(tuple(servers), (*stages, *clusters), world.service.second, world.board.active)
 
