@@ -39,7 +39,7 @@ HOUR = 60 * MINUTE
     ],
 )
 def test_a_duration_is_read_exactly(text: str, ns: int) -> None:
-    """A design's timers would differ from the values in its file."""
+    """If this fails, a design's timers would differ from the values in its file."""
     assert parse_duration(text) == ns
 
 
@@ -77,7 +77,7 @@ def test_a_duration_is_read_exactly(text: str, ns: int) -> None:
     ],
 )
 def test_an_invalid_duration_suggests_a_correction(text: str, message: str) -> None:
-    """A typo in a file would be accepted, or rejected with an unhelpful message."""
+    """If this fails, a typo in a file would be accepted, or rejected with an unhelpful message."""
     with pytest.raises(ValueError, match=r".") as caught:
         parse_duration(text)
     assert message in str(caught.value)
@@ -100,7 +100,7 @@ def test_an_invalid_duration_suggests_a_correction(text: str, message: str) -> N
     ],
 )
 def test_unambiguous_variants_are_accepted(typed: str, clean: str) -> None:
-    """Common notations would be rejected although their meaning is clear."""
+    """If this fails, common notations would be rejected although their meaning is clear."""
     assert parse_duration(typed) == parse_duration(clean)
 
 
@@ -121,18 +121,18 @@ def test_unambiguous_variants_are_accepted(typed: str, clean: str) -> None:
     ],
 )
 def test_a_duration_is_formatted_compactly(ns: int, text: str) -> None:
-    """Reports and error messages would show durations in unnatural units."""
+    """If this fails, reports and error messages would show durations in unnatural units."""
     assert format_duration(ns) == text
 
 
 def test_a_negative_duration_cannot_be_formatted() -> None:
-    """A negative duration would be printed as if it were valid."""
+    """If this fails, a negative duration would be printed as if it were valid."""
     with pytest.raises(ValueError, match="negative"):
         format_duration(-1)
 
 
 def test_seconds_are_rounded_to_the_nearest_nanosecond() -> None:
-    """0.3 s would be truncated to 299999999 ns, and ticks would drift."""
+    """If this fails, 0.3 s would be truncated to 299999999 ns, and ticks would drift."""
     assert from_seconds(0.3) == 300 * NS_PER_MS
     assert from_seconds(1e-9) == 1
     assert from_seconds(-1.5) == -1_500_000_000
@@ -141,11 +141,11 @@ def test_seconds_are_rounded_to_the_nearest_nanosecond() -> None:
 
 @pytest.mark.parametrize("seconds", [float("nan"), float("inf"), float("-inf")])
 def test_a_time_must_be_finite(seconds: float) -> None:
-    """A NaN would propagate as a time until unrelated code crashed."""
+    """If this fails, a NaN would propagate as a time until unrelated code crashed."""
     with pytest.raises(ValueError, match="finite"):
         from_seconds(seconds)
 
 
 def test_a_year_is_365_and_a_quarter_days() -> None:
-    """Every annual figure would disagree with the reference tables."""
+    """If this fails, every annual figure would disagree with the reference tables."""
     assert YEAR_NS == parse_duration("365.25d") == parse_duration("8766h")

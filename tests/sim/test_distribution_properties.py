@@ -59,7 +59,9 @@ DISTRIBUTIONS = SIMPLE | mixtures(SIMPLE) | mixtures(mixtures(SIMPLE)) | st.buil
 
 @given(DISTRIBUTIONS, U, U)
 def test_quantiles_never_fall(distribution: Distribution, u: float, v: float) -> None:
-    """A larger uniform number could give a shorter repair, which would break pairing."""
+    """If this fails, a larger uniform number could give a shorter repair, which would break
+    pairing.
+    """
     low, high = sorted((u, v))
     # Special functions are accurate to a few ulps, so they are not exactly monotone.
     assert distribution.quantile(low) <= distribution.quantile(high) * (1 + 1e-9)
@@ -67,7 +69,7 @@ def test_quantiles_never_fall(distribution: Distribution, u: float, v: float) ->
 
 @given(DISTRIBUTIONS, U)
 def test_quantile_and_cdf_agree(distribution: Distribution, u: float) -> None:
-    """A distribution's reported quantiles would contradict its draws."""
+    """If this fails, a distribution's reported quantiles would contradict its draws."""
     x_s = distribution.quantile(u)
     # Allow a picosecond: the quantiles of very skewed distributions underflow to 0.
     assert distribution.cdf(x_s * (1 + 1e-9) + 1e-12) >= u * (1 - 1e-6) - 1e-8
@@ -76,7 +78,7 @@ def test_quantile_and_cdf_agree(distribution: Distribution, u: float) -> None:
 
 @given(DISTRIBUTIONS, st.integers(0, 2**64))
 def test_draws_are_never_negative(distribution: Distribution, seed: int) -> None:
-    """An event could be scheduled in the past, stopping the kernel."""
+    """If this fails, an event could be scheduled in the past, stopping the kernel."""
     stream = Streams(seed, 0).stream("any")
     assert all(distribution.sample_ns(stream) >= 0 for _ in range(5))
     assert distribution.first_residual_ns(stream) >= 0
@@ -90,7 +92,7 @@ def test_draws_are_never_negative(distribution: Distribution, seed: int) -> None
 def test_extreme_uniforms_give_finite_values(
     distribution: Distribution, u: float, v: float
 ) -> None:
-    """One draw in 2**53 would end a study with an overflow or a NaN."""
+    """If this fails, one draw in 2**53 would end a study with an overflow or a NaN."""
     assert 0 <= distribution.value_at(u) < math.inf
     assert 0 <= distribution.residual_at(v, u) < math.inf
     assert 0 <= distribution.mean_s < math.inf
@@ -114,7 +116,7 @@ def test_extreme_uniforms_give_finite_values(
 )
 @pytest.mark.parametrize("age_s", [0.0, 5.0, 40.0, 69.0])
 def test_the_mean_residual_is_right_at_every_age(distribution: Distribution, age_s: float) -> None:
-    """A long repair would count as bad luck before it has lasted long."""
+    """If this fails, a long repair would count as bad luck before it has lasted long."""
     # Integrate the quantiles beyond the age, on a grid that is finer in the tail.
     below = (np.arange(2000) + 0.5) / 2000
     above = (1.0 - distribution.cdf(age_s)) * below**3
@@ -125,7 +127,7 @@ def test_the_mean_residual_is_right_at_every_age(distribution: Distribution, age
 
 @given(DISTRIBUTIONS)
 def test_distributions_are_values(distribution: Distribution) -> None:
-    """A spec could not be hashed, compared or sent to a worker."""
+    """If this fails, a spec could not be hashed, compared or sent to a worker."""
     copy = pickle.loads(pickle.dumps(distribution))
     assert copy == distribution
     assert hash(copy) == hash(distribution)
@@ -136,19 +138,19 @@ def test_distributions_are_values(distribution: Distribution) -> None:
 def test_the_order_of_measurements_changes_nothing(
     both: tuple[tuple[float, ...], list[float]],
 ) -> None:
-    """Sorting a list in a file would change the results."""
+    """If this fails, sorting a list in a file would change the results."""
     assert Empirical(both[0]) == Empirical(tuple(both[1]))
 
 
 @given(st.integers(0, 10**22))
 def test_a_formatted_duration_round_trips(ns: int) -> None:
-    """A stored spec would differ from the one that was run."""
+    """If this fails, a stored spec would differ from the one that was run."""
     assert parse_duration(format_duration(ns)) == ns
 
 
 @given(st.integers(1, 10**17), st.floats(0.1, 5.0))
 def test_a_mapping_is_parsed_exactly(mean: int, shape: float) -> None:
-    """A parsed distribution would differ from the one in the profile."""
+    """If this fails, a parsed distribution would differ from the one in the profile."""
     text = format_duration(mean)
     # Divide by an integer: 1e9 would first round the nanoseconds to a float.
     mean_s = mean / 10**9
@@ -221,7 +223,7 @@ def test_a_mapping_is_parsed_exactly(mean: int, shape: float) -> None:
 def test_documented_forms_are_parsed(
     data: dict[str, object] | str, distribution: Distribution, text: str | None
 ) -> None:
-    """A form that the documentation shows would be rejected or misread."""
+    """If this fails, a form that the documentation shows would be rejected or misread."""
     assert distribution_from_mapping(data) == distribution
     assert text is None or distribution_to_text(distribution) == text
 
@@ -269,7 +271,7 @@ def test_documented_forms_are_parsed(
     ],
 )
 def test_an_invalid_mapping_is_explained(data: dict[str, object] | str, message: str) -> None:
-    """A typo in a profile would be accepted, or rejected without a reason."""
+    """If this fails, a typo in a profile would be accepted, or rejected without a reason."""
     with pytest.raises(ValueError, match=r".") as caught:
         distribution_from_mapping(data)
     assert message in str(caught.value)
@@ -277,7 +279,7 @@ def test_an_invalid_mapping_is_explained(data: dict[str, object] | str, message:
 
 @pytest.mark.parametrize("u", [2.0**-54, 1 - 2.0**-53])
 def test_a_vanishing_quantile_has_a_probability(u: float) -> None:
-    """The quantile of a mixture with a very skewed component would raise."""
+    """If this fails, the quantile of a mixture with a very skewed component would raise."""
     distribution = Mixture((0.2, 0.8), (Lognormal(2.0, 1.0), Weibull(0.05, 1.0)))
     assert 0 <= distribution.quantile(u) < math.inf
 
@@ -308,7 +310,7 @@ def test_a_vanishing_quantile_has_a_probability(u: float) -> None:
     ],
 )
 def test_impossible_parameters_are_rejected(make: object) -> None:
-    """A negative or missing parameter would surface as nonsense in a result."""
+    """If this fails, a negative or missing parameter would surface as nonsense in a result."""
     assert callable(make)
     with pytest.raises(ValueError, match=r"must|needs|weights|order"):
         make()
@@ -329,7 +331,7 @@ def test_impossible_parameters_are_rejected(make: object) -> None:
     ],
 )
 def test_a_trace_file_is_read(tmp_path: Path, text: str, encoding: str) -> None:
-    """A recorded trace would be rejected, or would lose lines."""
+    """If this fails, a recorded trace would be rejected, or would lose lines."""
     (tmp_path / "outages.csv").write_bytes(text.encode(encoding))
     assert distribution_from_mapping({"law": "trace", "file": "outages.csv"}, tmp_path) == Replay(
         (30.0, 1.5)
@@ -356,7 +358,7 @@ def test_a_trace_file_is_read(tmp_path: Path, text: str, encoding: str) -> None:
     ],
 )
 def test_a_wrong_trace_file_names_its_line(tmp_path: Path, text: str, message: str) -> None:
-    """A damaged trace would silently be replayed in part."""
+    """If this fails, a damaged trace would silently be replayed in part."""
     (tmp_path / "outages.csv").write_text(text)
     with pytest.raises(ValueError, match=r".") as caught:
         distribution_from_mapping({"law": "trace", "file": "outages.csv"}, tmp_path)
@@ -364,7 +366,7 @@ def test_a_wrong_trace_file_names_its_line(tmp_path: Path, text: str, message: s
 
 
 def test_distributions_load_without_heavy_imports() -> None:
-    """`sengu --help` and every worker would wait for scipy."""
+    """If this fails, `sengu --help` and every worker would wait for scipy."""
     program = (
         "import sys, sengu.sim.distributions; "
         "print([m for m in ('scipy', 'numpy') if m in sys.modules])"
@@ -374,7 +376,9 @@ def test_distributions_load_without_heavy_imports() -> None:
 
 
 def test_the_earlier_module_name_still_works() -> None:
-    """Programs that import `sengu.sim.laws`, as earlier manuals showed, would break."""
+    """If this fails, programs that import `sengu.sim.laws`, as earlier manuals showed,
+    would break.
+    """
     laws = import_module("sengu.sim.laws")
     distribution = laws.law_from_mapping({"law": "exponential", "mean": "4h"})
     assert distribution == laws.Exponential(14400.0) == Exponential(14400.0)

@@ -86,7 +86,7 @@ def residuals_s(
 
 @pytest.mark.parametrize("name", TWINS)
 def test_moments_and_quantiles_are_those_of_scipy(name: str) -> None:
-    """A distribution would not match its name and parameters."""
+    """If this fails, a distribution would not match its name and parameters."""
     distribution, twin = TWINS[name]
     assert distribution.mean_s == pytest.approx(twin.mean(), rel=1e-5)
     assert distribution.median_s == pytest.approx(twin.median(), rel=1e-5)
@@ -97,7 +97,7 @@ def test_moments_and_quantiles_are_those_of_scipy(name: str) -> None:
 
 @pytest.mark.parametrize("name", TWINS)
 def test_draws_follow_the_distribution(name: str) -> None:
-    """The inverse transform or the stream would be biased."""
+    """If this fails, the inverse transform or the stream would be biased."""
     distribution, twin = TWINS[name]
     draws = sample_s(distribution, stream("draws", name))
     assert stats.kstest(draws, twin.cdf).pvalue > 0.001
@@ -105,7 +105,7 @@ def test_draws_follow_the_distribution(name: str) -> None:
 
 
 def test_draws_of_a_mixture_follow_its_cdf() -> None:
-    """Choosing a component and rescaling the uniform number would be biased."""
+    """If this fails, choosing a component and rescaling the uniform number would be biased."""
     distribution = Mixture((9, 1), (Exponential(60.0), Uniform(1000.0, 3000.0)))
     draws = sample_s(distribution, stream("mixture"))
     cdf = np.vectorize(distribution.cdf)
@@ -118,7 +118,7 @@ def test_draws_of_a_mixture_follow_its_cdf() -> None:
 
 
 def test_empirical_values_are_equally_likely() -> None:
-    """A measured value would be over-represented, or a new one invented."""
+    """If this fails, a measured value would be over-represented, or a new one invented."""
     values = (5.0, 1.0, 2.0, 2.0, 60.0)
     draws = sample_s(Empirical(values), stream("empirical"))
     distinct, counts = np.unique(draws, return_counts=True)
@@ -128,7 +128,7 @@ def test_empirical_values_are_equally_likely() -> None:
 
 
 def test_a_trace_is_replayed_in_order_and_again() -> None:
-    """A recorded sequence of outages would be shuffled or cut short."""
+    """If this fails, a recorded sequence of outages would be shuffled or cut short."""
     distribution, source = Replay((3.0, 1.0, 2.0)), stream("trace")
     assert distribution.first_residual_ns(source) == 3_000_000_000
     assert sample_s(distribution, source, 5).tolist() == [1.0, 2.0, 3.0, 1.0, 2.0]
@@ -151,7 +151,7 @@ def test_a_trace_is_replayed_in_order_and_again() -> None:
 def test_a_distribution_reproduces_its_statistics(
     distribution: Distribution, median_s: float | None, mean_s: float | None, p95_s: float | None
 ) -> None:
-    """A preset would not reproduce its published mean, median or p95."""
+    """If this fails, a preset would not reproduce its published mean, median or p95."""
     for actual, expected in (
         (distribution.median_s, median_s),
         (distribution.mean_s, mean_s),
@@ -175,13 +175,13 @@ def test_a_distribution_reproduces_its_statistics(
     ],
 )
 def test_weibull_scales_are_those_of_the_reference_table(shape: float, scale: float) -> None:
-    """A preset given by mean and shape would fail too often or too rarely."""
+    """If this fails, a preset given by mean and shape would fail too often or too rarely."""
     assert Weibull.from_mean_shape(1.0, shape).scale_s == pytest.approx(scale, abs=6e-6)
 
 
 @pytest.mark.parametrize("name", SQUARED_VARIATION)
 def test_the_mean_residual_is_the_closed_form(name: str) -> None:
-    """Hosts in service at the start would fail too early or too late."""
+    """If this fails, hosts in service at the start would fail too early or too late."""
     distribution, squared = SQUARED_VARIATION[name]
     draws = residuals_s(distribution, stream("residual", name))
     expected = distribution.mean_s * (1 + squared) / 2
@@ -190,7 +190,7 @@ def test_the_mean_residual_is_the_closed_form(name: str) -> None:
 
 @pytest.mark.parametrize("name", SQUARED_VARIATION)
 def test_residuals_follow_the_equilibrium_distribution(name: str) -> None:
-    """Only the mean of the residual life would be right.
+    """If this fails, only the mean of the residual life would be right.
 
     The equilibrium density is (1 - F(x)) / mean, integrated here from the distribution's own CDF.
     """
@@ -218,7 +218,9 @@ def test_residuals_follow_the_equilibrium_distribution(name: str) -> None:
     ids=lambda distribution: type(distribution).__name__,
 )
 def test_residuals_are_those_of_a_long_renewal_process(distribution: Distribution) -> None:
-    """A stationary start would differ from a system that has long been in service."""
+    """If this fails, a stationary start would differ from a system that has long been
+    in service.
+    """
     renewals = np.cumsum(sample_s(distribution, stream("renewals"), 200_000))
     # Sample far apart, so that two samples rarely fall into the same life.
     samples = np.arange(1000.0, renewals[-1] - 1000.0, 20 * distribution.mean_s)
@@ -227,7 +229,7 @@ def test_residuals_are_those_of_a_long_renewal_process(distribution: Distributio
 
 
 def test_a_stationary_start_fails_at_the_steady_rate() -> None:
-    """The first year would show the failure rate of new hosts.
+    """If this fails, the first year would show the failure rate of new hosts.
 
     A new Weibull(0.7) unit has 1.400 failures in its first mean life; one in service has 1.000.
     """
@@ -250,7 +252,7 @@ def test_a_stationary_start_fails_at_the_steady_rate() -> None:
 
 
 def test_a_downtime_share_does_not_depend_on_the_shape() -> None:
-    """Availability would not be MTTF / (MTTF + MTTR) in the simplest case.
+    """If this fails, availability would not be MTTF / (MTTF + MTTR) in the simplest case.
 
     With 1000 h up and 4 h down, all four distributions give 4 / 1004 = 0.00398406.
     """
@@ -271,7 +273,7 @@ def test_a_downtime_share_does_not_depend_on_the_shape() -> None:
 
 
 def test_all_distributions_consume_the_same_numbers() -> None:
-    """Replacing a distribution would shift the later draws of its stream."""
+    """If this fails, replacing a distribution would shift the later draws of its stream."""
     distributions: list[Distribution] = [
         distribution for distribution, _ in SQUARED_VARIATION.values()
     ]

@@ -29,7 +29,7 @@ STORMS = slow_unless(lambda design: design not in (*WHOLE, *MOVED), shipped("des
 
 @pytest.mark.parametrize("design", STORMS)
 def test_engines_agree_in_a_storm(design: str) -> None:
-    """A guard would read unobservable state, making every study wrong."""
+    """If this fails, a guard would read unobservable state, making every study wrong."""
     config = stressed_order(design, "cloud-2015", 0, factor=8000, horizon_s=1200.0)
     comparison = compare_engines(config)
     assert comparison.difference is None, comparison.difference
@@ -39,7 +39,9 @@ def test_engines_agree_in_a_storm(design: str) -> None:
 @pytest.mark.slow
 @pytest.mark.parametrize("design", ["deck-redis", "sentinel-3-hosts"])
 def test_engines_agree_where_faults_seldom_overlap(design: str) -> None:
-    """The fast engine would skip a relevant tick during recovery from a single fault."""
+    """If this fails, the fast engine would skip a relevant tick during recovery from a single
+    fault.
+    """
     config = stressed_order(design, "cloud-2015", 7, factor=500, horizon_s=3600.0)
     comparison = compare_engines(config)
     assert comparison.difference is None, comparison.difference
@@ -48,7 +50,9 @@ def test_engines_agree_where_faults_seldom_overlap(design: str) -> None:
 
 @pytest.mark.slow
 def test_engines_agree_where_replicas_follow_replicas() -> None:
-    """The fast engine would skip relevant ticks in a chain of replicas after a failover."""
+    """If this fails, the fast engine would skip relevant ticks in a chain of replicas after a
+    failover.
+    """
     sets = ["hosts.a03={site: east, boot: 2min}", "redis.foo.replicas=[a02, a03]"]
     _, design = load_design("deck-redis", sets)
     config = stressed_order("deck-redis", "cloud-2015", 3, factor=2000, horizon_s=1500.0)
@@ -58,7 +62,7 @@ def test_engines_agree_where_replicas_follow_replicas() -> None:
 
 
 def test_stress_multiplies_rates_and_leaves_durations() -> None:
-    """The engine comparisons would run under other faults than they claim."""
+    """If this fails, the engine comparisons would run under other faults than they claim."""
     calm = profile_of("cloud-2015")
     stormy = stress(calm, 500)
     for cause, fault in calm.faults.items():
@@ -73,7 +77,9 @@ def test_stress_multiplies_rates_and_leaves_durations() -> None:
 
 
 def test_an_accelerated_distribution_is_scaled() -> None:
-    """Stressed faults would not follow the profile's distribution, scaled in time."""
+    """If this fails, stressed faults would not follow the profile's distribution, scaled
+    in time.
+    """
     base = Exponential(1000.0)
     hastened = Hastened(base, 4)
     assert hastened.median_s == base.median_s / 4
@@ -86,7 +92,9 @@ def test_an_accelerated_distribution_is_scaled() -> None:
 
 
 def test_a_difference_is_shown_with_context() -> None:
-    """A difference between engines would be missed, or reported at the wrong line."""
+    """If this fails, a difference between engines would be missed, or reported at the
+    wrong line.
+    """
     same = [str(number) for number in range(20)]
     assert first_difference(same, same, "fast") is None
     shown = first_difference(same, [*same[:10], "other", *same[11:]], "fast")

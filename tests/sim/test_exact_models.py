@@ -31,7 +31,7 @@ QUICK = {family.models[0].name for family in [*FAMILIES.values()][::2]}
     ids=lambda model: model.name,
 )
 def test_the_kernel_gives_the_exact_answer(model: Model) -> None:
-    """Faults, crews, tickers or meters would disagree with theory."""
+    """If this fails, faults, crews, tickers or meters would disagree with theory."""
     rows = model.rows(model.sample(model.quick))
     outliers = [row.sentence() for row in rows if not row.holds(LENIENT)]
     assert not outliers, "\n".join(outliers)
@@ -40,7 +40,7 @@ def test_the_kernel_gives_the_exact_answer(model: Model) -> None:
 
 @pytest.mark.slow
 def test_exact_values_match_the_published_figures() -> None:
-    """An exact value would belong to a different model from the published one."""
+    """If this fails, an exact value would belong to a different model from the published one."""
     rows = [row for model in MODELS for row in model.rows(model.sample(min(model.quick, 3)))]
     printed = [row for row in rows if row.printed]
     assert len(printed) > 70
@@ -49,7 +49,7 @@ def test_exact_values_match_the_published_figures() -> None:
 
 @pytest.mark.parametrize("engine", ["naive", "audit"])
 def test_engines_agree_on_models_with_tickers(engine: Engine) -> None:
-    """The fast engine would skip an inspection or a timeout that matters."""
+    """If this fails, the fast engine would skip an inspection or a timeout that matters."""
     (model,) = (candidate for candidate in latent.FAMILY.models if candidate.name.endswith("720"))
     soon = embedded_control.FAMILY.models[1]
     for case, replications in ((model, range(1)), (soon, range(80))):
@@ -62,7 +62,7 @@ def test_engines_agree_on_models_with_tickers(engine: Engine) -> None:
 
 
 def test_the_chains_are_those_of_the_benchmarks() -> None:
-    """A transition of a published model would be missing; their counts are known."""
+    """If this fails, a transition of a published model would be missing; their counts are known."""
     embedded = embedded_control.chain_of()
     assert (len(embedded.states), embedded.transitions) == (3478, 14639)
     for case, size in zip(workstation_cluster.CASES, ((276, 1120), (820, 3616)), strict=False):
@@ -71,7 +71,7 @@ def test_the_chains_are_those_of_the_benchmarks() -> None:
 
 
 def test_a_chain_of_two_states_is_solved() -> None:
-    """Every exact value without a closed form would be wrong."""
+    """If this fails, every exact value without a closed form would be wrong."""
     failure_rate, repair_rate, time = 0.3, 2.0, 0.7
 
     def rates(up: bool) -> Iterator[tuple[float, bool]]:
@@ -97,7 +97,9 @@ def test_a_chain_of_two_states_is_solved() -> None:
 
 @pytest.mark.parametrize("design", DESIGNS, ids=lambda design: design.name)
 def test_the_standby_formulas_solve_their_chain(design: Design) -> None:
-    """The closed forms of the standby model would not solve the chain that is described."""
+    """If this fails, the closed forms of the standby model would not solve the chain that is
+    described.
+    """
     active, repair = 1 / design.active_h, 1 / 4
     idle = 0.0 if design.idle_h is None else 1 / design.idle_h
 
@@ -127,7 +129,9 @@ def test_the_standby_formulas_solve_their_chain(design: Design) -> None:
 
 
 def test_poisson_ticks_are_poisson_and_can_be_jumped_to() -> None:
-    """The embedded system's timeouts would have the wrong rate, or shift when skipped."""
+    """If this fails, the embedded system's timeouts would have the wrong rate, or shift when
+    skipped.
+    """
     grid = PoissonGrid(NS_PER_S, Streams(5, 0).stream("ticks"))
     ticks = []
     at = 0
@@ -143,7 +147,9 @@ def test_poisson_ticks_are_poisson_and_can_be_jumped_to() -> None:
 
 
 def test_a_row_reports_a_deviation() -> None:
-    """A wrong estimate would be reported as right, or one without events as exact."""
+    """If this fails, a wrong estimate would be reported as right, or one without events
+    as exact.
+    """
     good, bad = Row("a", 1.0, 1.02, 0.01), Row("b", 1.0, 1.04, 0.01, printed="1.02")
     assert (good.holds(), bad.holds(), good.print_agrees, bad.print_agrees) == (
         True,
@@ -162,7 +168,9 @@ def test_a_row_reports_a_deviation() -> None:
 
 @pytest.mark.parametrize("offset", [0.0, 2.0])
 def test_an_outlier_is_resampled(offset: float) -> None:
-    """Sampling noise would be reported as a miss, or a second sample would hide a real one."""
+    """If this fails, sampling noise would be reported as a miss, or a second sample would hide a
+    real one.
+    """
 
     def run(kernel: Kernel) -> list[float]:
         # The first sample deviates by chance; the second, with another seed, only by `offset`.
@@ -179,7 +187,7 @@ def test_an_outlier_is_resampled(offset: float) -> None:
 
 
 def test_more_processes_change_no_number() -> None:
-    """The validation would print different numbers on another machine."""
+    """If this fails, the validation would print different numbers on another machine."""
     model = MODELS[0]
     serial = model.sample(5)
     with ProcessPoolExecutor(2) as pool:

@@ -49,7 +49,7 @@ def bench() -> Bench:
 
 
 def test_a_fault_neither_begins_nor_ends_twice(bench: Bench) -> None:
-    """A host would recover while another fault is still active on it."""
+    """If this fails, a host would recover while another fault is still active on it."""
     fault = bench.board.begin("wear", "down", "a", bench.effect)
     with pytest.raises(ValueError, match="already applied"):
         bench.board.begin("wear", "down", "a", bench.effect)
@@ -60,7 +60,7 @@ def test_a_fault_neither_begins_nor_ends_twice(bench: Bench) -> None:
 
 
 def test_a_scripted_fault_in_the_past_is_refused(bench: Bench) -> None:
-    """The clock would run backwards."""
+    """If this fails, the clock would run backwards."""
     bench.kernel.run_until(10)
     with pytest.raises(ValueError, match="in the past"):
         bench.board.script(ScriptedFault("down", "a", 5, None), bench.effect)
@@ -70,7 +70,7 @@ def test_a_scripted_fault_in_the_past_is_refused(bench: Bench) -> None:
 def test_a_dormant_fault_counts_only_once_noticed(
     bench: Bench, noticed_in_time: bool, expected: list[bool]
 ) -> None:
-    """An unnoticed fault would open an incident, or leave one open forever."""
+    """If this fails, an unnoticed fault would open an incident, or leave one open forever."""
     callbacks: list[Callable[[], object]] = []
     notifications: list[bool] = []
     bench.board.listen(lambda _, began: notifications.append(began))
@@ -87,7 +87,7 @@ def test_a_dormant_fault_counts_only_once_noticed(
 
 
 def test_recorded_faults_repeat_a_random_run(bench: Bench) -> None:
-    """`sengu shrink` would search among other faults than the incident had."""
+    """If this fails, `sengu shrink` would search among other faults than the incident had."""
     bench.random_source(Exponential(100.0))
     bench.kernel.run_until(2000 * NS_PER_S)
     times = [at_ns for _, at_ns in bench.log]
@@ -99,21 +99,25 @@ def test_recorded_faults_repeat_a_random_run(bench: Bench) -> None:
 
 
 def test_recorded_faults_may_be_instant_or_endless(bench: Bench) -> None:
-    """A recorded kill would never end, or a fault that outlasted the record would."""
+    """If this fails, a recorded kill would never end, or a fault that outlasted the
+    record would.
+    """
     bench.recorded_source((5, 5), (9, None)).schedule_all()
     bench.kernel.run_until(100)
     assert bench.log == [("begin", 5), ("end", 5), ("begin", 9)]
 
 
 def test_a_recorded_fault_below_the_threshold_has_no_effect(bench: Bench) -> None:
-    """A replay would have an outage that the study did not have."""
+    """If this fails, a replay would have an outage that the study did not have."""
     bench.recorded_source((5, 7), (10, 20), threshold_ns=5).schedule_all()
     bench.kernel.run_until(100)
     assert bench.log == [("begin", 10), ("end", 20)]
 
 
 def test_a_recorded_fault_that_came_with_a_boot_needs_that_boot(bench: Bench) -> None:
-    """Shrinking would drop the crash that led to the boot, and keep its consequence."""
+    """If this fails, shrinking would drop the crash that led to the boot, and keep
+    its consequence.
+    """
     source = bench.recorded_source((5, 6), (10, 12))
     bench.kernel.run_until(10)
     source.on_trigger()
@@ -123,7 +127,7 @@ def test_a_recorded_fault_that_came_with_a_boot_needs_that_boot(bench: Bench) ->
 
 
 def test_a_driven_source_draws_no_further_faults(bench: Bench) -> None:
-    """Incident mode would see random faults in addition to the weighted ones."""
+    """If this fails, incident mode would see random faults in addition to the weighted ones."""
     bench.random_source(Exponential(100.0)).disable_random_arrivals()
     bench.kernel.run_until(2000 * NS_PER_S)
     assert bench.log == []
@@ -135,7 +139,7 @@ def test_a_driven_source_draws_no_further_faults(bench: Bench) -> None:
 def test_an_impossible_fault_on_boot_is_refused(
     bench: Bench, p_trigger: float, lasts: Fixed | None, error: str
 ) -> None:
-    """An invalid fault would silently occur at every boot, or never end."""
+    """If this fails, an invalid fault would silently occur at every boot, or never end."""
     member = ("a", bench.effect)
     with pytest.raises(ValueError, match=error):
         TriggeredSource(bench.kernel, bench.board, PATH, "wear", "drift", member, p_trigger, lasts)

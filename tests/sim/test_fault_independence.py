@@ -64,7 +64,7 @@ def _histories(trace: Trace) -> History:
 @settings(max_examples=20, deadline=None)
 @given(st.permutations(TARGETS), st.integers(min_value=1, max_value=4))
 def test_faults_do_not_depend_on_other_targets(order: list[str], count: int) -> None:
-    """Two designs that share a host would see different faults on it."""
+    """If this fails, two designs that share a host would see different faults on it."""
     all_targets = _independent_histories(list(TARGETS))
     subset = _independent_histories(order[:count])
     assert subset == {target: all_targets[target] for target in order[:count]}
@@ -74,12 +74,12 @@ def test_faults_do_not_depend_on_other_targets(order: list[str], count: int) -> 
 @settings(max_examples=20, deadline=None)
 @given(st.permutations(TARGETS))
 def test_the_order_of_a_group_does_not_matter(order: list[str]) -> None:
-    """Sorting a list in the profile would change the results."""
+    """If this fails, sorting a list in the profile would change the results."""
     assert _group_histories(order) == _group_histories(list(TARGETS))
 
 
 def test_a_group_draws_a_duration_for_each_member_by_its_own_name() -> None:
-    """Adding a host to a rack would change the recovery times of the others."""
+    """If this fails, adding a host to a rack would change the recovery times of the others."""
     single, both = _group_histories(["a01"])["a01"], _group_histories(["a01", "a02"])["a01"]
     # The first fault has the same start and duration on a01 with or without a02. Later faults wait
     # for the last member to recover.
@@ -93,7 +93,7 @@ def test_a_group_draws_a_duration_for_each_member_by_its_own_name() -> None:
 @settings(max_examples=10, deadline=None)
 @given(st.permutations(("a", "b", "c")))
 def test_a_jobs_times_do_not_depend_on_the_queue(order: list[str]) -> None:
-    """A page for another host would change the duration of this repair."""
+    """If this fails, a page for another host would change the duration of this repair."""
     kernel, trace = Kernel(seed=9), Trace()
     crew = Crew(kernel, "crew/all", 1, Fixed(0.0), Exponential(100.0), trace)
     for name in order:
@@ -131,7 +131,7 @@ def _stalls(hosts: tuple[str, ...]) -> list[int]:
 
 
 def test_stalls_do_not_depend_on_other_hosts() -> None:
-    """Adding a replica would shift the packet loss between the existing hosts."""
+    """If this fails, adding a replica would shift the packet loss between the existing hosts."""
     alone = _stalls(("a01", "b01"))
     assert len(alone) > 20
     assert _stalls(("b02", "b01", "a01", "a00")) == alone

@@ -74,7 +74,7 @@ def _source(
     ids=["exponential", "weibull-0.7", "lognormal", "fixed"],
 )
 def test_availability_depends_on_the_means_alone(every: Distribution, sd_s: float) -> None:
-    """Up times or durations would not follow the profile's distributions."""
+    """If this fails, up times or durations would not follow the profile's distributions."""
     kernel, board, down = _board(seed=7)
     units, horizon_s = 20, 60_000.0
     for number in range(units):
@@ -91,7 +91,9 @@ def test_availability_depends_on_the_means_alone(every: Distribution, sd_s: floa
 
 @pytest.mark.parametrize("shape", [0.7, 1.0, 1.5])
 def test_a_unit_in_service_fails_once_in_its_first_mean_life(shape: float) -> None:
-    """The start of a run would be biased: new units with shape 0.7 fail 1.4 times."""
+    """If this fails, the start of a run would be biased: new units with shape 0.7 fail
+    1.4 times.
+    """
     kernel, board, down = _board(seed=11)
     units = 4000
     for number in range(units):
@@ -105,7 +107,7 @@ def test_a_unit_in_service_fails_once_in_its_first_mean_life(shape: float) -> No
 @pytest.mark.slow
 @pytest.mark.parametrize(("people", "mean_down"), [(1, 2.14582343), (2, 1.03863782)])
 def test_the_machine_repair_model(people: int, mean_down: float) -> None:
-    """A crew would repair faster or slower than queueing theory predicts."""
+    """If this fails, a crew would repair faster or slower than queueing theory predicts."""
     batches_s = []
     for seed in range(20):
         kernel, board, down = _board(seed)
@@ -123,7 +125,7 @@ def test_the_machine_repair_model(people: int, mean_down: float) -> None:
 
 
 def test_a_crew_serves_in_the_order_of_calls() -> None:
-    """Jobs would be done out of order, or an operator would do two at once."""
+    """If this fails, jobs would be done out of order, or an operator would do two at once."""
     kernel = Kernel()
     trace = Trace()
     crew = Crew(kernel, "crew/all", 1, Fixed(10.0), Fixed(60.0), trace)
@@ -141,7 +143,7 @@ def test_a_crew_serves_in_the_order_of_calls() -> None:
 
 
 def test_a_job_that_is_open_cannot_be_called_again() -> None:
-    """Two jobs with the same name would share their draws."""
+    """If this fails, two jobs with the same name would share their draws."""
     crew = Crew(Kernel(), "crew/all", 1, Fixed(1.0), Fixed(1.0), Trace())
     crew.call("a", lambda: None)
     with pytest.raises(ValueError, match="job a is already open"):
@@ -151,7 +153,7 @@ def test_a_job_that_is_open_cannot_be_called_again() -> None:
 
 
 def test_a_common_cause_fails_members_together_and_recovers_them_separately() -> None:
-    """A power cut would take the hosts of a rack down at different times."""
+    """If this fails, a power cut would take the hosts of a rack down at different times."""
     kernel = Kernel(seed=3)
     trace = Trace()
     board = FaultBoard(kernel, trace)
@@ -174,7 +176,7 @@ def test_a_common_cause_fails_members_together_and_recovers_them_separately() ->
 
 
 def test_a_fault_without_a_duration_ends_at_once() -> None:
-    """A kill would count as a fault that never ends."""
+    """If this fails, a kill would count as a fault that never ends."""
     kernel, board, down = _board(seed=1)
     _source(kernel, board, "u", Fixed(10.0), None, None)
     kernel.run_until(100 * NS_PER_S)
@@ -183,7 +185,7 @@ def test_a_fault_without_a_duration_ends_at_once() -> None:
 
 
 def test_an_invalid_source_is_rejected() -> None:
-    """An invalid profile would cause an endless loop, or a fault that ends twice."""
+    """If this fails, an invalid profile would cause an endless loop, or a fault that ends twice."""
     kernel, board, _ = _board(seed=1)
     crew = Crew(kernel, "crew", 1, Fixed(1.0), Fixed(1.0), Trace())
     with pytest.raises(ValueError, match="not both"):
@@ -196,7 +198,7 @@ def test_an_invalid_source_is_rejected() -> None:
 
 
 def test_a_driven_source_fails_only_when_triggered_and_idle() -> None:
-    """A driven source would also draw up times, or start two overlapping faults."""
+    """If this fails, a driven source would also draw up times, or start two overlapping faults."""
     kernel = Kernel(seed=0)
     board = FaultBoard(kernel, Trace(enabled=False))
     down = DownTime(kernel, board)
@@ -218,7 +220,7 @@ def test_a_driven_source_fails_only_when_triggered_and_idle() -> None:
 
 
 def test_a_kind_of_job_may_take_another_time() -> None:
-    """A manual failover would take the same time as a restart."""
+    """If this fails, a manual failover would take the same time as a restart."""
     kernel = Kernel()
     fix_times = {"decide": Fixed(90.0)}
     crew = Crew(kernel, "crew", 2, Fixed(10.0), Fixed(30.0), Trace(enabled=False), fix_times)
@@ -230,7 +232,7 @@ def test_a_kind_of_job_may_take_another_time() -> None:
 
 
 def test_a_withdrawn_job_is_dropped() -> None:
-    """The only operator would spend hours on a problem that has already cleared."""
+    """If this fails, the only operator would spend hours on a problem that has already cleared."""
     kernel = Kernel()
     crew = Crew(kernel, "crew", 1, Fixed(10.0), Fixed(1000.0), Trace(enabled=False))
     done: list[tuple[str, float]] = []

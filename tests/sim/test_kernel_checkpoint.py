@@ -49,7 +49,7 @@ def counter() -> Callable[[], int]:
 
 
 def test_all_kinds_of_state_are_restored() -> None:
-    """A trial would start with state left over from the previous one."""
+    """If this fails, a trial would start with state left over from the previous one."""
     server = Server(Kernel(), "server")
     holder = Holder(server, count=partial(counter()))
     holder.count()
@@ -80,14 +80,16 @@ def closure_with_empty_cell() -> Callable[[], int]:
     "obj", [(number for number in range(3)), random.Random(1), iter([1]), closure_with_empty_cell()]
 )
 def test_unrestorable_state_is_rejected(obj: Any) -> None:
-    """A trial would silently resume in the middle of the previous one."""
+    """If this fails, a trial would silently resume in the middle of the previous one."""
     with pytest.raises(SnapshotError):
         Checkpoint({"here": obj})
 
 
 @pytest.mark.parametrize("name", shipped("design"))
 def test_each_idle_design_can_be_checkpointed(name: str) -> None:
-    """`sengu faults` would rebuild the world for each trial, at five times the cost."""
+    """If this fails, `sengu faults` would rebuild the world for each trial, at five times
+    the cost.
+    """
     runner = TrialRunner(TrialConfig(design_of(name), (), 0))
     assert runner._beginning._checkpoint is not None, "something in its world cannot be put back"
 
@@ -102,7 +104,9 @@ def test_each_idle_design_can_be_checkpointed(name: str) -> None:
     ],
 )
 def test_a_trial_does_not_depend_on_those_before_it(name: str, faults: tuple[str, str]) -> None:
-    """The table of `sengu faults` would disagree with the command shown in each row."""
+    """If this fails, the table of `sengu faults` would disagree with the command shown in
+    each row.
+    """
     design, until_ns = design_of(name), 900 * NS_PER_S
     runner = TrialRunner(TrialConfig(design, (), 0, 3))
     for text in (*faults, *faults):
@@ -115,7 +119,7 @@ def test_a_trial_does_not_depend_on_those_before_it(name: str, faults: tuple[str
 
 
 def test_an_object_with_an_unset_slot_is_restored() -> None:
-    """A model that sets an attribute late could not be used in trials."""
+    """If this fails, a model that sets an attribute late could not be used in trials."""
 
     class Late:
         __slots__ = ("early", "late")

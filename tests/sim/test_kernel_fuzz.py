@@ -37,7 +37,9 @@ def naive_log(seed: int) -> Log:
 
 @pytest.mark.parametrize("first", slow_unless(lambda first: first < CHUNK, range(0, MODELS, CHUNK)))
 def test_fast_equals_naive(first: int) -> None:
-    """The kernel would skip a relevant tick, or order a tie differently after skipping."""
+    """If this fails, the kernel would skip a relevant tick, or order a tie differently after
+    skipping.
+    """
     differing = [
         seed for seed in range(first, first + CHUNK) if run_model(seed, "fast") != naive_log(seed)
     ]
@@ -45,13 +47,13 @@ def test_fast_equals_naive(first: int) -> None:
 
 
 def test_audit_is_clean() -> None:
-    """The audit would reject a correct kernel, or a ticker would miss its tick."""
+    """If this fails, the audit would reject a correct kernel, or a ticker would miss its tick."""
     for seed in range(MODELS, MODELS + AUDITED):
         assert run_model(seed, "audit") == naive_log(seed)
 
 
 def test_everything_is_exercised() -> None:
-    """The random models would no longer exercise some feature of the kernel."""
+    """If this fails, the random models would no longer exercise some feature of the kernel."""
     lines = [line for seed in range(CHUNK) for line in naive_log(seed)]
     kinds = {action.partition("/")[0] for _, action, _ in lines}
     assert kinds == set(EXERCISED)
@@ -152,7 +154,7 @@ def _is_detected(seed: int) -> bool:
 def test_a_broken_kernel_is_found(
     owner: type, name: str, broken: Callable[..., object], monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    """The fuzzing would miss a known kind of kernel bug."""
+    """If this fails, the fuzzing would miss a known kind of kernel bug."""
     detected = 0
     for seed in range(TRIED_ON_BROKEN_KERNELS):
         naive_log(seed)
@@ -166,7 +168,7 @@ def test_a_broken_kernel_is_found(
 
 
 def test_the_audit_finds_a_forgotten_sleeper(monkeypatch: pytest.MonkeyPatch) -> None:
-    """The audit engine would miss the very mistake that it exists to find."""
+    """If this fails, the audit engine would miss the very mistake that it exists to find."""
     monkeypatch.setattr(Ticker, "invalidate", lambda self: None)
     with pytest.raises(AuditError, match="sleeps though its guard is true"):
         for seed in range(TRIED_ON_BROKEN_KERNELS):

@@ -97,7 +97,7 @@ CASES: list[tuple[str, Callable[[int], Grid], Callable[[int], list[int]]]] = [
 def test_a_grid_agrees_with_enumeration(
     name: str, make: Callable[[int], Grid], enumerate_ticks: Callable[[int], list[int]], phase: int
 ) -> None:
-    """A ticker would wake at a tick that the real loop does not have."""
+    """If this fails, a ticker would wake at a tick that the real loop does not have."""
     grid, ticks = make(phase), enumerate_ticks(phase)
     assert ticks == sorted(set(ticks)), name
     for at in range(-10, END - 30):
@@ -108,7 +108,9 @@ def test_a_grid_agrees_with_enumeration(
 
 @given(phase=st.integers(0, 10**12), period=st.integers(1, 10**12), at=st.integers(-5, 10**18))
 def test_after_and_until_bracket_the_instant(phase: int, period: int, at: int) -> None:
-    """A regular grid would lose its phase over a year, or invent a tick before its phase."""
+    """If this fails, a regular grid would lose its phase over a year, or invent a tick before its
+    phase.
+    """
     grid = Regular(phase, period)
     after, until = grid.after(at), grid.until(at)
     assert after > at
@@ -118,20 +120,20 @@ def test_after_and_until_bracket_the_instant(phase: int, period: int, at: int) -
 
 
 def test_a_period_must_be_positive() -> None:
-    """A loop without a pause would stop the clock."""
+    """If this fails, a loop without a pause would stop the clock."""
     with pytest.raises(ValueError, match="must be positive"):
         Regular(0, 0)
 
 
 @pytest.mark.parametrize(("first", "growth"), [(0, 2.0), (5, 1.0)])
 def test_gaps_that_do_not_grow_are_refused(first: int, growth: float) -> None:
-    """A backoff would never reach its longest wait."""
+    """If this fails, a backoff would never reach its longest wait."""
     with pytest.raises(ValueError, match="growth > 1"):
         Growing(0, first, growth, 10)
 
 
 def test_every_gap_of_a_shuffled_grid_comes_up_once_a_block() -> None:
-    """A program's random period would have the wrong mean."""
+    """If this fails, a program's random period would have the wrong mean."""
     gaps = (3, 1, 4, 1, 5)
     ticks = _shuffled(0, gaps)
     grid = Shuffled(0, gaps, _stream())
@@ -140,19 +142,19 @@ def test_every_gap_of_a_shuffled_grid_comes_up_once_a_block() -> None:
 
 @pytest.mark.parametrize(("at", "step"), [(3, 0), (4, 1), (6, 1), (7, 2), (12, 2), (13, 0), (2, 2)])
 def test_a_stepped_grid_knows_its_step(at: int, step: int) -> None:
-    """A loop would resume at the wrong step."""
+    """If this fails, a loop would resume at the wrong step."""
     assert Stepped(3, (0, 1, 4), 10).step_at(at) == step
 
 
 @pytest.mark.parametrize("offsets", [(), (1, 2), (0, 0), (0, 5, 4), (0, 10)])
 def test_a_stepped_grid_refuses_offsets_out_of_order(offsets: tuple[int, ...]) -> None:
-    """Two steps could share a tick, and one of them would never run."""
+    """If this fails, two steps could share a tick, and one of them would never run."""
     with pytest.raises(ValueError, match="offsets must rise"):
         Stepped(0, offsets, 10)
 
 
 @given(st.integers(0, 40), st.integers(0, END - 1))
 def test_paired_counts_its_ticks(phase: int, at: int) -> None:
-    """Skipped ticks would be miscounted."""
+    """If this fails, skipped ticks would be miscounted."""
     ticks = _paired(phase, 4, 11)
     assert Paired(phase, 4, 11, _stream()).count_until(at) == bisect_right(ticks, at)

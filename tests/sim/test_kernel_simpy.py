@@ -82,7 +82,7 @@ def workshop(env: simpy.Environment, log: Log, delay: Callable[[random.Random], 
 def test_a_program_behaves_as_on_plain_simpy(
     engine: Engine, delay: Callable[[random.Random], float]
 ) -> None:
-    """A program ported from SimPy would get different times or a different order."""
+    """If this fails, a program ported from SimPy would get different times or a different order."""
     logs: list[Log] = []
     for env in (simpy.Environment(), in_seconds(engine)):
         log: Log = []
@@ -96,7 +96,7 @@ def test_a_program_behaves_as_on_plain_simpy(
 
 
 def test_the_kernel_itself_is_an_environment_in_nanoseconds() -> None:
-    """A kernel could not be used like any other SimPy environment."""
+    """If this fails, a kernel could not be used like any other SimPy environment."""
     logs: list[Log] = []
     for env in (simpy.Environment(), Kernel(engine="audit")):
         log: Log = []
@@ -108,7 +108,7 @@ def test_the_kernel_itself_is_an_environment_in_nanoseconds() -> None:
 
 
 def test_seconds_are_not_taken_for_nanoseconds() -> None:
-    """Half a second would silently pass in no time."""
+    """If this fails, half a second would silently pass in no time."""
     kernel = Kernel()
     with pytest.raises(ValueError, match=r"0\.5 ns: the kernel counts whole nanoseconds"):
         kernel.timeout(0.5)
@@ -120,7 +120,7 @@ def test_seconds_are_not_taken_for_nanoseconds() -> None:
 @pytest.mark.parametrize("engine", ENGINES)
 @pytest.mark.parametrize("path", ["a", "b", "c", "d"])
 def test_a_process_and_a_ticker_share_one_order(engine: Engine, path: str) -> None:
-    """A tie between a script and a model would depend on the engine."""
+    """If this fails, a tie between a script and a model would depend on the engine."""
     seen = {kind: ties_of(kind, path) for kind in ("naive", engine)}
     assert seen[engine] == seen["naive"]
     assert len(seen["naive"]) > 20
@@ -152,7 +152,7 @@ def ties_of(engine: Engine, path: str) -> Log:
 
 @pytest.mark.parametrize("engine", ENGINES)
 def test_changes_by_a_process_are_settled(engine: Engine) -> None:
-    """A meter or a guard would miss a script's changes, including its last one."""
+    """If this fails, a meter or a guard would miss a script's changes, including its last one."""
     env = in_seconds(engine)
     server = Server(env.kernel, "server")
     seen: Log = []
@@ -174,7 +174,7 @@ def test_changes_by_a_process_are_settled(engine: Engine) -> None:
 
 
 def test_the_clock_of_a_program_is_that_of_the_kernel() -> None:
-    """A delay would count from the program's last event instead of from now."""
+    """If this fails, a delay would count from the program's last event instead of from now."""
     env = in_seconds()
     env.kernel.run_until(2_500_000_000)
     assert env.now == 2.5
@@ -189,7 +189,9 @@ def test_the_clock_of_a_program_is_that_of_the_kernel() -> None:
 
 
 def test_a_year_loses_no_event() -> None:
-    """A float that is coarser than a nanosecond would schedule an event in the past."""
+    """If this fails, a float that is coarser than a nanosecond would schedule an event in
+    the past.
+    """
     env = in_seconds("fast")
     env.kernel.run_until(300 * 86_400 * NS_PER_S + 1)
     ticks: list[float] = []
@@ -206,7 +208,7 @@ def test_a_year_loses_no_event() -> None:
 
 
 def test_an_infinite_delay_never_ends() -> None:
-    """A machine that never fails would end the run with an error."""
+    """If this fails, a machine that never fails would end the run with an error."""
     env = in_seconds()
     result = env.run(until=env.timeout(float("inf")) | env.timeout(3, "first"))
     assert [*result.values()] == ["first"]
@@ -215,7 +217,7 @@ def test_an_infinite_delay_never_ends() -> None:
 
 
 def test_a_run_ends_with_its_last_event() -> None:
-    """A cancelled sixty-day alarm would keep a finished run going."""
+    """If this fails, a cancelled sixty-day alarm would keep a finished run going."""
     kernel = Kernel()
     kernel.call_at(60, kernel.claim_rank("alarm"), lambda: None).cancel()
     kernel.timeout(5)
@@ -226,7 +228,7 @@ def test_a_run_ends_with_its_last_event() -> None:
 
 
 def test_an_error_in_a_process_ends_the_run() -> None:
-    """A crashed script would look like an idle one."""
+    """If this fails, a crashed script would look like an idle one."""
     env = in_seconds()
 
     def fails() -> Iterator[Any]:

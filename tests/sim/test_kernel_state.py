@@ -76,7 +76,7 @@ def lamp(kernel: Kernel) -> Lamp:
 
 
 def test_a_reader_is_notified_once(lamp: Lamp) -> None:
-    """Tickers would not wake, or would be re-evaluated needlessly."""
+    """If this fails, tickers would not wake, or would be re-evaluated needlessly."""
     reader = CountingReader(lambda: lamp.lit)
     recheck([reader])
     lamp.lit = False
@@ -88,7 +88,7 @@ def test_a_reader_is_notified_once(lamp: Lamp) -> None:
 
 
 def test_reading_outside_an_evaluation_records_nothing(lamp: Lamp) -> None:
-    """An ordinary read would be tracked as if a guard had made it."""
+    """If this fails, an ordinary read would be tracked as if a guard had made it."""
     reader = CountingReader(lambda: lamp.room)
     recheck([reader])
     assert reader.seen == "attic"
@@ -98,7 +98,7 @@ def test_reading_outside_an_evaluation_records_nothing(lamp: Lamp) -> None:
 
 
 def test_an_undeclared_attribute_raises(lamp: Lamp) -> None:
-    """A misspelt attribute would hide mutable data from the kernel."""
+    """If this fails, a misspelt attribute would hide mutable data from the kernel."""
     untyped: Any = lamp
     with pytest.raises(AttributeError):
         untyped.lid = True
@@ -107,7 +107,7 @@ def test_an_undeclared_attribute_raises(lamp: Lamp) -> None:
 
 
 def test_an_undeclared_annotation_raises_when_the_class_is_made() -> None:
-    """A class could have mutable attributes that never wake a guard."""
+    """If this fails, a class could have mutable attributes that never wake a guard."""
     with pytest.raises(StateError, match=r"Open\.n is neither state, hidden nor Final"):
 
         class Open(Entity):
@@ -115,7 +115,7 @@ def test_an_undeclared_annotation_raises_when_the_class_is_made() -> None:
 
 
 def test_a_guard_cannot_read_hidden_data(kernel: Kernel, lamp: Lamp) -> None:
-    """A guard could depend on state that never wakes it."""
+    """If this fails, a guard could depend on state that never wakes it."""
     Ticker(kernel, "tick", Regular(0, 1), lambda: lamp.switched, lambda: None)
     with pytest.raises(StateError, match=r"guard of ticker tick reads lamp\.switched"):
         kernel.settle()
@@ -123,7 +123,7 @@ def test_a_guard_cannot_read_hidden_data(kernel: Kernel, lamp: Lamp) -> None:
 
 
 def test_a_guard_cannot_assign(kernel: Kernel, lamp: Lamp) -> None:
-    """Evaluating a guard would change the world, differently under each engine."""
+    """If this fails, evaluating a guard would change the world, differently under each engine."""
 
     def assigns() -> bool:
         lamp.lit = True
@@ -136,13 +136,13 @@ def test_a_guard_cannot_assign(kernel: Kernel, lamp: Lamp) -> None:
 
 @pytest.mark.parametrize("mutable", [[1], {1: 2}, {1}])
 def test_a_mutable_value_is_rejected(lamp: Lamp, mutable: Any) -> None:
-    """Appending to a list would change a guard's result without waking it."""
+    """If this fails, appending to a list would change a guard's result without waking it."""
     with pytest.raises(StateError, match="is mutable"):
         lamp.colour = mutable
 
 
 def test_tracking_stops_after_an_error(lamp: Lamp) -> None:
-    """After a guard raised, every later read would be attributed to it."""
+    """If this fails, after a guard raised, every later read would be attributed to it."""
 
     def fails() -> bool:
         raise ZeroDivisionError
@@ -156,7 +156,7 @@ def test_tracking_stops_after_an_error(lamp: Lamp) -> None:
 
 
 def test_a_computed_cell_is_cached_and_cuts_off(kernel: Kernel, lamp: Lamp) -> None:
-    """Aggregates would be recomputed, or would wake their readers, needlessly."""
+    """If this fails, aggregates would be recomputed, or would wake their readers, needlessly."""
     other = Lamp(kernel, "other")
     house = House(kernel, (lamp, other))
     seen: list[str] = []
@@ -177,7 +177,7 @@ def test_a_computed_cell_is_cached_and_cuts_off(kernel: Kernel, lamp: Lamp) -> N
 
 
 def test_a_cell_is_not_recomputed_if_its_source_is_unchanged(kernel: Kernel, lamp: Lamp) -> None:
-    """Each change of a host would recompute every aggregate that depends on it."""
+    """If this fails, each change of a host would recompute every aggregate that depends on it."""
     other = Lamp(kernel, "other")
     house = House(kernel, (other, lamp))
     Watch(kernel, "street", lambda: house.appearance, lambda _: None, initial="empty")
@@ -221,7 +221,9 @@ class Diamond(Entity):
 
 
 def test_a_cell_over_two_that_change_together_is_computed_once(kernel: Kernel, lamp: Lamp) -> None:
-    """The sources that a cell refreshes while computing would make it stale again."""
+    """If this fails, the sources that a cell refreshes while computing would make it
+    stale again.
+    """
     diamond = Diamond(kernel, lamp)
     seen: list[float] = []
     Watch(kernel, "looker", lambda: diamond.sum, seen.append, initial=0.0)
@@ -234,7 +236,7 @@ def test_a_cell_over_two_that_change_together_is_computed_once(kernel: Kernel, l
 
 
 def test_a_cell_that_could_not_be_computed_fails_again(kernel: Kernel, lamp: Lamp) -> None:
-    """A cell whose function raised would return its previous value."""
+    """If this fails, a cell whose function raised would return its previous value."""
     diamond = Diamond(kernel, lamp)
     assert diamond.sum == 0
     lamp.colour = ""
@@ -244,7 +246,7 @@ def test_a_cell_that_could_not_be_computed_fails_again(kernel: Kernel, lamp: Lam
 
 
 def test_a_computed_attribute_belongs_to_an_entity() -> None:
-    """A computed attribute of a plain class would silently never be cached."""
+    """If this fails, a computed attribute of a plain class would silently never be cached."""
 
     class Plain:
         total = computed(lambda self: 1)
@@ -254,7 +256,7 @@ def test_a_computed_attribute_belongs_to_an_entity() -> None:
 
 
 def test_the_naive_engine_does_not_cache() -> None:
-    """The reference engine would share the caching that it is meant to check."""
+    """If this fails, the reference engine would share the caching that it is meant to check."""
     kernel = Kernel(engine="naive")
     house = House(kernel, (Lamp(kernel, "lamp"),))
     assert [house.appearance, house.appearance] == ["empty", "empty"]
@@ -262,7 +264,7 @@ def test_the_naive_engine_does_not_cache() -> None:
 
 
 def test_the_audit_finds_a_cell_written_behind_the_property() -> None:
-    """The audit would not check computed cells."""
+    """If this fails, the audit would not check computed cells."""
     kernel = Kernel(engine="audit")
     lamp = Lamp(kernel, "lamp")
     house = House(kernel, (lamp,))

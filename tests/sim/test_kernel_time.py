@@ -43,7 +43,7 @@ class Ticking:
 
 @pytest.mark.parametrize("engine", ENGINES)
 def test_a_ticker_wakes_at_its_next_tick_in_phase(engine: Engine) -> None:
-    """A sleeping loop would wake out of phase with the real one."""
+    """If this fails, a sleeping loop would wake out of phase with the real one."""
     ticking = Ticking(engine)
     for at in (1, 14, 24, 90):
         _set(ticking.kernel, ticking.knob, 1, at)
@@ -52,7 +52,7 @@ def test_a_ticker_wakes_at_its_next_tick_in_phase(engine: Engine) -> None:
 
 
 def test_a_sleeping_ticker_costs_no_events() -> None:
-    """The fast engine would spend events on idle loops."""
+    """If this fails, the fast engine would spend events on idle loops."""
     ticking = Ticking("fast")
     ticking.kernel.run_until(10**15)
     assert ticking.kernel.events == 0
@@ -61,7 +61,7 @@ def test_a_sleeping_ticker_costs_no_events() -> None:
 @pytest.mark.parametrize("engine", ENGINES)
 @pytest.mark.parametrize("path", ["tick", "tock", "tuck", "teck"])
 def test_a_change_at_the_very_tick_is_seen_by_rank(engine: Engine, path: str) -> None:
-    """A tie between a fault and a tick would depend on the engine."""
+    """If this fails, a tie between a fault and a tick would depend on the engine."""
     ticking = Ticking(engine, path)
     _set(ticking.kernel, ticking.knob, 1, 23)
     ticking.kernel.run_until(100)
@@ -70,7 +70,9 @@ def test_a_change_at_the_very_tick_is_seen_by_rank(engine: Engine, path: str) ->
 
 @pytest.mark.parametrize("engine", ENGINES)
 def test_regrid_and_retire(engine: Engine) -> None:
-    """A restarted program would keep its old phase, or a stopped one would keep ticking."""
+    """If this fails, a restarted program would keep its old phase, or a stopped one would keep
+    ticking.
+    """
     ticking = Ticking(engine)
     ticking.kernel.run_until(5)
     ticking.ticker.regrid(Regular(8, 10))
@@ -86,7 +88,7 @@ def test_regrid_and_retire(engine: Engine) -> None:
 
 @pytest.mark.parametrize(("acts_always", "ticks"), [(False, []), (True, [3, 13])])
 def test_acts_always_exposes_a_narrow_guard(acts_always: bool, ticks: list[int]) -> None:
-    """No engine would find a case that a Sentinel's guard forgets."""
+    """If this fails, no engine would find a case that a Sentinel's guard forgets."""
     kernel, acted = Kernel(engine="naive"), list[int]()
     Ticker(
         kernel,
@@ -101,7 +103,7 @@ def test_acts_always_exposes_a_narrow_guard(acts_always: bool, ticks: list[int])
 
 
 def test_two_sources_cannot_share_a_rank() -> None:
-    """Ties between two sources would depend on the build order."""
+    """If this fails, ties between two sources would depend on the build order."""
     kernel = Kernel()
     kernel.claim_rank("a")
     kernel._claimed[rank_of("b")] = "c"
@@ -110,7 +112,7 @@ def test_two_sources_cannot_share_a_rank() -> None:
 
 
 def test_a_watch_reacts_once_an_event_and_only_to_a_difference() -> None:
-    """A meter or an interrupt would fire on transient states within an event."""
+    """If this fails, a meter or an interrupt would fire on transient states within an event."""
     kernel = Kernel()
     knob = Knob(kernel, "knob")
     seen: list[tuple[int, int]] = []
@@ -130,7 +132,7 @@ def test_a_watch_reacts_once_an_event_and_only_to_a_difference() -> None:
 
 
 def test_reactions_come_after_all_readings_of_a_round() -> None:
-    """The state that a watch sees would depend on the evaluation order."""
+    """If this fails, the state that a watch sees would depend on the evaluation order."""
     kernel = Kernel()
     knob, other = Knob(kernel, "knob"), Knob(kernel, "other")
     seen: list[tuple[str, int]] = []
@@ -148,7 +150,7 @@ def test_reactions_come_after_all_readings_of_a_round() -> None:
 
 
 def test_an_alarm_is_due_from_its_moment_on() -> None:
-    """A timeout would fire early, late or after being cancelled."""
+    """If this fails, a timeout would fire early, late or after being cancelled."""
     kernel = Kernel()
     alarm = Alarm(kernel, "alarm")
     turned: list[tuple[int, bool]] = []
@@ -169,7 +171,7 @@ def test_an_alarm_is_due_from_its_moment_on() -> None:
 
 @pytest.mark.parametrize("engine", ENGINES)
 def test_a_timer_calls_once_and_for_its_last_setting(engine: Engine) -> None:
-    """Restarting a timer would not cancel its earlier call."""
+    """If this fails, restarting a timer would not cancel its earlier call."""
     kernel = Kernel(engine=engine)
     timer = Timer(kernel, "timer")
     called: list[tuple[int, str, bool]] = []
@@ -190,7 +192,7 @@ def test_a_timer_calls_once_and_for_its_last_setting(engine: Engine) -> None:
 
 
 def test_a_state_meter_adds_up_to_the_nanosecond() -> None:
-    """The seconds in each state would not add up to the length of the run."""
+    """If this fails, the seconds in each state would not add up to the length of the run."""
     kernel = Kernel()
     knob = Knob(kernel, "knob")
     meter = StateMeter(kernel, "meter", lambda: knob.value, 0)
@@ -216,7 +218,7 @@ def _gaps(intervals: list[tuple[int, int, int]]) -> Iterator[tuple[int, int]]:
 
 
 def test_an_integral_is_value_times_time() -> None:
-    """Acknowledged writes and availability would be wrong."""
+    """If this fails, acknowledged writes and availability would be wrong."""
     kernel = Kernel()
     knob = Knob(kernel, "knob")
     integral = Integral(kernel, "integral", lambda: knob.value)
@@ -229,7 +231,7 @@ def test_an_integral_is_value_times_time() -> None:
 
 
 def test_the_next_due_time_ignores_cancelled_calls() -> None:
-    """A world would seem busy until a cancelled sixty-day alarm was due."""
+    """If this fails, a world would seem busy until a cancelled sixty-day alarm was due."""
     kernel = Kernel()
     rank = kernel.claim_rank("a")
     kernel.call_at(50, rank, lambda: None)
@@ -242,7 +244,7 @@ def test_the_next_due_time_ignores_cancelled_calls() -> None:
 
 
 def test_nothing_is_scheduled_into_the_past() -> None:
-    """A model that miscalculates a time would silently turn the clock back."""
+    """If this fails, a model that miscalculates a time would silently turn the clock back."""
     kernel = Kernel()
     kernel.run_until(20)
     with pytest.raises(ValueError, match="19 ns is in the past"):

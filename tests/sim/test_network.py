@@ -19,7 +19,7 @@ def network() -> Network:
 
 
 def test_faults_affect_paths_that_are_not_yet_in_use() -> None:
-    """A connection opened after a failover would ignore earlier faults."""
+    """If this fails, a connection opened after a failover would ignore earlier faults."""
     net = network()
     net.prune_unused_paths(shared_hosts=["users"])
     assert net.peers_of("a") == ("a", "b", "c", "users")
@@ -40,7 +40,7 @@ def test_faults_affect_paths_that_are_not_yet_in_use() -> None:
 
 
 def test_unrelated_hosts_have_no_paths() -> None:
-    """Hosts unrelated to a fault would add to its cost."""
+    """If this fails, hosts unrelated to a fault would add to its cost."""
     net = network()
     net.prune_unused_paths(shared_hosts=["users"])
     assert {path.path for path in net.around("d")} == {"path/d>users", "path/users>d"}
@@ -48,11 +48,11 @@ def test_unrelated_hosts_have_no_paths() -> None:
 
 
 def test_a_fault_affects_all_paths_before_pruning() -> None:
-    """A small test world would have paths that its faults do not affect."""
+    """If this fails, a small test world would have paths that its faults do not affect."""
     assert len(list(network().around("a"))) == 2 * (len(HOSTS) - 1)
 
 
 def test_idle_hosts_add_no_events() -> None:
-    """The cost of a design would grow with its hosts instead of its faults."""
+    """If this fails, the cost of a design would grow with its hosts instead of its faults."""
     few, many = measured("idle", 5), measured("idle", 300)
     assert few[2] == many[2] > 0

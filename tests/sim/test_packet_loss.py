@@ -27,7 +27,7 @@ LOSSES = st.floats(0.001, 0.999)
 def test_stall_lengths_match_the_survival_function(
     p_loss: float, wait_s: float, longer_than_s: float, u: float
 ) -> None:
-    """The drawn stall lengths would be inconsistent with the stall rate."""
+    """If this fails, the drawn stall lengths would be inconsistent with the stall rate."""
     length_s = silence_s(p_loss, wait_s, longer_than_s, u)
     assert longer_than_s <= length_s * (1 + 1e-9) + 1e-9
     if length_s < TCP_TIMEOUT_S * 0.999:
@@ -37,7 +37,9 @@ def test_stall_lengths_match_the_survival_function(
 
 @given(st.lists(LOSSES | st.just(1 - 1e-12), min_size=1, max_size=4))
 def test_losses_of_several_faults_add_up_and_end_one_by_one(losses: list[float]) -> None:
-    """Overlapping faults would leave loss behind, or the later one would hide the first."""
+    """If this fails, overlapping faults would leave loss behind, or the later one would hide the
+    first.
+    """
     loss = PacketLoss(Kernel(), "loss")
     notified: list[float] = []
     loss.listeners[lambda: notified.append(loss.p)] = None
@@ -53,7 +55,7 @@ def test_losses_of_several_faults_add_up_and_end_one_by_one(losses: list[float])
 
 
 def test_stalls_occur_at_the_predicted_rate() -> None:
-    """The stall rate would not follow from the loss probability and the traffic."""
+    """If this fails, the stall rate would not follow from the loss probability and the traffic."""
     kernel = Kernel(seed=2)
     loss = PacketLoss(kernel, "loss")
     connection = LossyConnection(kernel, "talk", loss, exchanges_per_s=2.0, shortest_s=1.0)
@@ -75,7 +77,9 @@ def test_stalls_occur_at_the_predicted_rate() -> None:
 
 
 def test_a_retired_connection_causes_no_events() -> None:
-    """Each SENTINEL RESET would leave connections behind that keep drawing stalls."""
+    """If this fails, each SENTINEL RESET would leave connections behind that keep
+    drawing stalls.
+    """
     kernel = Kernel(seed=2)
     loss = PacketLoss(kernel, "loss")
     connection = LossyConnection(kernel, "talk", loss)

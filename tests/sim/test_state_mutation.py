@@ -184,7 +184,7 @@ def listen_to(declaration: Declaration, read: set[Declaration], patch: pytest.Mo
 
 
 def test_every_declared_state_has_a_reader(monkeypatch: pytest.MonkeyPatch) -> None:
-    """A model would have an observable attribute that none of the worlds reads.
+    """If this fails, a model would have an observable attribute that none of the worlds reads.
 
     Add a world with that model or option to ``WORLDS``. Make the attribute ``hidden`` only if
     nothing ever watches it.
@@ -199,7 +199,7 @@ def test_every_declared_state_has_a_reader(monkeypatch: pytest.MonkeyPatch) -> N
 
 @pytest.mark.parametrize("index", one_in(SAMPLE, range(SAMPLE)))
 def test_undeclared_state_is_detected(index: int, monkeypatch: pytest.MonkeyPatch) -> None:
-    """An undeclared attribute would give wrong results without an error."""
+    """If this fails, an undeclared attribute would give wrong results without an error."""
     known = declarations()
     cls, name = known[index * len(known) // SAMPLE]
     monkeypatch.setattr(cls, name, observable._strictly_hidden(vars(cls)[f"{name}_value"], name))

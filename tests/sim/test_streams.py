@@ -28,13 +28,13 @@ def draws(stream: Stream, count: int) -> list[float]:
 
 
 def test_the_same_name_is_the_same_stream() -> None:
-    """Two users of one stream would each restart it, and get the same draws."""
+    """If this fails, two users of one stream would each restart it, and get the same draws."""
     streams = Streams(1, 0)
     assert streams.stream("host", "a01") is streams.stream("host", "a01")
 
 
 def test_every_part_of_the_name_matters() -> None:
-    """Two components would draw the same numbers and fail together."""
+    """If this fails, two components would draw the same numbers and fail together."""
     names = [("a", "b"), ("ab",), ("a/b",), ("b", "a"), ("a", "b", ""), ("", "a", "b"), ("1",)]
     streams = [Streams(s, r) for s in (0, 1, 11, -1) for r in (0, 1, 11)]
     keys = [replication.stream(*name).key for replication in streams for name in names]
@@ -42,13 +42,13 @@ def test_every_part_of_the_name_matters() -> None:
 
 
 def test_a_stream_needs_a_name() -> None:
-    """Unrelated callers could share an unnamed stream by accident."""
+    """If this fails, unrelated callers could share an unnamed stream by accident."""
     with pytest.raises(ValueError, match="name"):
         Streams(1, 0).stream()
 
 
 def test_streams_are_independent_of_each_other() -> None:
-    """Adding a host to a design would change the faults of the others."""
+    """If this fails, adding a host to a design would change the faults of the others."""
     alone = draws(Streams(1, 0).stream("host", "b"), 600)
     crowd = Streams(1, 0)
     interleaved: list[float] = []
@@ -59,7 +59,7 @@ def test_streams_are_independent_of_each_other() -> None:
 
 
 def test_indexed_draws_advance_nothing() -> None:
-    """A tick that the fast engine skips would shift later draws."""
+    """If this fails, a tick that the fast engine skips would shift later draws."""
     plain, indexed = Streams(1, 0).stream("a"), Streams(1, 0).stream("a")
     values = []
     for index in range(300):
@@ -71,14 +71,14 @@ def test_indexed_draws_advance_nothing() -> None:
 
 
 def test_blocks_are_invisible() -> None:
-    """A change of block size would change the results of every study."""
+    """If this fails, a change of block size would change the results of every study."""
     stream = Streams(1, 0).stream("a")
     philox = np.random.Philox(key=int.from_bytes(stream.key, "little"))
     assert draws(stream, 1000) == np.random.Generator(philox).random(1000).tolist()
 
 
 def test_numbers_are_the_same_before_numpy_is_loaded() -> None:
-    """A result would depend on what its process had drawn before."""
+    """If this fails, a result would depend on what its process had drawn before."""
     stream = Streams(1, 0).stream("a")
     philox = np.random.Philox(key=int.from_bytes(stream.key, "little"))
     _generator.cache_clear()
@@ -88,7 +88,7 @@ def test_numbers_are_the_same_before_numpy_is_loaded() -> None:
 
 
 def test_the_numbers_are_pinned() -> None:
-    """Results recorded with an earlier version could no longer be replayed."""
+    """If this fails, results recorded with an earlier version could no longer be replayed."""
     stream = Streams(20150601, 0).stream("host", "a01", "crash")
     assert stream.key.hex() == "b3bdf4a63153395ef01c39d57676a8e3"
     assert draws(stream, 2) == [0.21804991346532976, 0.46272268438203545]
@@ -98,7 +98,7 @@ def test_the_numbers_are_pinned() -> None:
 
 @pytest.mark.parametrize("hash_seed", ["0", "1", "4242"])
 def test_the_hash_seed_of_python_does_not_matter(hash_seed: str) -> None:
-    """Each process of a study would draw different numbers."""
+    """If this fails, each process of a study would draw different numbers."""
     environment = {**os.environ, "PYTHONHASHSEED": hash_seed}
     reference = {**os.environ, "PYTHONHASHSEED": "99"}
     command = [sys.executable, "-c", PROGRAM]
@@ -108,7 +108,7 @@ def test_the_hash_seed_of_python_does_not_matter(hash_seed: str) -> None:
 
 
 def test_a_stream_goes_on_after_pickling() -> None:
-    """A world sent to a worker would repeat or skip draws."""
+    """If this fails, a world sent to a worker would repeat or skip draws."""
     stream = Streams(1, 0).stream("a")
     draws(stream, 5)
     copy: Stream = pickle.loads(pickle.dumps(stream))
@@ -116,7 +116,7 @@ def test_a_stream_goes_on_after_pickling() -> None:
 
 
 def test_neighbouring_streams_are_uncorrelated() -> None:
-    """Hosts a01 and a02, or replications 1 and 2, would have correlated faults."""
+    """If this fails, hosts a01 and a02, or replications 1 and 2, would have correlated faults."""
     size = 20_000
     names = [Streams(1, 0).stream("host", f"a{number:02}", "crash") for number in range(6)]
     replications = [Streams(1, number).stream("host", "a00", "crash") for number in range(1, 6)]
@@ -127,7 +127,7 @@ def test_neighbouring_streams_are_uncorrelated() -> None:
 
 
 def test_first_draws_of_neighbours_are_uniform() -> None:
-    """The first draw, the only one of most streams, would be biased across hosts."""
+    """If this fails, the first draw, the only one of most streams, would be biased across hosts."""
     streams = Streams(1, 0)
     first = [streams.stream("host", str(number)).uniform() for number in range(5000)]
     indexed = [streams.stream("one").uniform_at(number) for number in range(5000)]
@@ -138,7 +138,7 @@ def test_first_draws_of_neighbours_are_uniform() -> None:
 
 
 def test_a_uniform_is_never_0_or_1(monkeypatch: pytest.MonkeyPatch) -> None:
-    """A logarithm of 0 would stop a study once in 2**53 draws."""
+    """If this fails, a logarithm of 0 would stop a study once in 2**53 draws."""
     stream = Streams(1, 0).stream("a")
     monkeypatch.setattr(stream, "_block", [0.0])
     assert 0 < stream.uniform() < 1e-15
@@ -146,13 +146,13 @@ def test_a_uniform_is_never_0_or_1(monkeypatch: pytest.MonkeyPatch) -> None:
 
 @pytest.mark.parametrize("byte", [b"\x00", b"\xff"])
 def test_an_indexed_uniform_is_never_0_or_1(byte: bytes, monkeypatch: pytest.MonkeyPatch) -> None:
-    """The most extreme digest would give an impossible probability."""
+    """If this fails, the most extreme digest would give an impossible probability."""
     monkeypatch.setattr(Stream, "digest_at", lambda self, index: byte * 64)
     assert 0 < Streams(1, 0).stream("a").uniform_at(0) < 1
 
 
 def test_between_is_uniform() -> None:
-    """A random delay would favour, or never reach, one end of its range."""
+    """If this fails, a random delay would favour, or never reach, one end of its range."""
     stream = Streams(1, 0).stream("a")
     counts = Counter(stream.between(-3, 4) for _ in range(14_000))
     assert sorted(counts) == [-3, -2, -1, 0, 1, 2, 3]
@@ -161,14 +161,14 @@ def test_between_is_uniform() -> None:
 
 
 def test_between_stays_below_its_end(monkeypatch: pytest.MonkeyPatch) -> None:
-    """A draw over a range of centuries could hit the excluded end."""
+    """If this fails, a draw over a range of centuries could hit the excluded end."""
     stream = Streams(1, 0).stream("a")
     monkeypatch.setattr(stream, "_block", [1 - 2**-53])
     assert stream.between(0, 2**62) < 2**62
 
 
 def test_an_empty_range_is_rejected() -> None:
-    """An empty list of candidates would cause an IndexError far from its origin."""
+    """If this fails, an empty list of candidates would cause an IndexError far from its origin."""
     stream = Streams(1, 0).stream("a")
     with pytest.raises(ValueError, match="the range \\[3, 3\\) is empty"):
         stream.between(3, 3)
@@ -178,7 +178,7 @@ def test_an_empty_range_is_rejected() -> None:
 
 
 def test_choice_and_shuffled_are_fair() -> None:
-    """The first entry of a list would be favoured as leader or victim."""
+    """If this fails, the first entry of a list would be favoured as leader or victim."""
     stream = Streams(1, 0).stream("a")
     chosen = Counter(stream.choice("abc") for _ in range(6000))
     orders = Counter(stream.shuffled("abc") for _ in range(6000))
@@ -189,7 +189,7 @@ def test_choice_and_shuffled_are_fair() -> None:
 
 
 def test_orders_by_index_are_fair() -> None:
-    """The same gossip partner or election candidate would tend to come first."""
+    """If this fails, the same gossip partner or election candidate would tend to come first."""
     stream = Streams(1, 0).stream("a")
     orders = Counter(tuple(stream.shuffled_at(index, range(4))) for index in range(24_000))
     assert set(orders) == set(permutations(range(4)))
@@ -200,7 +200,7 @@ def test_orders_by_index_are_fair() -> None:
 
 
 def test_indexes_and_sizes_have_limits() -> None:
-    """A negative index would wrap around, or a long shuffle would be biased."""
+    """If this fails, a negative index would wrap around, or a long shuffle would be biased."""
     stream = Streams(1, 0).stream("a")
     with pytest.raises(ValueError, match="index"):
         stream.digest_at(-1)
@@ -213,7 +213,7 @@ def test_indexes_and_sizes_have_limits() -> None:
 
 
 def test_ordinals_count_up_apart_from_the_draws() -> None:
-    """A replayed trace would skip or repeat values."""
+    """If this fails, a replayed trace would skip or repeat values."""
     stream = Streams(1, 0).stream("a")
     stream.uniform()
     assert [stream.ordinal() for _ in range(3)] == [0, 1, 2]
@@ -221,7 +221,7 @@ def test_ordinals_count_up_apart_from_the_draws() -> None:
 
 
 def test_a_branch_changes_only_sequential_draws() -> None:
-    """Two branches of a run would be identical, or known ticks would move."""
+    """If this fails, two branches of a run would be identical, or known ticks would move."""
 
     def drawn(*branches: int) -> tuple[list[float], float, float]:
         streams = Streams(1, 2)
@@ -241,7 +241,7 @@ def test_a_branch_changes_only_sequential_draws() -> None:
 
 
 def test_an_inserted_number_is_drawn_next_and_shifts_nothing() -> None:
-    """An inserted draw would shift the later ones, or be drawn too late."""
+    """If this fails, an inserted draw would shift the later ones, or be drawn too late."""
     usual = draws(Streams(1, 0).stream("host", "b"), 40)
     stream = Streams(1, 0).stream("host", "b")
     served = []

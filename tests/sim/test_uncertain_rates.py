@@ -37,7 +37,7 @@ YEAR_S = 365.25 * 86400
 def test_a_rate_is_parsed_with_its_uncertainty(
     mapping: dict[str, object], expected: Exponential, text: str
 ) -> None:
-    """An event count in a profile would be lost, or parsed as another rate."""
+    """If this fails, an event count in a profile would be lost, or parsed as another rate."""
     parsed = distribution_from_mapping(mapping)
     assert parsed == expected
     assert distribution_to_text(parsed) == f"exponential({text})"
@@ -54,6 +54,6 @@ def test_a_rate_is_parsed_with_its_uncertainty(
     ],
 )
 def test_an_invalid_count_is_rejected(mapping: dict[str, object], text: str) -> None:
-    """An incomplete or negative count would be accepted as a rate."""
+    """If this fails, an incomplete or negative count would be accepted as a rate."""
     with pytest.raises(ValueError, match=text):
         distribution_from_mapping(mapping)

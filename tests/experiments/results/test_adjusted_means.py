@@ -38,7 +38,9 @@ def sample_study(random: np.random.Generator, years: int, noise: int) -> tuple[F
 @pytest.mark.slow
 @pytest.mark.parametrize(("years", "noise"), [(MIN_OBSERVATIONS, 8), (100, 20)])
 def test_the_adjusted_mean_is_unbiased_and_its_interval_covers(years: int, noise: int) -> None:
-    """Weights fitted to the data that they correct would bias the mean and narrow its interval."""
+    """If this fails, weights fitted to the data that they correct would bias the mean and narrow
+    its interval.
+    """
     random = np.random.default_rng(20261127)
     truth, covered, covered_plain, means = 0.9 * PER_YEAR, 0, 0, []
     for _ in range(STUDIES):
@@ -59,7 +61,9 @@ def covers(interval: Interval, truth: float) -> bool:
 
 
 def test_adjusting_removes_the_explained_variance() -> None:
-    """Adjusting would gain nothing, although the variates explain over 90 % of the variance."""
+    """If this fails, adjusting would gain nothing, although the variates explain over 90 % of the
+    variance.
+    """
     values, controls = sample_study(np.random.default_rng(3), 400, 10)
     residuals = adjusted(values, controls)
     assert values.var() > 9 * residuals.var()
@@ -67,7 +71,7 @@ def test_adjusting_removes_the_explained_variance() -> None:
 
 
 def test_a_linear_relation_is_removed_exactly() -> None:
-    """The selection of variates would depend on their units."""
+    """If this fails, the selection of variates would depend on their units."""
     random = np.random.default_rng(5)
     controls = random.standard_normal((60, 3)) * [1e-5, 1.0, 1e9]
     values = 7.0 + controls @ np.array([1e6, -2.0, 3e-9])
@@ -76,20 +80,20 @@ def test_a_linear_relation_is_removed_exactly() -> None:
 
 @pytest.mark.parametrize("controls", [np.zeros((40, 0)), np.zeros((40, 3))])
 def test_uninformative_variates_change_nothing(controls: Floats) -> None:
-    """A study with only fixed durations would get invalid means."""
+    """If this fails, a study with only fixed durations would get invalid means."""
     values = np.random.default_rng(7).exponential(size=40)
     np.testing.assert_array_equal(adjusted(values, controls), values)
 
 
 @pytest.mark.parametrize("years", [1, 2, MIN_OBSERVATIONS - 1])
 def test_small_samples_are_not_adjusted(years: int) -> None:
-    """Fitting weights to a few years would fail or give too narrow an interval."""
+    """If this fails, fitting weights to a few years would fail or give too narrow an interval."""
     values, controls = sample_study(np.random.default_rng(11), years, 4)
     np.testing.assert_array_equal(adjusted(values, controls), values)
 
 
 def test_a_fold_is_not_corrected_with_its_own_weights() -> None:
-    """A stream's incidents would be corrected with weights fitted to themselves."""
+    """If this fails, a stream's incidents would be corrected with weights fitted to themselves."""
     random = np.random.default_rng(11)
     controls = random.standard_normal((100, 1))
     folds = np.repeat(np.arange(5), 20)
@@ -102,6 +106,6 @@ def test_a_fold_is_not_corrected_with_its_own_weights() -> None:
 
 
 def test_shapes_must_match() -> None:
-    """Years would be corrected with the draws of other years."""
+    """If this fails, years would be corrected with the draws of other years."""
     with pytest.raises(ValueError, match="do not fit"):
         adjusted(np.zeros(3), np.zeros((4, 1)))

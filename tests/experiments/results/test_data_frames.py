@@ -34,7 +34,7 @@ def results(tmp_path_factory: pytest.TempPathFactory) -> sengu.Results:
 
 
 def test_numpy_and_scipy_accept_the_tables(results: sengu.Results) -> None:
-    """NumPy would raise TypeError on columns of nullable types."""
+    """If this fails, NumPy would raise TypeError on columns of nullable types."""
     for table in results.tables:
         kinds = {str(kind) for kind in table.dtypes}
         assert kinds <= {"int64", "float64", "str"}
@@ -47,7 +47,7 @@ def test_numpy_and_scipy_accept_the_tables(results: sengu.Results) -> None:
 
 
 def test_a_failed_run_is_nan_not_zero() -> None:
-    """Means would count a failed run as one without downtime."""
+    """If this fails, means would count a failed run as one without downtime."""
     table = pd.DataFrame({"pages": pd.array([1, None], dtype="Int64"), "n": [1, 2]})
     converted = with_numpy_types(table)
     assert converted["pages"].dtype == "float64" and converted["pages"].isna().tolist() == [
@@ -57,7 +57,7 @@ def test_a_failed_run_is_nan_not_zero() -> None:
 
 
 def test_swept_parameters_have_columns(tmp_path: Path) -> None:
-    """Users would have to parse the parameters out of the design names."""
+    """If this fails, users would have to parse the parameters out of the design names."""
     swept = open_copy("sweep-two-values", tmp_path)
     runs = swept.tables.runs
     names = [
@@ -71,7 +71,9 @@ def test_swept_parameters_have_columns(tmp_path: Path) -> None:
 
 
 def test_non_numeric_parameters_stay_text() -> None:
-    """Booleans and host names would raise an error, or durations would be in nanoseconds."""
+    """If this fails, booleans and host names would raise an error, or durations would be in
+    nanoseconds.
+    """
     designs = ["wait=5s, reset=yes", "wait=1min, reset=no"]
     table = with_varied(pd.DataFrame({"design": designs}), designs)
     assert table["wait"].tolist() == [5.0, 60.0] and table["reset"].tolist() == ["yes", "no"]
@@ -80,7 +82,7 @@ def test_non_numeric_parameters_stay_text() -> None:
 
 
 def test_months_add_up_to_the_year(results: sengu.Results) -> None:
-    """Downtime would vanish between two months, or quiet months from the mean."""
+    """If this fails, downtime would vanish between two months, or quiet months from the mean."""
     months = results.by("month")
     assert len(months) == 12 * len(results.tables.runs)
     assert months["downtime_s"].sum() == pytest.approx(results.tables.runs["downtime_s"].sum())
@@ -88,7 +90,7 @@ def test_months_add_up_to_the_year(results: sengu.Results) -> None:
 
 
 def test_an_outage_is_divided_among_its_months() -> None:
-    """One outage from spring to autumn would be a single bad month."""
+    """If this fails, one outage from spring to autumn would be a single bad month."""
     runs = pd.DataFrame({"design": ["d"], "profile": ["p"], "replication": [4], "status": ["ok"]})
     month_s = YEAR_S / 12
     row = {"design": "d", "profile": "p", "replication": 4}
@@ -105,13 +107,13 @@ def test_an_outage_is_divided_among_its_months() -> None:
     [(30, "month", 1), (365, "year", 1), (365.25, "month", 12), (45, "month", 1), (5, "week", 0)],
 )
 def test_a_run_has_whole_periods(days: float, period: str, number: int) -> None:
-    """A study of 30 days would be refused as too short for a month."""
+    """If this fails, a study of 30 days would be refused as too short for a month."""
     assert periods_in(days * 86_400, period) == number
 
 
 @pytest.mark.filterwarnings("ignore:The study was stored by an earlier version")
 def test_the_probability_of_a_bad_month_has_an_interval(results: sengu.Results) -> None:
-    """An SLO would be based on a bare share from six years."""
+    """If this fails, an SLO would be based on a bare share from six years."""
     probabilities = results.exceeds("30min", per="month")
     months = results.by("month")
     for row in probabilities.to_dict("records"):
@@ -128,7 +130,7 @@ def test_the_probability_of_a_bad_month_has_an_interval(results: sengu.Results) 
 
 @pytest.mark.parametrize("alike", [0.0, 0.15])
 def test_the_interval_covers_the_probability(alike: float) -> None:
-    """Correlated months would give too narrow an interval."""
+    """If this fails, correlated months would give too narrow an interval."""
     random, truth, covered, samples = np.random.default_rng(20261222), 0.1, 0, 600
     for _ in range(samples):
         # A share of the years has a chance of its own, the same on average.

@@ -26,7 +26,9 @@ YEARS = st.lists(DIFFERENCES, min_size=2, max_size=60).filter(any)
 def test_the_interval_covers_the_difference(
     first: float, second: float, law: str, years: int
 ) -> None:
-    """A comparison would pick the wrong design more often than its error rate allows."""
+    """If this fails, a comparison would pick the wrong design more often than its error rate
+    allows.
+    """
     result = measure(Scenario(first, second, law, years), SAMPLES)
     error = math.sqrt(CONFIDENCE * (1 - CONFIDENCE) / SAMPLES)
     assert result.coverage >= MIN_COVERAGE - 2 * error
@@ -35,7 +37,7 @@ def test_the_interval_covers_the_difference(
 
 
 def test_a_design_without_its_rare_outage_is_not_significantly_better() -> None:
-    """A design with one long outage in twenty years would win every short study."""
+    """If this fails, a design with one long outage in twenty years would win every short study."""
     failovers = np.array([2.0, 1.0, 4.0, 2.5, 3.0, 1.5, 2.0, 3.5, 2.0, 1.0])
     low = difference(failovers).low
     assert low is not None and low < 0
@@ -46,7 +48,7 @@ def test_a_design_without_its_rare_outage_is_not_significantly_better() -> None:
 
 @given(YEARS, st.floats(1e-3, 1e3))
 def test_neither_sign_nor_unit_matters(years: list[float], scale: float) -> None:
-    """The result would depend on the order of the designs, or on the unit."""
+    """If this fails, the result would depend on the order of the designs, or on the unit."""
     interval, negated = difference(years), difference([-scale * value for value in years])
     assert interval.low is not None and interval.high is not None
     assert interval.low <= interval.estimate <= interval.high
@@ -57,7 +59,9 @@ def test_neither_sign_nor_unit_matters(years: list[float], scale: float) -> None
 
 
 def test_degenerate_samples() -> None:
-    """Zeros or a single year would get an ordinary interval, or NaN would be accepted."""
+    """If this fails, zeros or a single year would get an ordinary interval, or NaN would be
+    accepted.
+    """
     assert difference([0.0] * 20).p_any_high is not None
     assert difference([3.0]).low is None
     for invalid in ([], [math.nan, 1.0], [math.inf, 1.0]):

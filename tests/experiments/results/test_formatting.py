@@ -22,12 +22,14 @@ CASES: dict[Formatter, dict[float, str]] = {
 
 @pytest.mark.parametrize("number", CASES)
 def test_numbers_are_human_readable(number: Formatter) -> None:
-    """A report would say 0.00378 min or 6,310 s, or round 59.7 s up to "60 s"."""
+    """If this fails, a report would say 0.00378 min or 6,310 s, or round 59.7 s up to "60 s"."""
     assert {value: number(value) for value in CASES[number]} == CASES[number]
 
 
 def test_intervals_have_one_format() -> None:
-    """Readers would have to guess what brackets mean, or mistake a rough mean for a precise one."""
+    """If this fails, readers would have to guess what brackets mean, or mistake a rough mean for a
+    precise one.
+    """
     mean = Interval(0.00378, 0.00279, 0.00605, "", 100, 50)
     assert mean.text(format_minutes) == "0.2 s (95 % CI 0.2 to 0.4 s)"
     rough = replace(mean, estimate=7.52, low=0.5, high=150.0, thin=True)

@@ -23,19 +23,21 @@ faults:
 """
 
 
-@pytest.fixture(name="kept", scope="module")
-def _kept(tmp_path_factory: pytest.TempPathFactory) -> Path:
+@pytest.fixture(name="stored_study", scope="module")
+def _stored_study(tmp_path_factory: pytest.TempPathFactory) -> Path:
     place = tmp_path_factory.mktemp("stores")
     (place / "two.yaml").write_text(TWO_STORES)
     (place / "often.yaml").write_text(OFTEN)
-    kept = place / "kept"
-    sengu.run(place / "two.yaml", place / "often.yaml", years=2, horizon="8d", out=kept, workers=1)
-    return kept
+    stored_study = place / "kept"
+    sengu.run(
+        place / "two.yaml", place / "often.yaml", years=2, horizon="8d", out=stored_study, workers=1
+    )
+    return stored_study
 
 
-def test_the_harm_of_the_stores_adds_up(kept: Path) -> None:
-    """Lost writes would be attributed to the wrong store, or to none."""
-    results = sengu.open_study(kept)
+def test_the_harm_of_the_stores_adds_up(stored_study: Path) -> None:
+    """If this fails, lost writes would be attributed to the wrong store, or to none."""
+    results = sengu.open_study(stored_study)
     runs, stores = results.tables.runs, results.tables.stores
     by_store = stores.groupby("store")[["split_brain_s", "writes_lost"]].sum()
     assert by_store["writes_lost"].sum() == pytest.approx(runs["writes_lost"].sum())
@@ -44,10 +46,10 @@ def test_the_harm_of_the_stores_adds_up(kept: Path) -> None:
     assert "of sessions" in str(results)
 
 
-def test_years_without_the_stores_table_do_not_count_as_harmless(kept: Path) -> None:
-    """Years from an earlier version would count as if no store had lost a write."""
-    complete = kept / COMPLETE
+def test_years_without_the_stores_table_do_not_count_as_harmless(stored_study: Path) -> None:
+    """If this fails, years from an earlier version would count as if no store had lost a write."""
+    complete = stored_study / COMPLETE
     document = json.loads(complete.read_text())
     del document["tables"], document["checksum"]
     complete.write_text(json.dumps(document))
-    assert sengu.open_study(kept).tables.stores.empty
+    assert sengu.open_study(stored_study).tables.stores.empty

@@ -16,7 +16,7 @@ from tests.support.downtime_samples import downtime_samples, holds, uniforms
     [(0, 0.0, 3.689), (1, 0.025, 5.572), (3, 0.619, 8.767), (10, 4.795, 18.39)],
 )
 def test_poisson_bounds_are_the_published_ones(count: int, low: float, high: float) -> None:
-    """Every rate per year in every report would carry a wrong interval."""
+    """If this fails, every rate per year in every report would carry a wrong interval."""
     interval = poisson_rate(count, 1.0)
     assert (interval.low, interval.high) == (
         pytest.approx(low, abs=6e-4),
@@ -28,13 +28,13 @@ def test_poisson_bounds_are_the_published_ones(count: int, low: float, high: flo
 
 
 def test_an_interval_records_its_confidence_level() -> None:
-    """A 99 % interval would be labelled 95 %."""
+    """If this fails, a 99 % interval would be labelled 95 %."""
     for counts in ([0, 0], [1, 2, 0], [9, 0, 0, 0]):
         assert count_rate(counts, [1.0] * len(counts), 0.99).confidence == 0.99
 
 
 def test_proportion_bounds_are_the_published_ones() -> None:
-    """P(any split brain in a year) would be reported with the wrong bounds."""
+    """If this fails, P(any split brain in a year) would be reported with the wrong bounds."""
     exact = proportion(3, 1000)
     assert exact.low == pytest.approx(0.00062, abs=5e-6)
     assert exact.high == pytest.approx(0.00874, abs=5e-6)
@@ -46,14 +46,14 @@ def test_proportion_bounds_are_the_published_ones() -> None:
     [(1000, 0.95, (936, 964)), (1000, 0.99, (983, 997)), (10_000, 0.99, (9880, 9920))],
 )
 def test_quantile_ranks_are_the_published_ones(n: int, p: float, ranks: tuple[int, int]) -> None:
-    """A p95 or p99 of the year would be bounded by the wrong years."""
+    """If this fails, a p95 or p99 of the year would be bounded by the wrong years."""
     assert quantile_ranks(n, p) == ranks
     interval = quantile(np.arange(1, n + 1), p)
     assert (interval.estimate, interval.low, interval.high) == (n * p, *ranks)
 
 
 def test_quantile_of_a_small_sample_has_no_upper_bound() -> None:
-    """A p99 from 50 years would be quoted as if it were known."""
+    """If this fails, a p99 from 50 years would be quoted as if it were known."""
     interval = quantile(np.arange(50.0), 0.99)
     assert interval.high is None
     assert interval.low is not None
@@ -61,7 +61,7 @@ def test_quantile_of_a_small_sample_has_no_upper_bound() -> None:
 
 
 def test_mean_of_zeros_has_an_upper_bound() -> None:
-    """A design that lost nothing in 1000 years would be reported as `0 +- 0`."""
+    """If this fails, a design that lost nothing in 1000 years would be reported as `0 +- 0`."""
     interval = mean(np.zeros(1000), largest=525_960.0)
     assert interval.p_any_high == pytest.approx(0.002991, abs=1e-6)
     assert interval.high == pytest.approx(0.002991 * 525_960, rel=1e-3)
@@ -70,7 +70,7 @@ def test_mean_of_zeros_has_an_upper_bound() -> None:
 
 
 def test_mean_without_spread_has_no_interval() -> None:
-    """Three equal years would be reported as known exactly."""
+    """If this fails, three equal years would be reported as known exactly."""
     interval = mean([12.1, 12.1, 12.1])
     assert (interval.low, interval.high) == (None, None)
     assert str(interval).endswith(" (rough, no interval)")
@@ -78,7 +78,7 @@ def test_mean_without_spread_has_no_interval() -> None:
 
 
 def test_mean_from_few_outages_is_marked_rough() -> None:
-    """A mean from a handful of outages would be quoted like one from hundreds."""
+    """If this fails, a mean from a handful of outages would be quoted like one from hundreds."""
     years = np.array([0.0] * 80 + [5.0, 7.0, 9.0, 11.0] * 5)
     assert mean(years).thin
     assert mean(years).events == 20
@@ -88,7 +88,7 @@ def test_mean_from_few_outages_is_marked_rough() -> None:
 
 
 def test_mean_of_symmetric_values_is_the_plain_t_interval() -> None:
-    """The correction would shift results that have no skewness to correct."""
+    """If this fails, the correction would shift results that have no skewness to correct."""
     interval = mean([1.0, 2.0, 3.0, 4.0, 5.0])
     half_width = 2.7764451 * np.sqrt(2.5 / 5)
     assert interval.low == pytest.approx(3 - half_width)
@@ -96,7 +96,7 @@ def test_mean_of_symmetric_values_is_the_plain_t_interval() -> None:
 
 
 def test_mean_rejects_empty_and_nan_samples() -> None:
-    """A failed run would poison the headline as a NaN."""
+    """If this fails, a failed run would poison the headline as a NaN."""
     with pytest.raises(ValueError, match="failed runs"):
         mean([1.0, float("nan")])
     with pytest.raises(ValueError, match="at least one"):
@@ -109,21 +109,23 @@ def test_mean_rejects_empty_and_nan_samples() -> None:
 def test_mean_interval_covers_the_true_value(
     per_year: float, shape: float, n: int, least: float
 ) -> None:
-    """Coverage on skewed data would be as poor as with a plain t (0.79 in the second case)."""
+    """If this fails, coverage on skewed data would be as poor as with a plain t (0.79 in the second
+    case).
+    """
     samples = downtime_samples("coverage", 600, n, per_year, shape)
     share = np.mean([holds(mean(sample), per_year) for sample in samples])
     assert least <= share <= 0.985
 
 
 def test_quantile_interval_covers_the_true_value() -> None:
-    """The percentile bounds would miss more often than they claim."""
+    """If this fails, the percentile bounds would miss more often than they claim."""
     samples = uniforms("quantile", 600 * 200).reshape(600, 200)
     share = np.mean([holds(quantile(sample, 0.9), 0.9) for sample in samples])
     assert 0.93 <= share <= 0.99
 
 
 def test_counts_in_bursts_get_a_wider_interval_than_poisson() -> None:
-    """Flapping failovers would be reported with an interval for independent ones."""
+    """If this fails, flapping failovers would be reported with an interval for independent ones."""
     bursts = np.array([0] * 90 + [20] * 10)
     years = np.ones(100)
     burst = count_rate(bursts, years)

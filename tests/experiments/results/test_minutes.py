@@ -60,7 +60,7 @@ def as_tuples(table: pd.DataFrame) -> list[tuple[object, ...]]:
 
 
 def test_causes_are_scaled_by_the_years_of_their_design(study: Path) -> None:
-    """A design with more runs would look worse for it."""
+    """If this fails, a design with more runs would look worse for it."""
     assert as_tuples(downtime_by_cause(study)) == [
         ("a", "cloud", "crash", pytest.approx(1.0), True),
         ("b", "cloud", "cut", pytest.approx(0.5), False),
@@ -69,7 +69,9 @@ def test_causes_are_scaled_by_the_years_of_their_design(study: Path) -> None:
 
 
 def test_stages_are_in_outage_order(study: Path) -> None:
-    """Stages would be listed in the order of their rows, such as repair before detection."""
+    """If this fails, stages would be listed in the order of their rows, such as repair before
+    detection.
+    """
     assert as_tuples(downtime_by_stage(study)) == [
         ("b", "cloud", "detect", pytest.approx(0.5), False),
         ("b", "cloud", "repair", pytest.approx(0.25), False),
@@ -77,7 +79,7 @@ def test_stages_are_in_outage_order(study: Path) -> None:
 
 
 def test_a_study_without_stages_is_reported(study: Path) -> None:
-    """A study from an older version would end in a traceback."""
+    """If this fails, a study from an older version would end in a traceback."""
     (study / "stages.parquet").unlink()
     with pytest.raises(ResultsError, match=r"stages\.parquet: table not found"):
         downtime_by_stage(study)

@@ -54,7 +54,9 @@ def in_years(parts: list[float], n: int) -> np.ndarray[tuple[int], np.dtype[np.f
 def test_downtime_interval_covers_the_true_value(
     unavailability: float, outage: str, years: int, law: str
 ) -> None:
-    """Intervals would miss more often than they claim, and on the optimistic side."""
+    """If this fails, intervals would miss more often than they claim, and on the
+    optimistic side.
+    """
     result = measure(Cell(unavailability, outage, years, law), samples=1000)
     assert result.coverage >= MIN_COVERAGE - 2 * result.error
     # The lower bound alone must stay within half of the error rate.
@@ -63,13 +65,13 @@ def test_downtime_interval_covers_the_true_value(
 
 @pytest.mark.parametrize("log_sd", ["s = 1.4", "s = 1.94"])
 def test_hall_is_not_enough_for_rare_outages(log_sd: str) -> None:
-    """The more complex interval would be unnecessary."""
+    """If this fails, the more complex interval would be unnecessary."""
     result = measure(Cell(1e-6, "10 min", 100, log_sd), samples=1000)
     assert result.hall < 0.9 < MIN_COVERAGE <= result.coverage
 
 
 def test_the_grid_spans_many_outages_to_none() -> None:
-    """The published coverage table would omit the hard cases."""
+    """If this fails, the published coverage table would omit the hard cases."""
     cells = list(grid())
     assert {cell.unavailability for cell in cells} == {10.0**-k for k in range(2, 9)}
     assert {cell.years for cell in cells} == {30, 100, 1000, 10_000}
@@ -80,7 +82,9 @@ def test_the_grid_spans_many_outages_to_none() -> None:
 
 @pytest.mark.parametrize("outage", ["10 min", "4 h"])
 def test_coverage_is_measured_on_the_printed_intervals(outage: str) -> None:
-    """The published coverage would describe different code from that of the reports."""
+    """If this fails, the published coverage would describe different code from that of
+    the reports.
+    """
     cell = Cell(1e-6, outage, 100, "s = 1.4")
     drawn = draw(cell, 200)
     low, high = bounds(drawn, cell.years)
@@ -100,7 +104,7 @@ def test_coverage_is_measured_on_the_printed_intervals(outage: str) -> None:
 def test_interval_is_finite_and_contains_its_estimate(
     parts: list[float], n: int, confidence: float
 ) -> None:
-    """A report would show a mean outside its own bounds, or a NaN."""
+    """If this fails, a report would show a mean outside its own bounds, or a NaN."""
     interval = rare_mean(in_years(parts, n), parts, confidence)
     assert interval.low is not None and interval.high is not None
     assert 0 <= interval.low <= interval.estimate <= interval.high < math.inf
@@ -112,7 +116,7 @@ def test_interval_is_finite_and_contains_its_estimate(
 def test_more_confidence_never_shortens_the_interval(
     parts: list[float], n: int, less: float, more: float
 ) -> None:
-    """A higher confidence level would give a narrower interval."""
+    """If this fails, a higher confidence level would give a narrower interval."""
     less, more = min(less, more), max(less, more)
     years = in_years(parts, n)
     inner, outer = rare_mean(years, parts, less), rare_mean(years, parts, more)
@@ -123,7 +127,7 @@ def test_more_confidence_never_shortens_the_interval(
 
 @given(parts=LENGTHS, n=st.integers(2, 50), scale=st.floats(1e-9, 1e9))
 def test_the_interval_is_scale_invariant(parts: list[float], n: int, scale: float) -> None:
-    """The interval would depend on the unit that a metric happens to be in."""
+    """If this fails, the interval would depend on the unit that a metric happens to be in."""
     plain = rare_mean(in_years(parts, n), parts)
     scaled = rare_mean(in_years(parts, n) * scale, np.array(parts) * scale)
     assert scaled.low == pytest.approx((plain.low or 0) * scale, rel=1e-6)
@@ -131,7 +135,9 @@ def test_the_interval_is_scale_invariant(parts: list[float], n: int, scale: floa
 
 
 def test_equal_outages_have_the_exact_poisson_interval() -> None:
-    """With equal outages, the interval would differ from the exact one for the rate."""
+    """If this fails, with equal outages, the interval would differ from the exact one for
+    the rate.
+    """
     years = np.tile([0.0, 3.0, 0.0, 3.0, 6.0], 100)
     interval = rare_mean(years, np.full(400, 3.0))
     exact = poisson_rate(400, 500.0)
@@ -141,7 +147,7 @@ def test_equal_outages_have_the_exact_poisson_interval() -> None:
 
 
 def test_bursts_are_wider_than_independent_outages() -> None:
-    """Twenty outages in one year would count as twenty independent ones."""
+    """If this fails, twenty outages in one year would count as twenty independent ones."""
     parts = np.ones(200)
     burst, calm = np.repeat([0.0, 20.0], [90, 10]), np.full(100, 2.0)
     assert (rare_mean(burst, parts).high or 0) > 1.3 * (rare_mean(calm, parts).high or 0)
@@ -149,7 +155,9 @@ def test_bursts_are_wider_than_independent_outages() -> None:
 
 
 def test_a_sample_of_zeros_is_bounded_by_the_longest_possible_outage() -> None:
-    """A design that never failed would be bounded by a year of downtime, or not at all."""
+    """If this fails, a design that never failed would be bounded by a year of downtime, or not at
+    all.
+    """
     years = np.zeros(1000)
     unknown = rare_mean(years)
     assert (unknown.low, unknown.high, unknown.p_any_high) == (
@@ -166,7 +174,7 @@ def test_a_sample_of_zeros_is_bounded_by_the_longest_possible_outage() -> None:
 
 
 def test_few_outages_have_bounds_and_state_their_assumption() -> None:
-    """A few short outages would be treated as the worst case."""
+    """If this fails, a few short outages would be treated as the worst case."""
     years = np.zeros(1000)
     years[:3] = (SECOND_MIN, 2 * SECOND_MIN, SECOND_MIN)
     short = rare_mean(years)
@@ -190,6 +198,6 @@ def test_few_outages_have_bounds_and_state_their_assumption() -> None:
 def test_invalid_samples_are_rejected(
     values: list[float], parts: list[float] | None, message: str
 ) -> None:
-    """A mean would get its interval from the outages of a different sample."""
+    """If this fails, a mean would get its interval from the outages of a different sample."""
     with pytest.raises(ValueError, match=message):
         rare_mean(values, parts)

@@ -95,7 +95,7 @@ def printed(width: int, *designs: str) -> str:
 
 
 def test_every_column_is_described() -> None:
-    """The documentation of the tables would have holes."""
+    """If this fails, the documentation of the tables would have holes."""
     for columns in TABLES.values():
         assert len({column.name for column in columns}) == len(columns)
         for column in columns:
@@ -105,7 +105,7 @@ def test_every_column_is_described() -> None:
 
 
 def test_tables_round_trip(tmp_path: Path) -> None:
-    """Analysis of a stored study would differ from that of the study itself."""
+    """If this fails, analysis of a stored study would differ from that of the study itself."""
     written = study()
     write_tables(tmp_path / "new", written)
     for before, after in zip(written, read_tables(tmp_path / "new"), strict=True):
@@ -115,7 +115,7 @@ def test_tables_round_trip(tmp_path: Path) -> None:
 
 
 def test_nanoseconds_are_stored_exactly(tmp_path: Path) -> None:
-    """The stages of a long outage would not add up to its downtime."""
+    """If this fails, the stages of a long outage would not add up to its downtime."""
     ns = 2**54 + 1
     place = {"design": "weak", "profile": "cloud", "replication": 0, "incident": 0}
     rows = [{**place, "stage": "repair", "downtime_ns": ns, "downtime_s": ns / 1e9}]
@@ -125,7 +125,7 @@ def test_nanoseconds_are_stored_exactly(tmp_path: Path) -> None:
 
 
 def test_a_study_without_incidents_can_be_written(tmp_path: Path) -> None:
-    """Writing the study of a design that never failed would crash."""
+    """If this fails, writing the study of a design that never failed would crash."""
     runs = table_from_rows("runs", [run_row("calm", 0)])
     nothing = (table_from_rows(name, []) for name in list(TABLES)[1:])
     write_tables(tmp_path, Tables(runs, *nothing))
@@ -133,7 +133,7 @@ def test_a_study_without_incidents_can_be_written(tmp_path: Path) -> None:
 
 
 def test_a_failed_run_is_a_row_without_measurements(tmp_path: Path) -> None:
-    """One crash would lose the study, or enter it as a NaN or a zero."""
+    """If this fails, one crash would lose the study, or enter it as a NaN or a zero."""
     failed = {"design": "weak", "profile": "cloud", "replication": 40, "status": "failed"}
     failed |= {"error": "run: ZeroDivisionError"}
     tables = study()
@@ -160,19 +160,19 @@ def test_a_failed_run_is_a_row_without_measurements(tmp_path: Path) -> None:
     ],
 )
 def test_an_invalid_run_is_rejected(change: dict[str, object], message: str) -> None:
-    """A bug in the meters would reach the report as a number."""
+    """If this fails, a bug in the meters would reach the report as a number."""
     with pytest.raises(ResultsError, match=message):
         table_from_rows("runs", [run_row("weak", 0) | change])
 
 
 def test_a_directory_without_a_study_is_reported(tmp_path: Path) -> None:
-    """A mistyped path would end in a traceback of the Parquet library."""
+    """If this fails, a mistyped path would end in a traceback of the Parquet library."""
     with pytest.raises(ResultsError, match=r"no runs\.parquet, .*directory of a study"):
         read_tables(tmp_path)
 
 
 def test_the_summary_matches_the_tables() -> None:
-    """The report would not say what was simulated."""
+    """If this fails, the report would not say what was simulated."""
     weak, calm = summarise(study())
     assert (weak.design, weak.runs, weak.outages, weak.period) == ("weak", 40, 40, "year")
     down = weak.numbers["downtime_minutes_per_year"]
@@ -192,7 +192,7 @@ def test_the_summary_matches_the_tables() -> None:
 
 
 def test_half_a_year_is_scaled_and_called_a_run() -> None:
-    """Runs of another length would be reported as if they were years."""
+    """If this fails, runs of another length would be reported as if they were years."""
     half = {"horizon_s": YEAR_S / 2, "good_s": YEAR_S / 2 - 60.0}
     rows = [run_row("weak", k, 60.0, pages=k % 2) | half for k in range(10)]
     nothing = (table_from_rows(name, []) for name in list(TABLES)[1:])
@@ -203,7 +203,7 @@ def test_half_a_year_is_scaled_and_called_a_run() -> None:
 
 
 def test_a_design_that_never_failed_has_an_interval() -> None:
-    """Forty uneventful years would give an availability of 1.0 to 1.0."""
+    """If this fails, forty uneventful years would give an availability of 1.0 to 1.0."""
     calm = summarise(study())[1]
     assert calm.numbers["availability"].estimate == 1.0
     assert calm.numbers["availability"].low == pytest.approx(0.05 ** (1 / 40))
@@ -213,7 +213,7 @@ def test_a_design_that_never_failed_has_an_interval() -> None:
 
 
 def test_the_manual_quotes_the_printed_forms() -> None:
-    """Users could not look up the table's wording in the manual."""
+    """If this fails, users could not look up the table's wording in the manual."""
     page = (ROOT / "docs" / "concepts.md").read_text()
     quoted = {_without_numbers(words) for words in re.findall(r"`([^`]+)`", page)}
     printed = [
@@ -249,7 +249,9 @@ def few_outages(spare_s: float) -> Tables:
 
 
 def test_a_small_sample_allows_for_a_failover_that_fails() -> None:
-    """Ten years of short failovers would give a narrow interval far below the true mean."""
+    """If this fails, ten years of short failovers would give a narrow interval far below the true
+    mean.
+    """
     draw, years, repair_s, p_fails = np.random.default_rng(3), 10, 4 * 3600.0, 0.02
     true_min = 6 * (30 + p_fails * (repair_s - 30)) / 60
     covered = 0
@@ -278,7 +280,7 @@ def outages_of(runs: pd.DataFrame, incidents: pd.DataFrame) -> Outages:
 
 
 def test_the_parts_of_a_mean_are_the_outages_of_the_runs() -> None:
-    """Two outages in one year would count as one of their combined length."""
+    """If this fails, two outages in one year would count as one of their combined length."""
     tables = few_outages(0.0)
     outages = outages_of(tables.runs, tables.incidents)
     seconds = tables.runs["downtime_s"].to_numpy(dtype=float)
@@ -294,7 +296,7 @@ def test_the_parts_of_a_mean_are_the_outages_of_the_runs() -> None:
 
 @pytest.mark.parametrize("size", [1, 3, 7])
 def test_a_summary_does_not_depend_on_the_batch_size(size: int) -> None:
-    """A summary from files would differ from one from tables in memory."""
+    """If this fails, a summary from files would differ from one from tables in memory."""
     lengths = [0.1 * k**3 + 1e-7 for k in range(9)]
     incidents = [incident_row("d", k // 3, down_s) for k, down_s in enumerate(lengths)]
     runs = [run_row("d", k, sum(lengths[3 * k : 3 * k + 3])) for k in range(3)]
@@ -317,7 +319,7 @@ def test_a_summary_does_not_depend_on_the_batch_size(size: int) -> None:
 
 
 def test_a_mean_of_few_outages_is_marked_rough() -> None:
-    """Three outages in fifty years would be quoted as a certain `2.4 s a year`."""
+    """If this fails, three outages in fifty years would be quoted as a certain `2.4 s a year`."""
     [rare] = summarise(few_outages(0.0))
     interval = rare.numbers["downtime_minutes_per_year"]
     assert (interval.events, interval.thin, interval.estimate) == (3, True, pytest.approx(0.04))
@@ -333,7 +335,9 @@ def test_a_mean_of_few_outages_is_marked_rough() -> None:
 
 
 def test_rare_outages_are_bounded_by_the_repair_time() -> None:
-    """A design that hardly failed would be bounded by seconds, though its repairs take hours."""
+    """If this fails, a design that hardly failed would be bounded by seconds, though its repairs
+    take hours.
+    """
     [short], [long] = summarise(few_outages(0.0)), summarise(few_outages(36_000.0))
     bounds = [s.numbers["downtime_minutes_per_year"].high or 0.0 for s in (short, long)]
     assert bounds[1] > 5 * bounds[0]
@@ -347,7 +351,9 @@ def test_rare_outages_are_bounded_by_the_repair_time() -> None:
 
 
 def test_a_part_is_not_bounded_above_its_whole() -> None:
-    """One long outage of a cause would be "at most" more than all downtime together."""
+    """If this fails, one long outage of a cause would be "at most" more than all
+    downtime together.
+    """
     tables = study()
     rare = tables.causes[tables.causes["replication"] == 39].query("cause == 'power'")
     weak, _ = summarise(tables._replace(causes=rare))
@@ -357,7 +363,7 @@ def test_a_part_is_not_bounded_above_its_whole() -> None:
 
 
 def test_the_table_fits_a_hundred_columns() -> None:
-    """The headline would wrap into noise on a terminal, or hide designs."""
+    """If this fails, the headline would wrap into noise on a terminal, or hide designs."""
     two = printed(100)
     assert all(len(line) <= 100 for line in two.splitlines())
     for expected in ("weak", "calm", "99.996", "20 min (", "p95 year", "power", "split-brain"):
@@ -367,7 +373,7 @@ def test_the_table_fits_a_hundred_columns() -> None:
 
 
 def test_json_has_no_infinity_and_no_nan() -> None:
-    """Other programs would reject the output."""
+    """If this fails, other programs would reject the output."""
     text = json.dumps(to_json(summarise(study())), allow_nan=False)
     weak, calm = json.loads(text)
     assert weak["numbers"]["downtime_minutes_per_year"]["estimate"] == pytest.approx(20.5)
@@ -377,7 +383,7 @@ def test_json_has_no_infinity_and_no_nan() -> None:
 
 @pytest.mark.parametrize("thin", [False, True])
 def test_an_uncertain_main_cause_is_qualified(thin: bool) -> None:
-    """The main cause would be stated as a fact next to 'too few years'."""
+    """If this fails, the main cause would be stated as a fact next to 'too few years'."""
     weak = summarise(study())[0]
     power = replace(weak.unserved_minutes_by_cause["power"], needed=155 if thin else None)
     causes = weak.unserved_minutes_by_cause | {"power": power}
@@ -388,7 +394,9 @@ def test_an_uncertain_main_cause_is_qualified(thin: bool) -> None:
 
 
 def test_the_headline_omits_rows_that_cannot_inform() -> None:
-    """The only cause would repeat the downtime, and a stateless design would list split brain."""
+    """If this fails, the only cause would repeat the downtime, and a stateless design would list
+    split brain.
+    """
     weak = summarise(study())[0]
     full = render_text([*headline([weak], stores=["db"])])
     assert "most of it from" in full and "split brain" in full and "writes lost" in full

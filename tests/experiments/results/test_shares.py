@@ -15,7 +15,7 @@ def bad_months(random: np.random.Generator, share: float, years: int, span: int)
 
 @pytest.mark.parametrize("alike", [1, 3])
 def test_no_study_gives_both_yes_and_no(alike: int, studies: int = 60) -> None:
-    """An SLO would be met after 100 years and missed after 800."""
+    """If this fails, an SLO would be met after 100 years and missed after 800."""
     random, reversed_count, decided = np.random.default_rng(20261222), 0, 0
     for share in (0.005, 0.008, 0.01, 0.012, 0.02):
         for _ in range(studies):
@@ -29,7 +29,9 @@ def test_no_study_gives_both_yes_and_no(alike: int, studies: int = 60) -> None:
 
 
 def test_the_required_runs_grow_near_the_limit() -> None:
-    """Users would be advised to simulate for hours without any prospect of a verdict."""
+    """If this fails, users would be advised to simulate for hours without any prospect of a
+    verdict.
+    """
     few, more, none = (
         runs_to_decide([1] * bad + [0] * (500 - bad), 12, 0.01, 0.99) for bad in (45, 55, 60)
     )

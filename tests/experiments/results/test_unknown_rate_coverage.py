@@ -10,7 +10,7 @@ from tests.validation.coverage.unknown_rates import RECORDS, measure
 @pytest.mark.slow
 @pytest.mark.parametrize("record", RECORDS)
 def test_the_interval_covers_after_short_records(record: int) -> None:
-    """The upper bound would be lower than a team's own failure records justify."""
+    """If this fails, the upper bound would be lower than a team's own failure records justify."""
     coverage = measure(record, 100)
     assert min(coverage.rate, coverage.downtime, coverage.difference) >= 0.9
     assert coverage.years_alone < 0.8

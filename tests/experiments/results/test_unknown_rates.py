@@ -35,7 +35,7 @@ def minutes(estimate: float, apart: float = 0.05) -> Interval:
 
 
 def test_rate_bounds_follow_from_their_counts() -> None:
-    """A counted rate would get too narrow or too wide an interval."""
+    """If this fails, a counted rate would get too narrow or too wide an interval."""
     # Jeffreys' interval of 2 events: half the chi-squared quantiles with 5 degrees of freedom.
     assert rate_bounds(FEW) == pytest.approx((0.8312 / 2 / 8, 12.8325 / 2 / 8), rel=1e-3)
     guess = Ranged(2 * YEAR_S, YEAR_S, 9 * YEAR_S)
@@ -43,14 +43,16 @@ def test_rate_bounds_follow_from_their_counts() -> None:
 
 
 def test_with_exact_rates_only_the_sampling_error_remains() -> None:
-    """Well-measured rates would still widen the interval."""
+    """If this fails, well-measured rates would still widen the interval."""
     mean = minutes(4)
     interval = with_unknown_rates(mean, {"cut": mean}, RateUncertainty({"cut": MANY}))
     assert (interval.low, interval.high) == pytest.approx((mean.low, mean.high), rel=0.02)
 
 
 def test_the_interval_allows_for_undersampled_causes() -> None:
-    """A zone that fails once in forty years would cost nothing after ten good ones."""
+    """If this fails, a zone that fails once in forty years would cost nothing after ten
+    good ones.
+    """
     mean = minutes(4)
     unmet = UndersampledCause("zone", 20.0, 1)
     high = with_unknown_rates(mean, {"cut": mean}, RateUncertainty({"cut": MANY}, (unmet,))).high
@@ -58,7 +60,7 @@ def test_the_interval_allows_for_undersampled_causes() -> None:
 
 
 def test_designs_are_compared_under_the_same_rates() -> None:
-    """Shared rate uncertainty would hide that one design is always better."""
+    """If this fails, shared rate uncertainty would hide that one design is always better."""
     worse, better = minutes(8), minutes(4)
     unknown = RateUncertainty({"cut": FEW})
     apart = difference_with_unknown_rates(
@@ -84,7 +86,7 @@ def summary_of(numbers: dict[str, Interval], parts: dict[str, Interval]) -> Desi
     ],
 )
 def test_the_text_names_the_main_uncertainty(apart: float, narrowed: str) -> None:
-    """Users would simulate for hours when only measuring a rate would help."""
+    """If this fails, users would simulate for hours when only measuring a rate would help."""
     parts = {"cut": minutes(4, apart), "crash": minutes(0.1)}
     numbers = {"unserved_minutes_per_year": minutes(4.1, apart)}
     summary = summary_of(numbers, parts)
@@ -96,7 +98,9 @@ def test_the_text_names_the_main_uncertainty(apart: float, narrowed: str) -> Non
 
 @pytest.mark.parametrize("harm", ["split_brain_s_per_year", "writes_lost_per_year"])
 def test_other_harms_include_rate_uncertainty(harm: str) -> None:
-    """Lost writes and split brain would look precise although their rate is unknown."""
+    """If this fails, lost writes and split brain would look precise although their rate
+    is unknown.
+    """
     split = minutes(20)
     numbers = {"unserved_minutes_per_year": minutes(4), harm: split}
     summary = replace(
@@ -113,7 +117,7 @@ def test_other_harms_include_rate_uncertainty(harm: str) -> None:
 
 
 def test_the_table_is_consistent_about_the_downtime() -> None:
-    """The table would say "too few years" next to a mean of the same downtime."""
+    """If this fails, the table would say "too few years" next to a mean of the same downtime."""
     few = replace(minutes(4), needed=300)
     numbers = {"nines": few, "unserved_minutes_per_year": few, "pages_per_year": minutes(2)}
     plain = summary_of(numbers, {"cut": minutes(4)})
@@ -132,7 +136,7 @@ def test_the_table_is_consistent_about_the_downtime() -> None:
 def test_only_a_profile_with_counts_adds_json_keys(
     capsys: pytest.CaptureFixture[str],
 ) -> None:
-    """The JSON of existing profiles would gain new keys."""
+    """If this fails, the JSON of existing profiles would gain new keys."""
     few = ["run", "sentinel-2-hosts", "--years", "2", "--workers", "1", "--json", "--profile"]
     assert main([*few, "evidence-2026"]) == 0
     (ranged,) = json.loads(capsys.readouterr().out)["summaries"]
@@ -146,7 +150,7 @@ def test_only_a_profile_with_counts_adds_json_keys(
 
 @pytest.mark.slow
 def test_the_same_range_is_in_python() -> None:
-    """A notebook would show less than the terminal."""
+    """If this fails, a notebook would show less than the terminal."""
     results = sengu.run(["sentinel-2-hosts", "sentinel-3-hosts"], "evidence-2026", years=3)
     summary = results.summary().of("sentinel-2-hosts")
     assert summary.range_told in " ".join(str(results).split())

@@ -53,7 +53,9 @@ def without_the_column(study: Path, copy: Path) -> Path:
 
 
 def test_the_headline_counts_unserved_time_of_a_split_brain(study: Path) -> None:
-    """An incident would be "down 6.9 s" while users fail for an hour, and nines would disagree."""
+    """If this fails, an incident would be "down 6.9 s" while users fail for an hour, and nines
+    would disagree.
+    """
     results = sengu.open_study(study)
     tables, (summary,) = results.tables, results.summary().designs
     total_s = tables.runs["downtime_s"].sum() + tables.runs["split_brain_unserved_s"].sum()
@@ -70,7 +72,9 @@ def test_the_headline_counts_unserved_time_of_a_split_brain(study: Path) -> None
 
 
 def test_an_old_study_has_the_headline_and_says_what_it_lacks(study: Path, tmp_path: Path) -> None:
-    """Older studies would not open, or would report class down as the headline downtime."""
+    """If this fails, older studies would not open, or would report class down as the headline
+    downtime.
+    """
     directory = without_the_column(study, tmp_path / "old")
     old, new = sengu.open_study(directory), sengu.open_study(study)
     assert old.tables.runs["unserved_s"].equals(new.tables.runs["unserved_s"])
@@ -92,7 +96,9 @@ def test_an_old_study_has_the_headline_and_says_what_it_lacks(study: Path, tmp_p
 
 
 def test_split_brain_risk_counts_years_with_a_long_one(study: Path) -> None:
-    """The risk would count the 10 s of a returning master, or be 0 without an upper bound."""
+    """If this fails, the risk would count the 10 s of a returning master, or be 0 without an upper
+    bound.
+    """
     results = sengu.open_study(study)
     longest_s = results.tables.incidents.groupby("replication")["split_brain_s"].max()
     for threshold_s in (60, int(longest_s.median())):

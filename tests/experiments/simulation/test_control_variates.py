@@ -18,7 +18,7 @@ HOUR_NS = 3600 * NS_PER_S
 
 
 def test_a_duration_is_centred_on_its_mean() -> None:
-    """A variate whose mean is not 0 would bias the adjusted means."""
+    """If this fails, a variate whose mean is not 0 would bias the adjusted means."""
     controls = Controls()
     distribution = Lognormal(60.0, 1.0)
     controls.add_duration("lasts/cut", distribution, 100 * NS_PER_S)
@@ -28,14 +28,14 @@ def test_a_duration_is_centred_on_its_mean() -> None:
 
 @pytest.mark.parametrize("distribution", [Fixed(60.0), Replay((10.0, 90.0))])
 def test_deterministic_durations_are_ignored(distribution: Fixed | Replay) -> None:
-    """A fixed or replayed duration would be treated as a random draw."""
+    """If this fails, a fixed or replayed duration would be treated as a random draw."""
     controls = Controls()
     controls.add_duration("lasts/cut", distribution, 10 * NS_PER_S)
     assert controls.values(0) == {}
 
 
 def test_arrivals_are_centred_on_the_waiting_time() -> None:
-    """Time in which a source's fault is already active would count as waiting."""
+    """If this fails, time in which a source's fault is already active would count as waiting."""
     controls = Controls()
     counted = controls.arrivals("every/cut", Exponential(3600.0))
     assert counted is not None
@@ -53,7 +53,7 @@ def test_non_exponential_arrivals_are_ignored() -> None:
 
 
 def test_sources_of_one_name_are_added_up() -> None:
-    """A cause that affects ten hosts would record only one of them."""
+    """If this fails, a cause that affects ten hosts would record only one of them."""
     controls = Controls()
     for _ in range(2):
         counted = controls.arrivals("every/cut", Exponential(3600.0))
@@ -64,7 +64,7 @@ def test_sources_of_one_name_are_added_up() -> None:
 
 @pytest.mark.slow
 def test_all_variates_have_mean_zero_in_a_full_design() -> None:
-    """A variate with a non-zero mean would bias the adjusted means.
+    """If this fails, a variate with a non-zero mean would bias the adjusted means.
 
     Over 80 fortnights with thirty times the faults, each must be within 4 standard errors of 0;
     this fails by chance in one of 700 suites.

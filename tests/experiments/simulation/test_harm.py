@@ -157,11 +157,11 @@ def test_some_users_are_not_all_users(tmp_path: Path) -> None:
         "applications: {shop: {instances: [app1, app2], stores: [orders, sessions]}}\n"
     )
     design, wanted = sengu.design(str(file)).spec, {"cut a-b", "hang patroni@db1"}
-    tried = [one for one in possible_faults(design, 1800 * NS_PER_S) if one.name in wanted]
-    found = survey_faults(design, tried, trials=1, seed=0, workers=1)
-    said = " ".join(finding_of(outcome, design).title for outcome in found)
-    assert "a and b are partitioned, half of the users are down until" in said
-    assert "two masters of orders accept writes until" in said
-    rows = {str(row["fault"]): row for row in map(row_of, found)}
+    tried = [fault for fault in possible_faults(design, 1800 * NS_PER_S) if fault.name in wanted]
+    outcomes = survey_faults(design, tried, trials=1, seed=0, workers=1)
+    titles = " ".join(finding_of(outcome, design).title for outcome in outcomes)
+    assert "a and b are partitioned, half of the users are down until" in titles
+    assert "two masters of orders accept writes until" in titles
+    rows = {str(row["fault"]): row for row in map(row_of, outcomes)}
     assert rows["cut a-b"]["unserved_share"] == 0.5
     assert rows["hang patroni@db1"]["writes_lost_of"] == "orders"

@@ -57,17 +57,17 @@ def test_python_tells_it_too() -> None:
 def test_a_commit_that_waits_for_ever_is_the_cause() -> None:
     """If this fails, semi-sync without a slave that acknowledges looks like a network fault."""
     design = sengu.parse_design(SHOP % f"{NOBODY_ACKNOWLEDGES}infinite")
-    found = failure_without_faults(design.spec)
-    assert found is not None
-    assert found.reason == "web cannot write to shop, mysql@a waits for a replica to acknowledge"
-    assert found.path == ("mysql", "shop", "rpl_semi_sync_master_timeout")
+    failure = failure_without_faults(design.spec)
+    assert failure is not None
+    assert failure.reason == "web cannot write to shop, mysql@a waits for a replica to acknowledge"
+    assert failure.path == ("mysql", "shop", "rpl_semi_sync_master_timeout")
 
 
 def test_a_run_does_not_begin_with_the_first_write() -> None:
     """If this fails, each year has 10 s of downtime more: the wait of a commit years ago."""
     design = sengu.parse_design(SHOP % f"{NOBODY_ACKNOWLEDGES}10s")
-    found = sengu.run(design, "no-faults", years=1, horizon="1d")
-    assert found.tables.runs["downtime_s"].tolist() == [0.0]
+    results = sengu.run(design, "no-faults", years=1, horizon="1d")
+    assert results.tables.runs["downtime_s"].tolist() == [0.0]
 
 
 def test_what_works_is_let_through() -> None:
@@ -88,7 +88,7 @@ def test_a_name_that_nobody_knows_is_the_cause() -> None:
         "  web: {instances: [w1], calls: {api: {resolver: consul, lookup: api}}}\n"
         "  api: {instances: [api1]}\n"
     )
-    found = failure_without_faults(design.spec)
-    assert found is not None
-    told = "web does not serve: nobody knows the name api; write api.service.dc1.consul"
-    assert found.reason == told
+    failure = failure_without_faults(design.spec)
+    assert failure is not None
+    expected = "web does not serve: nobody knows the name api; write api.service.dc1.consul"
+    assert failure.reason == expected

@@ -20,7 +20,7 @@ faults:
 
 
 def test_profile_inherits_from_its_base(tmp_path: Path) -> None:
-    """An on-premises profile would have to repeat the rates of every program."""
+    """If this fails, an on-premises profile would have to repeat the rates of every program."""
     (tmp_path / "ours.yaml").write_text(OWN.format(extends="own-rooms"), encoding="utf-8")
     (tmp_path / "more.yaml").write_text("title: more\nextends: ours.yaml\n", encoding="utf-8")
     _, base = load_profile("own-rooms")
@@ -44,7 +44,9 @@ def test_profile_inherits_from_its_base(tmp_path: Path) -> None:
     ],
 )
 def test_invalid_base_is_reported_with_its_line(tmp_path: Path, extends: str, message: str) -> None:
-    """Loading would loop forever, or the error would name a file that the user did not write."""
+    """If this fails, loading would loop forever, or the error would name a file that the user did
+    not write.
+    """
     file = tmp_path / "ours.yaml"
     file.write_text(OWN.format(extends=extends), encoding="utf-8")
     with pytest.raises(SpecError) as caught:
@@ -53,7 +55,7 @@ def test_invalid_base_is_reported_with_its_line(tmp_path: Path, extends: str, me
 
 
 def test_check_counts_inherited_faults(tmp_path: Path) -> None:
-    """`sengu check` would report one kind of fault and nobody to repair it."""
+    """If this fails, `sengu check` would report one kind of fault and nobody to repair it."""
     (tmp_path / "ours.yaml").write_text(OWN.format(extends="own-rooms"), encoding="utf-8")
     own, base = (described(word)[0] for word in (str(tmp_path / "ours.yaml"), "own-rooms"))
     assert own == base.replace("own-rooms", "ours")

@@ -16,7 +16,7 @@ applications: {web: {instances: [db3], stores: {shop: {}}}}
 
 
 def test_alias_resolves_in_paths_and_values() -> None:
-    """A setting would stop working once a draft refers to the host by its name."""
+    """If this fails, a setting would stop working once a draft refers to the host by its name."""
     design = sengu.parse_design(DESIGN)
     for alias in ("pg1", "192.0.2.31"):
         changed = design.set(f"hosts.{alias}.boot", "5min").spec
@@ -26,7 +26,9 @@ def test_alias_resolves_in_paths_and_values() -> None:
 
 
 def test_alias_does_not_replace_other_names() -> None:
-    """A data store or a title that is spelled like an alias would be taken for a host."""
+    """If this fails, a data store or a title that is spelled like an alias would be taken for a
+    host.
+    """
     design = sengu.parse_design(DESIGN)
     assert design.set("patroni.shop.ttl", "40s").spec.patroni["shop"] != design.spec.patroni["shop"]
     assert design.set("title", "pg1").title == "pg1"

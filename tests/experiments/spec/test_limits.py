@@ -41,7 +41,9 @@ PAGE = (ROOT / "docs/reference/limits.md").read_text()
     ],
 )
 def test_documented_limits_match_the_source(row: str) -> None:
-    """A user would split a file that is small enough, or wait for one that is rejected."""
+    """If this fails, a user would split a file that is small enough, or wait for one that is
+    rejected.
+    """
     assert row in PAGE
 
 
@@ -49,7 +51,9 @@ def test_documented_limits_match_the_source(row: str) -> None:
 def test_large_design_round_trips_through_show(
     tmp_path: Path, capsys: pytest.CaptureFixture[str], monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    """The output of `sengu show` for a large design would be rejected as too large."""
+    """If this fails, the output of `sengu show` for a large design would be rejected as
+    too large.
+    """
     monkeypatch.chdir(tmp_path)
     hosts = "".join(f"  h{number}: {{site: lan}}\n" for number in range(1600))
     rest = (

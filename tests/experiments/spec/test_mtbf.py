@@ -21,7 +21,7 @@ def fault(keys: str, *overrides: str) -> FaultSpec:
 
 
 def test_a_plain_mtbf_is_a_mean() -> None:
-    """`mtbf: 30d` would be a fixed period, or `every: 30d` would become random."""
+    """If this fails, `mtbf: 30d` is a fixed period, or `every: 30d` becomes random."""
     spec = fault("mtbf: 30d, mttr: 1h")
     assert (spec.every, spec.lasts) == (Exponential(30 * DAY_S), Exponential(3600.0))
     assert fault("every: 30d, lasts: 1h").every == Fixed(30 * DAY_S)
@@ -41,21 +41,21 @@ def test_a_plain_mtbf_is_a_mean() -> None:
 def test_one_parameter_changes_and_the_others_stay(
     overrides: tuple[str, ...], mean_days: float, shape: float
 ) -> None:
-    """A sweep over the MTBF would silently change the distribution, too."""
+    """If this fails, a sweep over the MTBF would silently change the distribution, too."""
     assert fault(WEAR_OUT, *overrides).every == Weibull.from_mean_shape(mean_days * DAY_S, shape)
 
 
 @pytest.mark.parametrize("written", ["law", "distribution"])
 @pytest.mark.parametrize("changed", ["law", "distribution"])
 def test_override_accepts_either_spelling(written: str, changed: str) -> None:
-    """`--set` would work only with the spelling of the file."""
+    """If this fails, `--set` would work only with the spelling of the file."""
     keys = f"every: {{{written}: exponential, mean: 30d}}, lasts: 1h"
     spec = fault(keys, f"mtbf.{changed}=weibull", "mtbf.shape=3")
     assert spec.every == Weibull.from_mean_shape(30 * DAY_S, 3)
 
 
 def test_mttr_keeps_the_spread_and_replaces_the_crew() -> None:
-    """A repair time could not be set on the faults of the shipped profiles."""
+    """If this fails, a repair time could not be set on the faults of the shipped profiles."""
     changes = ["faults.host-crash.mttr=2h", "faults.vpn-flap.mttr=1min"]
     faults = load_profile("cloud-2015", changes)[1].faults
     assert faults["host-crash"].lasts == Exponential(7200.0)
@@ -63,7 +63,7 @@ def test_mttr_keeps_the_spread_and_replaces_the_crew() -> None:
 
 
 def test_mixture_accepts_the_alias() -> None:
-    """The alias would work only at the top level of a distribution."""
+    """If this fails, the alias would work only at the top level of a distribution."""
     parts = "[{weight: 1, distribution: 1h}, {weight: 1, law: 2h}]"
     spec = fault(f"mtbf: 9d, mttr: {{distribution: mixture, of: {parts}}}")
     assert spec.lasts == Mixture((1.0, 1.0), (Fixed(3600.0), Fixed(7200.0)))
@@ -79,6 +79,6 @@ def test_mixture_accepts_the_alias() -> None:
     ],
 )
 def test_ambiguous_keys_are_rejected(keys: str, message: str) -> None:
-    """One of two values would silently win."""
+    """If this fails, one of two values would silently win."""
     with pytest.raises(SpecError, match=message):
         fault(keys)

@@ -30,37 +30,39 @@ def read(*overrides: str) -> Design:
 
 
 def test_options_are_replaced_and_added() -> None:
-    """A study would run with the file's values and be labelled with the command line's."""
+    """If this fails, a study would run with the file's values and be labelled with the command
+    line's.
+    """
     design = read("sentinels.foo.quorum=3", "sentinels.foo.down-after-milliseconds=5s")
     assert design.sentinels["foo"].quorum == 3
     assert design.sentinels["foo"].down_after_milliseconds == 5 * NS_PER_S
 
 
 def test_list_items_are_selected_by_name_or_index() -> None:
-    """The value would be set on the wrong host."""
+    """If this fails, the value would be set on the wrong host."""
     assert read("hosts.a01.site=west").hosts[0].site == "west"
     assert read("hosts.1.site=west").hosts[1].site == "west"
     assert read("hosts.1.weights.0.0=7").hosts[1].weights == ((7,), (2,))
 
 
 def test_names_with_dots() -> None:
-    """Hosts with domain names could not be addressed."""
+    """If this fails, hosts with domain names could not be addressed."""
     assert read("hosts.a.02.site=west").hosts[1].site == "west"
 
 
 def test_shared_block_is_changed_in_one_place_only() -> None:
-    """An override of one Sentinel would change all that share its YAML anchor."""
+    """If this fails, an override of one Sentinel would change all that share its YAML anchor."""
     design = read("sentinels.foo.quorum=3")
     assert design.sentinels["bar"].quorum == 2
 
 
 def test_option_group_that_the_file_leaves_out() -> None:
-    """An option whose whole group is at its defaults could not be set."""
+    """If this fails, an option whose whole group is at its defaults could not be set."""
     assert read("load.writes=3/s").load.writes == 3
 
 
 def test_table_that_the_file_leaves_out() -> None:
-    """A first data store of another kind could not be added to a design."""
+    """If this fails, a first data store of another kind could not be added to a design."""
     _, design = load_design("sentinel-3-hosts", ["mysql.orders={master: a, slaves: [b]}"])
     assert design.mysql["orders"].master == "a"
     with pytest.raises(SpecError, match="no 'orders' under 'mysql'"):
@@ -68,7 +70,9 @@ def test_table_that_the_file_leaves_out() -> None:
 
 
 def test_later_overrides_win_and_see_earlier_ones() -> None:
-    """The order of overrides would be ignored, or an added entry would not be found."""
+    """If this fails, the order of overrides would be ignored, or an added entry would not
+    be found.
+    """
     design = read("sentinels.baz={quorum: 1}", "sentinels.baz.quorum=2", "sentinels.baz.quorum=3")
     assert design.sentinels["baz"].quorum == 3
 
@@ -90,7 +94,9 @@ _DAY_S = 86_400.0
     ],
 )
 def test_override_drops_superseded_keys(overrides: list[str], law: Distribution) -> None:
-    """An overridden rate would be reported with the uncertainty of the count that it replaced."""
+    """If this fails, an overridden rate would be reported with the uncertainty of the count that it
+    replaced.
+    """
     _, profile = load_profile("evidence-2026", [f"faults.{override}" for override in overrides])
     cause, key, *_ = overrides[-1].partition("=")[0].split(".")
     assert getattr(profile.faults[cause], key) == law
@@ -104,7 +110,9 @@ def test_override_drops_superseded_keys(overrides: list[str], law: Distribution)
     ],
 )
 def test_conflicting_overrides_are_rejected(overrides: list[str]) -> None:
-    """The later one would silently win, while the study is labelled with the earlier one."""
+    """If this fails, the later one would silently win, while the study is labelled with the earlier
+    one.
+    """
     with pytest.raises(SpecError, match=r"conflicts with --set .*; remove one of them") as caught:
         load_profile("evidence-2026", [f"faults.{override}" for override in overrides])
     assert all(
@@ -121,7 +129,9 @@ def test_conflicting_overrides_are_rejected(overrides: list[str]) -> None:
     ],
 )
 def test_conflicting_keys_are_rejected_with_their_lines(keys: str, message: str) -> None:
-    """One of two values would silently win, or the error would not name both lines."""
+    """If this fails, one of two values would silently win, or the error would not name
+    both lines.
+    """
     text = (
         f"title: t\nfaults:\n  crash: {{fault: hang, on: hosts, lasts: 1s, source: s,\n\n{keys}}}"
     )
@@ -131,7 +141,7 @@ def test_conflicting_keys_are_rejected_with_their_lines(keys: str, message: str)
 
 
 def test_values_are_yaml() -> None:
-    """`null`, lists and quoted text could not be given."""
+    """If this fails, `null`, lists and quoted text could not be given."""
     assert read("hosts.1.weights=[[3, 4]]").hosts[1].weights == ((3, 4),)
     assert read("hosts.a01.disk=null").hosts[0].disk is None
     assert read("note='a=b: c'").note == "a=b: c"
@@ -186,7 +196,7 @@ def test_values_are_yaml() -> None:
     ],
 )
 def test_error_of_an_override(override: str, expected: str) -> None:
-    """A mistyped override would be ignored, or be blamed on a line of the file."""
+    """If this fails, a mistyped override would be ignored, or be blamed on a line of the file."""
     with pytest.raises(SpecError) as caught:
         read(override)
     assert str(caught.value) == f"--set {expected}"

@@ -17,14 +17,16 @@ DESIGNS, QUICK_DESIGNS, BATCH_SIZE = 60, 2, 2
     "first", slow_unless(lambda first: first < QUICK_DESIGNS, range(0, DESIGNS, BATCH_SIZE))
 )
 def test_random_designs_keep_the_invariants(first: int) -> None:
-    """A valid design would crash or misbehave; `sengu validate random-designs` tries more."""
+    """If this fails, a valid design would crash or misbehave; `sengu validate random-designs` tries
+    more.
+    """
     outcomes = [trial(seed, days=0.2) for seed in range(first, first + BATCH_SIZE)]
     assert [outcome.details for outcome in outcomes if outcome.fault] == []
 
 
 @pytest.mark.filterwarnings("ignore::UserWarning")
 def test_most_designs_are_accepted() -> None:
-    """The test above would cover little if most designs were rejected."""
+    """If this fails, the test above would cover little if most designs were rejected."""
     refused, total = 0, 50
     for seed in range(total):
         try:

@@ -104,7 +104,9 @@ def assumed(text: str) -> dict[str, Any]:
 
 @pytest.mark.parametrize("text", SHORT_DESIGNS.values(), ids=SHORT_DESIGNS)
 def test_short_design_of_each_system_is_available(text: str) -> None:
-    """The assumed values would be inconsistent, or the design would be down without any fault."""
+    """If this fails, the assumed values would be inconsistent, or the design would be down without
+    any fault.
+    """
     design = parse_design(text).require_service()
     reloaded = parse_design(design.yaml)
     assert reloaded.spec == design.spec
@@ -112,7 +114,7 @@ def test_short_design_of_each_system_is_available(text: str) -> None:
 
 
 def test_short_design_equals_its_long_form() -> None:
-    """A short design would mean something other than its expansion."""
+    """If this fails, a short design would mean something other than its expansion."""
     assert spec_of(TEN_LINES) == spec_of(LONG_FORM)
     assert assumed(LONG_FORM) == {}
 
@@ -137,7 +139,7 @@ def test_short_design_equals_its_long_form() -> None:
     ],
 )
 def test_short_and_long_forms_mix(short: str, long: str) -> None:
-    """Adding one option would require writing out all the others."""
+    """If this fails, adding one option would require writing out all the others."""
     text = long.replace(
         "stores: shop: {resolver: sentinel}", "stores: {shop: {resolver: sentinel}}"
     )
@@ -147,7 +149,7 @@ def test_short_and_long_forms_mix(short: str, long: str) -> None:
 
 @pytest.mark.parametrize("name", shipped("design"))
 def test_nothing_is_assumed_for_shipped_designs(name: str) -> None:
-    """Designs of earlier versions would change their meaning."""
+    """If this fails, designs of earlier versions would change their meaning."""
     document = parse_document(find("design", name).text, name)
     completed = complete_document(document, DesignSpec)
     assert completed.assumptions == ()
@@ -157,7 +159,7 @@ def test_nothing_is_assumed_for_shipped_designs(name: str) -> None:
 @pytest.mark.filterwarnings("ignore::UserWarning")
 @SEEDS
 def test_nothing_is_assumed_for_complete_designs(seeds: range) -> None:
-    """A complete design with unusual options would be treated as a short one."""
+    """If this fails, a complete design with unusual options would be treated as a short one."""
     valid = 0
     for seed in seeds:
         design = random_design(Random(seed))
@@ -177,7 +179,9 @@ def test_nothing_is_assumed_for_complete_designs(seeds: range) -> None:
 @pytest.mark.filterwarnings("ignore::UserWarning")
 @SEEDS
 def test_any_part_may_be_left_out(seeds: range) -> None:
-    """An incomplete design would cause a traceback, or resolve to YAML that does not load."""
+    """If this fails, an incomplete design would cause a traceback, or resolve to YAML that does not
+    load.
+    """
     loaded = 0
     for seed in seeds:
         random = Random(seed)
@@ -205,7 +209,9 @@ def _drop_keys(random: Random, block: dict[str, Any]) -> None:
 @pytest.mark.filterwarnings("ignore::UserWarning")
 @SEEDS
 def test_any_value_is_accepted_or_rejected_cleanly(seeds: range) -> None:
-    """Defaults are derived before validation, so an invalid value could crash them."""
+    """If this fails, defaults are derived before validation, so an invalid value could
+    crash them.
+    """
     for seed in seeds:
         random = Random(seed)
         design = random_design(random)
@@ -225,14 +231,14 @@ def _corrupt(random: Random, block: dict[str, Any]) -> None:
 
 
 def test_a_block_without_a_name_is_one_block() -> None:
-    """The options of a store would be taken for the names of several."""
+    """If this fails, the options of a store would be taken for the names of several."""
     text = "{hosts: [a, b], redis: {master: a, replicas: [b]}, applications: {web: a}}"
     assert spec_of(text).redis["redis"].replicas == ("b",)
     assert spec_of(text.replace("{master: a, replicas: [b]}", "[a, b]")) == spec_of(text)
 
 
 def test_key_order_does_not_matter() -> None:
-    """Two descriptions of the same system would give different results."""
+    """If this fails, two descriptions of the same system would give different results."""
     reordered = "\n".join(reversed(TEN_LINES.splitlines())).replace("[a, b, c]", "[b, c, a]")
     first, second = spec_of(TEN_LINES), spec_of(reordered)
     assert first == second
@@ -256,7 +262,7 @@ def test_key_order_does_not_matter() -> None:
     ],
 )
 def test_values_of_a_short_design_can_be_set(override: str, path: str, value: object) -> None:
-    """Values that `sengu show` prints could not be overridden."""
+    """If this fails, values that `sengu show` prints could not be overridden."""
     for text in (TEN_LINES, TEN_LINES.replace("{instances: [a, b], stores: [shop]}", "[a, b]")):
         node = spec_of(text, override).model_dump(mode="json", by_alias=True)
         for key in path.split("."):
@@ -265,7 +271,9 @@ def test_values_of_a_short_design_can_be_set(override: str, path: str, value: ob
 
 
 def test_a_changed_value_changes_no_other_assumption() -> None:
-    """A sweep over the only value that a file omits would compare two different systems."""
+    """If this fails, a sweep over the only value that a file omits would compare two different
+    systems.
+    """
     complete = LONG_FORM.replace(", restart: 100ms", "").replace("    restart: 100ms\n", "")
     assert spec_of(complete).redis["shop"].restart is None
     assert spec_of(complete, "hosts.d=east").redis["shop"].restart is None
@@ -276,7 +284,7 @@ def test_a_changed_value_changes_no_other_assumption() -> None:
 
 @pytest.mark.parametrize("text", SHORT_DESIGNS.values(), ids=SHORT_DESIGNS)
 def test_stating_an_assumed_value_changes_nothing(text: str) -> None:
-    """Copying an assumed value into the file would change the design."""
+    """If this fails, copying an assumed value into the file would change the design."""
     spec, completed = spec_of(text), complete_document(parse_document(text, "d.yaml"), DesignSpec)
     # A short design gives hosts and instances as lists of names.
     whole = plain(completed.document)
@@ -294,7 +302,7 @@ def test_stating_an_assumed_value_changes_nothing(text: str) -> None:
 
 
 def test_completing_a_design_keeps_the_assumed_restart() -> None:
-    """Once `network` is stated, Consul would stay down after each crash."""
+    """If this fails, once `network` is stated, Consul would stay down after each crash."""
     text = """
 title: shop
 hosts: {a: {site: east, boot: 2min}}
@@ -314,7 +322,7 @@ applications:
 
 
 def test_override_keeps_the_rest_of_an_assumed_block() -> None:
-    """Overriding the alert delay would remove the assumed manual failover."""
+    """If this fails, overriding the alert delay would remove the assumed manual failover."""
     text = "{hosts: [a, b], redis: {shop: [a, b]}, applications: {web: a}}"
     operator = spec_of(text, "operator.alert-after=5min").operator
     assert operator is not None
@@ -348,14 +356,16 @@ def test_override_keeps_the_rest_of_an_assumed_block() -> None:
     ],
 )
 def test_errors_point_at_what_was_written(text: str, message: str) -> None:
-    """The error would point at a position that is not in the file."""
+    """If this fails, the error would point at a position that is not in the file."""
     with pytest.raises(SpecError) as caught:
         spec_of(text)
     assert str(caught.value) == message
 
 
 def test_a_dict_is_a_design() -> None:
-    """An analyst would have to write a file first, or would get line numbers for a dict."""
+    """If this fails, an analyst would have to write a file first, or would get line numbers for a
+    dict.
+    """
     hosts = {"a": "east", "b": "west", "c": "west"}
     whiteboard = {
         "hosts": hosts,
@@ -375,7 +385,7 @@ def test_a_dict_is_a_design() -> None:
 
 
 def test_assumed_values_are_marked_in_the_yaml() -> None:
-    """A reader would mistake an assumption for a stated value."""
+    """If this fails, a reader would mistake an assumption for a stated value."""
     shown = parse_design(TEN_LINES).yaml.splitlines()
     assert "    boot: 2min # assumed" in shown
     assert "    quorum: 2 # assumed, the majority" in shown
@@ -390,7 +400,7 @@ def editor() -> jsonschema.Draft202012Validator:
 
 @pytest.mark.parametrize("text", SHORT_DESIGNS.values(), ids=SHORT_DESIGNS)
 def test_editor_schema_accepts_short_designs(text: str) -> None:
-    """An editor would flag a valid design."""
+    """If this fails, an editor would flag a valid design."""
     validator = editor()
     document = parse_document(text, "d.yaml")
     assert not [*validator.iter_errors(plain(document))]
@@ -399,7 +409,9 @@ def test_editor_schema_accepts_short_designs(text: str) -> None:
 
 
 def test_range_expands_to_its_names() -> None:
-    """Twenty application servers would have to be listed one by one, in the file and by `show`."""
+    """If this fails, twenty application servers would have to be listed one by one, in the file and
+    by `show`.
+    """
     short = parse_design(SHORT_DESIGNS["ranges"], "short")
     hosts = short.spec.hosts
     assert [*hosts] == [*(f"app{number:02}" for number in range(1, 21)), "db1", "db2", "db3"]
@@ -426,13 +438,15 @@ def test_range_expands_to_its_names() -> None:
     ],
 )
 def test_invalid_range_is_rejected_with_its_line(hosts: str, expected: str) -> None:
-    """A typo in a range would create the wrong hosts, or exhaust memory."""
+    """If this fails, a typo in a range would create the wrong hosts, or exhaust memory."""
     with pytest.raises(SpecError, match=f"^{re.escape(f'd.yaml:{expected}')}"):
         parse_spec(f"hosts:\n  {hosts}\napplications: {{web: a}}\n", "d.yaml", DesignSpec)
 
 
 def test_ip_addresses_round_trip_through_ranges() -> None:
-    """A design drafted from files with IP addresses would name hosts that do not exist."""
+    """If this fails, a design drafted from files with IP addresses would name hosts that do not
+    exist.
+    """
     addresses = [f"192.0.2.{number}" for number in range(9, 13)]
     assert compress_names(addresses) == ["192.0.2.[9-12]"]
     assert expand_range("192.0.2.[9-12]") == addresses

@@ -45,7 +45,7 @@ def _start(ground: Infrastructure, stores: Mapping[str, Any], clusters: object) 
 
 
 def test_several_stores_can_share_their_managers(monkeypatch: pytest.MonkeyPatch) -> None:
-    """The shards of a cluster could not be stores that share one set of nodes."""
+    """If this fails, the shards of a cluster could not be stores that share one set of nodes."""
     monkeypatch.setattr(building, "MANAGERS", (ManagerKind("redis", _start, of="redis"),))
     design, calm = sengu.design("deck-full").spec, sengu.profile("no-faults").spec
     world = building.build_world(design, calm, Kernel(), traced=False)
@@ -60,7 +60,7 @@ def test_several_stores_can_share_their_managers(monkeypatch: pytest.MonkeyPatch
 
 
 def test_manual_failover_has_no_detection_time() -> None:
-    """An outage would be given time for a failure detector that does not exist."""
+    """If this fails, an outage would be given time for a failure detector that does not exist."""
     design, calm = sengu.design("deck-full-manual").spec, sengu.profile("no-faults").spec
     world = building.build_world(design, calm, Kernel(), traced=False)
     assert {manager.detection_ns for manager in world.managers.values()} == {0}

@@ -78,7 +78,7 @@ ACCEPTED = [
 
 @pytest.mark.parametrize(("key", "written", "expected"), ACCEPTED)
 def test_accepted_text(key: str, written: object, expected: object) -> None:
-    """A valid value would be rejected, or parsed as another quantity."""
+    """If this fails, a valid value would be rejected, or parsed as another quantity."""
     assert from_file(key, written) == (
         pytest.approx(expected, rel=1e-15) if isinstance(expected, float) else expected
     )
@@ -126,7 +126,7 @@ REFUSED = [
 
 @pytest.mark.parametrize(("key", "written", "message"), REFUSED)
 def test_refused_text(key: str, written: object, message: str) -> None:
-    """An ambiguous or impossible value would be accepted."""
+    """If this fails, an ambiguous or impossible value would be accepted."""
     with pytest.raises(ValidationError) as caught:
         from_file(key, written)
     (detail,) = caught.value.errors()
@@ -134,7 +134,7 @@ def test_refused_text(key: str, written: object, message: str) -> None:
 
 
 def test_python_code_passes_parsed_values() -> None:
-    """Tests and notebooks could not build a spec without writing text."""
+    """If this fails, tests and notebooks could not build a spec without writing text."""
     values = Values(duration=5 * NS_PER_S, rate=12.0, law=Exponential(60.0))
     assert (values.duration, values.rate, values.law) == (5 * NS_PER_S, 12.0, Exponential(60.0))
     with pytest.raises(ValidationError, match="must not be negative"):
@@ -147,14 +147,14 @@ def test_python_code_passes_parsed_values() -> None:
 
 @given(st.integers(0, 2**63 - 1), st.floats(0, 1e30), st.floats(0, 1))
 def test_values_round_trip(duration_ns: int, rate: float, p: float) -> None:
-    """A study's resolved spec would not reproduce the study."""
+    """If this fails, a study's resolved spec would not reproduce the study."""
     values = Values(duration=duration_ns, rate=rate, per_second=rate, probability=p)
     written = values.model_dump_json(by_alias=True, exclude={"law"})
     assert Values.model_validate_json(written) == values
 
 
 def test_specs_are_frozen_and_closed() -> None:
-    """A run could change the design that its results are filed under."""
+    """If this fails, a run could change the design that its results are filed under."""
     values = Values()
     with pytest.raises(ValidationError, match="frozen"):
         values.rate = 1.0  # type: ignore[misc]
@@ -163,14 +163,14 @@ def test_specs_are_frozen_and_closed() -> None:
 
 
 def test_keys_in_files_are_in_kebab_case() -> None:
-    """The options would not be spelled as the real systems spell them."""
+    """If this fails, the options would not be spelled as the real systems spell them."""
     assert file_key("down_after_milliseconds") == "down-after-milliseconds"
     assert file_key("class_") == "class"
     assert "positive-duration" in Values.model_json_schema()["properties"]
 
 
 def test_a_version_that_yaml_parses_as_a_number_is_restored() -> None:
-    """`version: 0.10` would reach the design as 0.1, and be rejected."""
+    """If this fails, `version: 0.10` reaches the design as 0.1, and is rejected."""
     assert coerce_literal(0.1, (Literal["0.10", "0.39"],)) == "0.10"
     assert coerce_literal(2015, (Literal["2015", "new"],)) == "2015"
     assert coerce_literal(2.5, (Literal["2015", "new"],)) == 2.5

@@ -23,7 +23,9 @@ def path_before(other: str) -> str:
 
 
 def test_an_abandoned_condition_does_not_end_a_sleep() -> None:
-    """A condition that turns true just as the thread starts to sleep would wake it."""
+    """If this fails, a condition that turns true just as the thread starts to sleep would
+    wake it.
+    """
     kernel = Kernel()
     host = Host(kernel, "admin", Trace(), 0)
     process = Process(kernel, "tool@admin", host, supervisor=None, boot=Fixed(0.0))
