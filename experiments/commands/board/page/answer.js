@@ -1,5 +1,5 @@
 // The right half of the page: requests the faults and then the year, and summarises a change.
-import { $, button, fill, heading, make, openDialog } from "./dom.js";
+import { $, button, fill, heading, joinUnits, make, openDialog } from "./dom.js";
 import { resetFindings, setFindings } from "./finding.js";
 import { cancel, request } from "./requests.js";
 import { active, baseline, onView, session, view } from "./session.js";
@@ -25,7 +25,8 @@ function drawYear(columns) {
 function countVerdicts({ rows, complete }) {
   const counts = ["better", "worse", "trade-off"]
     .map((verdict) => [rows.filter((row) => row.verdict === verdict).length, verdict])
-    .filter(([count]) => count).map((pair) => pair.join(" "));
+    .filter(([count]) => count)
+    .map(([count, verdict]) => `${count} ${count > 1 ? verdict.replace("off", "offs") : verdict}`);
   if (counts.length) return `Single faults: ${counts.join(", ")}.`;
   return complete ? "No single fault differs." : "…";
 }
@@ -43,7 +44,9 @@ export async function analyse() {
   let hasRanking = false, counts = "";
   const onTable = (table) => {
     drawTable(table);
-    if (table.verdict) Object.assign($("summary"), { textContent: table.verdict, className: "" });
+    if (table.verdict) {
+      Object.assign($("summary"), { textContent: joinUnits(table.verdict), className: "" });
+    }
     $("verdict").textContent = counts = countVerdicts(table);
     hasRanking ||= Boolean(table.findings);
     const provisional = table.rows.map((row) => row.finding).filter(Boolean).slice(0, 1);
@@ -53,7 +56,7 @@ export async function analyse() {
   const onYear = (year) => {
     drawYear(year.columns);
     if (year.rates) $("year").dispatchEvent(new CustomEvent("rates", { detail: year.rates }));
-    if (year.verdict) fill($("verdict"), make("b", {}, year.verdict), ` ${counts}`);
+    if (year.verdict) fill($("verdict"), make("b", {}, joinUnits(year.verdict)), ` ${counts}`);
   };
   if (await request("faults", body, onTable) && await request("year", body, onYear)) {
     setPhase("year");

@@ -61,3 +61,7 @@ export function openDialog(...children) {
   fill($("dialog"), ...children);
   $("dialog").showModal();
 }
+
+/** Join each number to its unit with a no-break space, so that no line ends between them. */
+export const joinUnits = (text) =>
+  text.replace(/(\d) (?=(ms|s|min|h|days?|years?)\b|%)/g, "$1\u00a0");

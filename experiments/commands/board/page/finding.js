@@ -1,5 +1,5 @@
 // The card above the table: one finding with its cause, and a change that was simulated against it.
-import { $, button, fill, make } from "./dom.js";
+import { $, button, fill, joinUnits, make } from "./dom.js";
 import { request } from "./requests.js";
 import { active, edit, session } from "./session.js";
 
@@ -37,7 +37,7 @@ function remedyOf(finding) {
   const remedy = remedies.get(finding.key);
   if (remedy?.text) {
     const apply = button("Try", () => edit({ settings: remedy.settings }), { id: "try" });
-    return make("p", {}, apply, " ", remedy.text);
+    return make("p", {}, apply, " ", joinUnits(remedy.text));
   }
   if (remedy === undefined) findRemedy(finding);
   const text = remedy ? "No simulated change removes this." : "Simulating changes …";
@@ -56,8 +56,9 @@ function drawCard() {
       title: `Finding ${index + 1} by harm a year`,
     })
   );
+  const cause = remedies.get(finding.key)?.cause ?? finding.cause;
   const frequency = finding.frequency &&
-    make("span", { className: "hint" }, ` (this fault: ${finding.frequency})`);
+    make("span", { className: "hint" }, joinUnits(` (this fault: ${finding.frequency})`));
   fill(
     $("finding"),
     make("nav", { ariaLabel: "Top findings" }, ...pages),
@@ -65,10 +66,12 @@ function drawCard() {
       "p",
       { className: "title" },
       make("b", {}, `${finding.when},`),
-      ` ${finding.effect}.`,
+      joinUnits(` ${finding.effect}.`),
       frequency,
     ),
-    make("p", {}, make("b", {}, "Cause: "), remedies.get(finding.key)?.cause ?? finding.cause),
+    make("p", {}, make("b", {}, "Cause: "), joinUnits(cause)),
     remedyOf(finding),
   );
+  // The card never shrinks, so that the table does not jump whenever a row is selected.
+  $("finding").style.setProperty("--height", `${$("finding").scrollHeight}px`);
 }

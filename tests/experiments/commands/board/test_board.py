@@ -335,6 +335,8 @@ def test_a_meeting_in_the_browser(server: Server, tmp_path: Path) -> None:
         tab.drag("[data-host=w]", "[data-site=fra]")
         tab.wait("yaml().includes('w: fra') && document.body.dataset.phase == 'year'", 60)
         assert "trade-off" in tab.find("text('[data-fault=\"down fra\"]')")
+        for box in ("summary", "comparison"):
+            assert tab.find(f"(box => box.scrollHeight <= box.clientHeight)({box})"), "clipped"
         shown = tab.find("faults()")
         assert shown.index("down app1") < shown.index("down db1"), "sorted by harm"
 
