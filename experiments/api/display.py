@@ -9,13 +9,13 @@ import os
 import re
 import shutil
 import sys
-import textwrap
 from abc import ABC, abstractmethod
 from collections.abc import Iterable, Iterator, Sequence
 from html import escape
 from io import StringIO
 from typing import TYPE_CHECKING, Final
 
+from sengu.experiments.results.wrapping import fill
 from sengu.sim.process_lock import Exclusive
 
 if TYPE_CHECKING:
@@ -203,7 +203,7 @@ def _fold_lines(text: str, longest: int, *, hang: int = 0, at_hyphens: bool = Fa
     """Wrap each line at ``longest`` columns, between words."""
     indent = len(text) - len(text.lstrip())
     lines = (
-        textwrap.fill(
+        fill(
             line,
             longest,
             subsequent_indent=" " * (indent + hang),

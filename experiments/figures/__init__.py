@@ -13,4 +13,5 @@ dns_names and load. They share:
     metrics_table    the numbers of summaries
     stored_study     a study on disk, and the selection to draw
     timeline_layout  which lanes a timeline shows, and where labels go
+    timeline_breaks  the bands that mark omitted time in a timeline
 """

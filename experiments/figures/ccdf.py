@@ -149,7 +149,7 @@ def _format_axes(ax: Axes, downtime: Runs, left: float, right: float) -> None:
         ax.set_yscale("log")
         log_ticks(ax.yaxis)
     ax.yaxis.set_major_formatter(lambda share, _: format_percent(share))
-    ax.set_xlabel(f"downtime in a {downtime.period} (log scale)")
+    ax.set_xlabel(f"downtime in a {downtime.period}")
     ax.set_ylabel(f"share of {downtime.period}s with more")
     ax.grid(True, which="major")
     _draw_guides(ax, downtime.length_min, largest_n)

@@ -6,6 +6,7 @@ from collections.abc import Sequence
 from typing import TYPE_CHECKING, Final
 
 from sengu.experiments.figures.labels import (
+    finish_axis_labels,
     legend_below,
     mark_clipped,
     sample_of_summaries,
@@ -63,8 +64,7 @@ def plot_curve(
         x_label: the label of the x-axis; by default ``along``.
         seed: the seed of the study, for the subtitle.
 
-    Raises:
-        NotDrawable: if no point has a metric, or there are too many lines.
+    Raises NotDrawable if no point has a metric, or there are too many lines.
     """
     lines = lines_along(summaries, along)
     if len(lines) > len(MARKERS):
@@ -95,6 +95,7 @@ def plot_curve(
             for handle, line in zip(handles, lines, strict=True):
                 handle.set_label(_line_name(line[0], along))
             values += panel_values
+        finish_axis_labels(panels[-1])
         if len(handles) > 1:
             legend_below(panels[-1], handles)
         set_heading(ax, title, sample_of_summaries(summaries, seed))
@@ -113,7 +114,6 @@ def _set_x_axis(
     if is_numeric and 0 < _LOG_FROM_RATIO * min(positions) < max(positions):
         ax.set_xscale("log")
         ax.minorticks_off()
-        label += " (log scale)"
     ax.set_xticks(positions, [text.replace(", ", ",\n") for text in texts])
     ax.tick_params(axis="x", labelsize=em(ax))
     ax.set_xlabel(label)

@@ -5,8 +5,8 @@ from __future__ import annotations
 import math
 import re
 from collections.abc import Iterable, Sequence
-from functools import lru_cache
-from textwrap import wrap
+from functools import lru_cache, partial
+from itertools import chain
 from typing import TYPE_CHECKING, Any
 from unicodedata import east_asian_width
 
@@ -14,6 +14,7 @@ from sengu.experiments.figures.size import SMALL, cell_of, dpi_of, em, is_narrow
 from sengu.experiments.figures.style import FONT, house_style
 from sengu.experiments.results.formatting import format_range, format_seconds, short_number
 from sengu.experiments.results.number_table import ROUGH_NOTE
+from sengu.experiments.results.wrapping import wrap
 from sengu.experiments.spec.phrases import join_words
 from sengu.sim.clock import YEAR_S
 
@@ -34,10 +35,7 @@ TITLE_LINES = 3
 
 LINE = 1.45
 
-_NUMBER_AND_UNIT = re.compile(
-    r"(?<=\d) (?=(ms|s|min|h|days?|years?|million)\b|%)|(?<=\d h) (?=\d+ min)"
-)
-"""Matches the space between a number and its unit, where a line must not break."""
+_LOG_SCALE = re.compile(r"\blog(arithmic)?\s+scale", re.IGNORECASE)
 
 _DURATIONS_S = (0.01, 0.1, 1, 3, 10, 30, 60, 180, 600, 1800, 3600, 10_800, 36_000, 86_400, 864_000)
 """Tick positions for a logarithmic time axis."""
@@ -53,10 +51,8 @@ def set_heading(ax: Axes, title: str, subtitle: str = "") -> None:
     """Set the title and the subtitle. Call this after the axes have been labelled."""
     from matplotlib.transforms import offset_copy
 
-    apply_layout(ax)
+    finish_axis_labels(ax)
     points = em(ax)
-    if label := ax.get_xlabel():
-        ax.set_xlabel("\n".join(wrap_text(label, float(ax.bbox.width), ax)))
     left, room_px = _text_column(ax)
     lines = wrap_text(subtitle, room_px, ax)
     base = _height_above(ax) + 0.8 * points
@@ -68,6 +64,18 @@ def set_heading(ax: Axes, title: str, subtitle: str = "") -> None:
         ax.annotate("\n".join(lines), (0, 1), xycoords="axes fraction", xytext=(left, base),
                     textcoords="offset points", ha="left", va="bottom", color=QUIET,
                     annotation_clip=False, gid="sample")  # fmt: skip
+
+
+def finish_axis_labels(ax: Axes) -> None:
+    """Add "(log scale)" to the label of each logarithmic axis, and wrap labels to their axis."""
+    apply_layout(ax)
+    for axis, length_px in ((ax.xaxis, ax.bbox.width), (ax.yaxis, ax.bbox.height)):
+        label = axis.label.get_text()
+        if label and axis.get_scale() in ("log", "symlog") and not _LOG_SCALE.search(label):
+            label += " (log\N{NO-BREAK SPACE}scale)"
+        lines = (wrap_text(line, float(length_px), ax) for line in label.splitlines())
+        axis.label.set_text("\n".join(chain.from_iterable(lines)))
+    apply_layout(ax)
 
 
 def relabel(panels: Sequence[Axes], title: str, x_label: str, y_labels: Sequence[str]) -> None:
@@ -87,7 +95,8 @@ def relabel(panels: Sequence[Axes], title: str, x_label: str, y_labels: Sequence
             panels[-1].xaxis.label.set_text(x_label)
         for panel, y_label in zip(panels, y_labels, strict=False):
             panel.yaxis.label.set_text(y_label or panel.get_ylabel())
-        apply_layout(top)
+        for panel in panels:
+            finish_axis_labels(panel)
 
 
 def _text_column(ax: Axes) -> tuple[float, float]:
@@ -128,17 +137,6 @@ def count_fitting_letters(
     return max(12, int(0.92 * room_px / letter_px)) if letter_px else 80
 
 
-def join_units(text: str) -> str:
-    """Join each number to its unit with a no-break space."""
-    return _NUMBER_AND_UNIT.sub("\N{NO-BREAK SPACE}", text)
-
-
-def _wrap(text: str, letters: int, *, break_on_hyphens: bool = True) -> list[str]:
-    """Wrap the text, keeping each number with its unit."""
-    lines = wrap(join_units(text), letters, break_on_hyphens=break_on_hyphens)
-    return [line.replace("\N{NO-BREAK SPACE}", " ") for line in lines]
-
-
 def wrap_title(title: str, letters: int) -> str:
     """Wrap a title into balanced lines of at most ``letters`` characters.
 
@@ -146,11 +144,12 @@ def wrap_title(title: str, letters: int) -> str:
     """
     lines = []
     for line in title.splitlines():
-        number = math.ceil(len(line) / letters)
+        words_fit = max(map(len, line.split()), default=0) <= letters
+        wrap_at = partial(wrap, line, break_on_hyphens=not words_fit)
+        count = len(wrap_at(letters))
         # Balanced lines avoid an orphaned last word. The slack allows for word boundaries.
-        width = min(letters, math.ceil(len(line) / max(number, 1)) + 8)
-        whole = max(map(len, line.split()), default=0) <= width
-        lines += _wrap(line, width, break_on_hyphens=not whole)
+        widths = range(math.ceil(len(line) / max(count, 1)) + 8, letters)
+        lines += wrap_at(next((width for width in widths if len(wrap_at(width)) <= count), letters))
     if len(lines) > TITLE_LINES:
         lines = [*lines[: TITLE_LINES - 1], lines[TITLE_LINES - 1][: letters - 1] + "…"]
     return "\n".join(lines)
@@ -326,7 +325,7 @@ def wrap_text(
     text: str, room_px: float, ax: Axes, size: float = 1.0, weight: str = "normal"
 ) -> list[str]:
     """Wrap a text into lines of at most ``room_px`` pixels."""
-    return _wrap(text, count_fitting_letters(text, room_px, ax, size, weight))
+    return wrap(text, count_fitting_letters(text, room_px, ax, size, weight))
 
 
 def wrap_name(name: str, ax: Axes, letters: int = 26) -> str:

@@ -75,7 +75,7 @@ def plot_paired(
         legend_below(ax, ax.get_legend_handles_labels()[0], columns=3)
         set_heading(ax, verdict.text(), sample([xs.size], period, list(runs["profile"]), seed))
         note = f"Each point is one {period}, with the same faults for both designs."
-        set_footnote(ax, f"{note} Dashed: no difference. Log scales.")
+        set_footnote(ax, f"{note} Dashed: no difference.")
     return ax
 
 

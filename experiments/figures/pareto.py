@@ -276,7 +276,7 @@ def _default_title(trades: Sequence[Trade]) -> str:
 
 def _notes(trades: Sequence[Trade], ax: Axes) -> str:
     notes = {
-        "Better is left and down. Lines: 95 % CI. Log scales.": True,
+        "Better is left and down. Lines: 95 % CI.": True,
         "Hollow: another design is significantly better.": any(trade.beaten for trade in trades),
         "None: not seen in the simulated years, which does not rule it out.": any(
             0 in (trade.downtime[0], trade.split_brain[0]) for trade in trades

@@ -7,11 +7,8 @@ figure must have its final width.
 from __future__ import annotations
 
 from collections.abc import Sequence
-from functools import partial
-from itertools import chain, pairwise
+from itertools import chain
 from typing import TYPE_CHECKING, Final, NamedTuple
-
-import numpy as np
 
 from sengu.experiments.figures import palette
 from sengu.experiments.figures.labels import (
@@ -26,14 +23,16 @@ from sengu.experiments.figures.labels import (
 from sengu.experiments.figures.picture import NotDrawable, Picture, Place, picture_on
 from sengu.experiments.figures.size import SMALL, dpi_of, em, is_print
 from sengu.experiments.figures.style import house_style, look
+from sengu.experiments.figures.timeline_breaks import BREAK_NOTE, break_axis
 from sengu.experiments.figures.timeline_layout import (
     HARM_KINDS,
     USERS_KIND,
     Label,
+    Span,
+    find_breaks,
     merge_repeats,
     place_labels,
     select_lanes,
-    shorten_gaps,
 )
 from sengu.experiments.results.formatting import format_elapsed, short_number
 from sengu.experiments.results.metrics import LONG_SPLIT_BRAIN_S
@@ -59,8 +58,8 @@ _MAX_LANE_LINES: Final = 3.2
 _MAX_LEVELS: Final = 9
 """The maximum number of label lines above a bar; a Sentinel failover logs nine events."""
 
-_MIN_TICK_SHARE: Final = 0.1
-"""The minimum distance between the ticks of a shortened axis, as a share of its width."""
+_BACKGROUND: Final = {"facecolor": palette.WHITE, "edgecolor": "none", "pad": 0}
+"""The box behind a label, which keeps it legible on a hatched band."""
 
 _HARMS: Final = ("down", "split-brain", "degraded")
 _STATE_WORDS: Final = {
@@ -74,12 +73,15 @@ _STATE_WORDS: Final = {
 }
 
 
+_Bar = tuple[str, float, float]
+
+
 class _Lane(NamedTuple):
     """A lane with its bars as (state, start, end) and its marks, in the unit of the axis."""
 
     name: str
     kind: str
-    bars: list[tuple[str, float, float]]
+    bars: list[_Bar]
     marks: list[tuple[float, str]]
 
 
@@ -106,7 +108,7 @@ def plot_timeline(
         subtitle: a description of the incident.
         rows: the maximum number of lanes. A footnote counts the omitted ones.
         grow: enlarge the figure if the lanes need it.
-        shorten: shorten long intervals without events if they would hide the first outage.
+        shorten: omit long intervals without events if they would dwarf the outages.
 
     Raises NotDrawable if there are no intervals, or a mark is on a lane without any.
     """
@@ -126,22 +128,21 @@ def plot_timeline(
     with house_style(em(ax)):
         ax.set_xlabel(f"time since the fault, {unit}")
         ax.set_xlim((start_s - origin_s) / unit_s, (end_s - origin_s) / unit_s)
-        if shorten:
-            _shorten_axis(ax, lanes, unit_s)
         ax.spines["left"].set_visible(False)
         ax.tick_params(axis="y", length=0, pad=8, labelsize=em(ax))
         ax.grid(True, axis="x")
         ax.set_yticks(range(len(lanes)), names)
+        bands = _shorten_axis(ax, lanes, unit_s) if shorten else []
         _add_legend(ax, lanes)
         set_heading(ax, title, subtitle)
         left_out = intervals["lane"].nunique() - len(lanes)
         omitted = f"{pluralise(left_out, 'more row')} not shown. " * (left_out > 0)
         crowded = "Log events are labelled where there is room." * (not marks.empty)
-        set_footnote(ax, omitted + crowded)
+        set_footnote(ax, f"{BREAK_NOTE} " * bool(bands) + omitted + crowded)
         if grow:
             ensure_height(ax, _height_ems(lanes))
         apply_layout(ax)
-        ax.set_yticks(_draw_lanes(ax, lanes, unit_s), names)
+        ax.set_yticks(_draw_lanes(ax, lanes, bands, unit_s), names)
     return ax
 
 
@@ -157,31 +158,26 @@ def _lane(
     )
 
 
-def _shorten_axis(ax: Axes, lanes: Sequence[_Lane], unit_s: float) -> None:
-    """Make the x-axis piecewise linear, and mark each shortened interval with a break."""
+def _harm_bars(lane: _Lane) -> list[_Bar]:
+    return [bar for bar in lane.bars if lane.kind in HARM_KINDS and bar[0] in _HARMS]
+
+
+def _shorten_axis(ax: Axes, lanes: Sequence[_Lane], unit_s: float) -> list[Span]:
+    """Omit long intervals without events from the x-axis, and return the bands that mark them."""
+    harms = [(start, end) for lane in lanes for _, start, end in _harm_bars(lane)]
     times = [time for lane in lanes for _, *edges in lane.bars for time in edges]
-    times += [time for lane in lanes for time, _ in lane.marks]
-    outages = [(start, end) for state, start, end in lanes[0].bars if state == "down"]
-    outage = outages[0][1] - outages[0][0] if outages else 0.0
-    if (shortened := shorten_gaps([0.0, *times], outage)) is None:
-        return
-    knots, positions = shortened
-    forward = partial(np.interp, xp=knots, fp=positions)
-    ax.set_xscale("function", functions=(forward, partial(np.interp, xp=positions, fp=knots)))
-    ax.set_xlim(knots[0], knots[-1])
-    breaks = [(start, end) for start, end in pairwise(knots) if end - start > 1.01 * outage]
-    ticks = [0.0]
-    for time in sorted({outages[0][1], *chain(*breaks)}):
-        if forward(time) - forward(ticks[-1]) > _MIN_TICK_SHARE * positions[-1]:
-            ticks.append(time)
-    ax.set_xticks(ticks, [format_elapsed(tick * unit_s) if tick else "0" for tick in ticks])
-    for start, end in breaks:
-        ax.text((start + end) / 2, 0, "//", transform=ax.get_xaxis_transform(), ha="center",
-                va="center", bbox={"color": "white", "pad": 0}, in_layout=False)  # fmt: skip
-    ax.set_xlabel("time since the fault (// marks a shortened interval)")
+    times = sorted({0.0, *times, *(time for lane in lanes for time, _ in lane.marks)})
+    breaks = find_breaks(times, harms)
+    after_breaks = [next(time for time in times if time >= end) for _, end in breaks]
+    ticks = [time for time in (0.0, *after_breaks, *chain(*harms)) if time < times[-1]]
+    if bands := break_axis(ax, breaks, ticks, unit_s):
+        ax.set_xlabel("time since the fault")
+    return bands
 
 
-def _draw_lanes(ax: Axes, lanes: Sequence[_Lane], unit_s: float) -> list[float]:
+def _draw_lanes(
+    ax: Axes, lanes: Sequence[_Lane], bands: Sequence[Span], unit_s: float
+) -> list[float]:
     """Draw with as many lines of labels as fit, and return the middle of each bar.
 
     The y axis counts lines of labels from the top.
@@ -199,7 +195,7 @@ def _draw_lanes(ax: Axes, lanes: Sequence[_Lane], unit_s: float) -> list[float]:
     middles, y = [], 0.0
     for lane, own, above in zip(lanes, labels, lines, strict=True):
         middles.append(y + above + lane_lines / 2)
-        _draw_bars(ax, lane, middles[-1], thickness, unit_s)
+        _draw_bars(ax, lane, bands, middles[-1], thickness, unit_s)
         _draw_marks(ax, own, middles[-1] - thickness / 2)
         y += above + lane_lines + (lane.kind in HARM_KINDS)
     return middles
@@ -214,13 +210,15 @@ def _count_harm_lanes(lanes: Sequence[_Lane]) -> int:
     return sum(lane.kind in HARM_KINDS for lane in lanes)
 
 
-def _draw_bars(ax: Axes, lane: _Lane, middle: float, thickness: float, unit_s: float) -> None:
+def _draw_bars(
+    ax: Axes, lane: _Lane, bands: Sequence[Span], middle: float, thickness: float, unit_s: float
+) -> None:
     """Draw a lane's states, each with its name if that fits, and outages with their length."""
-    outages = [bar for bar in lane.bars if lane.kind in HARM_KINDS and bar[0] in _HARMS]
-    unlabelled = []
+    outages = _harm_bars(lane)
+    unlabelled: dict[str, list[Span]] = {}
     for bar in lane.bars:
         state, start, end = bar
-        left_px, right_px = ax.transData.transform([(start, 0), (end, 0)])[:, 0]
+        left_px, right_px = _widest_part_px(ax, (start, end), bands)
         style, width_px = look(lane.kind, state), right_px - left_px
         hatch = style.hatch if is_print(ax) else ""
         # An outline in its own colour keeps a bar of a fraction of a pixel visible.
@@ -237,9 +235,30 @@ def _draw_bars(ax: Axes, lane: _Lane, middle: float, thickness: float, unit_s: f
             centre = ax.transData.inverted().transform((left_px + width_px / 2, 0))[0]
             ax.text(centre, middle, text, ha="center", va="center_baseline", zorder=4,
                     fontsize="small", weight=weight, color=style.text, bbox=back)  # fmt: skip
-        elif bar in outages and all(b[2] - b[1] <= end - start for b in outages if b[0] == state):
-            unlabelled.append((start, text, style.face))
-    _label_below(ax, unlabelled, middle + thickness / 2 + 0.15)
+        elif bar in outages:
+            unlabelled.setdefault(state, []).append((start, end))
+    totals = [
+        (spans[0][0], _describe_total(state, spans, unit_s), look(lane.kind, state).face)
+        for state, spans in unlabelled.items()
+    ]
+    _label_below(ax, totals, middle + thickness / 2 + 0.15)
+
+
+def _widest_part_px(ax: Axes, bar: Span, bands: Sequence[Span]) -> Span:
+    """Return the pixel range of the longest part of a bar that is visible between the bands."""
+    left, right = ax.get_xlim()
+    start, end = max(bar[0], left), min(bar[1], right)
+    edges = [start, *(edge for edge in chain(*bands) if start < edge < end), end]
+    start, end = max(zip(edges[::2], edges[1::2], strict=True), key=lambda part: part[1] - part[0])
+    left_px, right_px = ax.transData.transform([(start, 0), (end, 0)])[:, 0]
+    return left_px, right_px
+
+
+def _describe_total(state: str, spans: Sequence[Span], unit_s: float) -> str:
+    """Describe the outages that are too narrow for their own labels."""
+    total = format_elapsed(sum(end - start for start, end in spans) * unit_s)
+    count = f" in {len(spans)} intervals" * (len(spans) > 1)
+    return f"{_STATE_WORDS.get(state, state)} {total}{count}"
 
 
 def _label_below(ax: Axes, labels: Sequence[tuple[float, str, str]], y: float) -> None:
@@ -251,7 +270,8 @@ def _label_below(ax: Axes, labels: Sequence[tuple[float, str, str]], y: float) -
         wanted_px = ax.transData.transform((time, y))[0]
         x_px = max(x_px, min(wanted_px, right_px - sum(widths_px[number:])))
         x = ax.transData.inverted().transform((x_px, 0))[0]
-        ax.text(x, y, text, va="top", fontsize="small", weight="bold", color=colour)
+        ax.text(x, y, text, va="top", fontsize="small", weight="bold", color=colour,
+                bbox=_BACKGROUND)  # fmt: skip
         x_px += widths_px[number]
 
 
@@ -262,7 +282,8 @@ def _draw_marks(ax: Axes, labels: Sequence[Label], bar_top: float) -> None:
         ax.plot([label.time] * 2, [bar_top, y - 0.7], color=colour, linewidth=1.0)
         ax.annotate(label.text, (label.time, y), xytext=(-3 if label.is_flipped else 3, 1),
                     textcoords="offset points", ha="right" if label.is_flipped else "left",
-                    va="bottom", fontsize="small", color=colour, in_layout=False)  # fmt: skip
+                    va="bottom", fontsize="small", color=colour, in_layout=False,
+                    bbox=_BACKGROUND)  # fmt: skip
 
 
 def _add_legend(ax: Axes, lanes: Sequence[_Lane]) -> None:
@@ -311,7 +332,9 @@ def harm_title(down_s: float, split_brain_s: float, writes_lost: float) -> str:
     return join_words([harm for harm, occurs in harms.items() if occurs]) or "users stay served"
 
 
-def draw_trial(order: TrialConfig, place: Place, rows: int = MAX_ROWS) -> Picture:
+def draw_trial(
+    order: TrialConfig, design_title: str, place: Place, rows: int = MAX_ROWS
+) -> Picture:
     """Run a trial and draw it. The title is its harm, the subtitle its faults."""
     trial, timeline = trial_timeline(order)
     seconds, lost = trial.class_seconds(), sum(harm.lost for harm in harm_of(trial))
@@ -319,17 +342,15 @@ def draw_trial(order: TrialConfig, place: Place, rows: int = MAX_ROWS) -> Pictur
     if trial.world.service.second in ("down", "split-brain"):
         title += "; not recovered when the trial ends"
     from_fault = Timeline(timeline.intervals, timeline.marks, to_seconds(trial.fault_ns))
-    ax = draw_timeline(
-        from_fault, place, title=title, subtitle=title_of(order), rows=rows, shorten=True
-    )
-    return picture_on(ax, title_of(order))
+    subtitle = f"{design_title}: {_describe_faults(order)}"
+    ax = draw_timeline(from_fault, place, title=title, subtitle=subtitle, rows=rows, shorten=True)
+    return picture_on(ax, subtitle)
 
 
-def title_of(order: TrialConfig) -> str:
-    """Describe the design and the faults of a trial, in the syntax of ``--fault``."""
-    faults = "; ".join(
+def _describe_faults(order: TrialConfig) -> str:
+    """Describe the faults of a trial, in the syntax of ``--fault``."""
+    return "; ".join(
         f"{fault.kind} {fault.target} at {format_duration(fault.at_ns)}"
         + (f" for {format_duration(fault.lasts_ns)}" if fault.lasts_ns else "")
         for fault in order.faults
     )
-    return f"{order.design.title}: {faults}"

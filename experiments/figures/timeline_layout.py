@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Iterable, Sequence
-from itertools import accumulate, pairwise
+from itertools import pairwise
 from typing import TYPE_CHECKING, Final, NamedTuple
 
 from sengu.experiments.figures.labels import space_px, text_width_px
@@ -19,8 +19,12 @@ USERS_KIND: Final = "class"
 HARM_KINDS: Final = (USERS_KIND, "split-brain")
 """The kinds of the lanes that are always shown, on top and in this order."""
 
-_SHORT_SHARE: Final = 0.03
-"""An outage below this share of the timeline is too narrow to show its failover."""
+Span = tuple[float, float]
+"""The start and end of an interval, in the unit of the axis."""
+
+_SHORT_SHARE: Final = 0.1
+"""The time axis gets breaks only if outages and split brains cover less than this share of it."""
+_MAX_BREAKS: Final = 5
 
 _SERVER_KINDS: Final = ("process", "postgresql", "galera", "group-replication")
 _MAX_SERVERS: Final = 6
@@ -77,16 +81,25 @@ def select_lanes(intervals: pd.DataFrame, marks: pd.DataFrame, limit: int) -> li
     )
 
 
-def shorten_gaps(times: Iterable[float], outage: float) -> tuple[list[float], list[float]] | None:
-    """Return the knots of an axis on which no gap between two events dwarfs the first outage.
+def find_breaks(times: Iterable[float], harms: Sequence[Span]) -> list[Span]:
+    """Return the intervals to omit from the time axis, so that short outages remain legible.
 
-    The knots are the sorted times and their positions. Returns None if a linear axis will do.
+    Only long gaps between two of the ``times`` are omitted, and never a part of the ``harms``
+    (outages and split brains). A margin remains at each end of a gap, except at the axis limits.
     """
-    knots = sorted({*times})
-    if not 0 < outage < _SHORT_SHARE * (knots[-1] - knots[0]):
-        return None
-    gaps = (min(later - earlier, outage) for earlier, later in pairwise(knots))
-    return knots, [*accumulate(gaps, initial=0.0)]
+    edges = sorted({*times})
+    harm = sum(end - start for start, end in harms)
+    if not 0 < harm < _SHORT_SHARE * (edges[-1] - edges[0]):
+        return []
+    gaps = [gap for gap in pairwise(edges) if not any(a < gap[1] and gap[0] < b for a, b in harms)]
+    lengths = sorted((end - start for start, end in gaps), reverse=True)
+    longest_shown = max([2 * harm, *lengths[_MAX_BREAKS:]])
+    margin = longest_shown / 4
+    return [
+        (start + margin * (start > edges[0]), end - margin * (end < edges[-1]))
+        for start, end in gaps
+        if end - start > 1.01 * longest_shown
+    ]
 
 
 def merge_repeats(marks: pd.DataFrame) -> pd.DataFrame:
@@ -117,8 +130,8 @@ def place_labels(marks: Sequence[tuple[float, str]], ax: Axes, levels: int) -> l
         width = text_width_px(text, ax) + 2 * space_px(ax)
         is_flipped = x + width > ax.bbox.x1
         left, right = (x - width, x) if is_flipped else (x, x + width)
-        level = next((line for line, start in enumerate(starts_px) if right <= start), None)
-        if level is not None and not any(low < x < high for low, high in covered):
+        level = max((line + 1 for line, start in enumerate(starts_px) if start < right), default=0)
+        if level < levels and not any(low < x < high for low, high in covered):
             starts_px[level] = left
             covered.append((left, right))
             placed.append(Label(time, text, level, is_flipped))

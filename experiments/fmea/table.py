@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import shlex
-import textwrap
 from collections.abc import Iterable, Iterator, Sequence
 from typing import TYPE_CHECKING, Final
 
@@ -14,6 +13,7 @@ from sengu.experiments.fmea.findings import SHOWN, Finding, describe_cause, harm
 from sengu.experiments.fmea.survey import FaultOutcome, worst_first
 from sengu.experiments.fmea.wording import FaultRow, fault_row
 from sengu.experiments.results.number_table import number_table
+from sengu.experiments.results.wrapping import fill
 from sengu.experiments.spec.phrases import pluralise
 from sengu.models.script.code import available_files, option_for
 
@@ -75,9 +75,7 @@ def _hanging(text: str) -> str:
     """Wrap a list item with a hanging indent."""
     columns = max(40, width() if is_command_line() else WIDTH)
     return Verbatim(
-        textwrap.fill(
-            text, columns, subsequent_indent="   ", break_long_words=False, break_on_hyphens=False
-        )
+        fill(text, columns, subsequent_indent="   ", break_long_words=False, break_on_hyphens=False)
     )
 
 

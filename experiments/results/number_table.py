@@ -4,11 +4,11 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterable
-from textwrap import wrap
 from typing import TYPE_CHECKING, Final
 
 from sengu.experiments.results.formatting import Formatter, short_number
 from sengu.experiments.results.statistics.interval import THIN_EVENTS, Interval
+from sengu.experiments.results.wrapping import wrap
 
 if TYPE_CHECKING:
     from rich.table import Table
@@ -52,13 +52,13 @@ def stacked_cell(
         return "-"
     estimate, bounds = value.text_parts(number, mark, brief=True)
     if not bounds:
-        return "\n".join(wrap(estimate, width))
+        return "\n".join(wrap(estimate, width, break_long_words=False))
     lines = [""]
     for part in re.split(r"(?<=rough,) | (?=to |needed|in \d)|(?<= to) |(?<=most) ", f"({bounds})"):
         if lines[-1] and len(f"{lines[-1]} {part}") > width:
             lines.append("")
         lines[-1] = f"{lines[-1]} {part}".lstrip()
-    return "\n".join([*wrap(estimate, width), *lines])
+    return "\n".join([*wrap(estimate, width, break_long_words=False), *lines])
 
 
 def difference_cell(value: Interval, number: Formatter = short_number) -> str:

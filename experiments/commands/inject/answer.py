@@ -17,7 +17,7 @@ from sengu.experiments.api.arguments import (
     read_duration,
     read_integer,
 )
-from sengu.experiments.api.designs import Design, Profile
+from sengu.experiments.api.designs import Design, Profile, display_title
 from sengu.experiments.api.display import Verbatim
 from sengu.experiments.api.progress import is_command_line, show_progress
 from sengu.experiments.commands.inject.milestones import outcome
@@ -194,7 +194,7 @@ class Trials(Answer):
         from sengu.experiments.figures.timeline import MAX_ROWS, draw_trial
 
         rows = MAX_ROWS if rows is None else read_integer("rows", rows, 1, 1000)
-        return draw_trial(self._order(trial), place_of(ax, size), rows)
+        return draw_trial(self._order(trial), display_title(self.design), place_of(ax, size), rows)
 
     def logs(self, directory: Path | str, trial: int = 0) -> list[Path]:
         """Write the simulated logs of a trial, one directory for each host, and return the files.

@@ -16,10 +16,10 @@ from sengu.experiments.commands.review.differences import describe_differences
 from sengu.experiments.commands.review.fault_table import fault_rows
 from sengu.experiments.figures.drawings.drawing import draw
 from sengu.experiments.figures.drawings.html import environment
-from sengu.experiments.figures.labels import join_units
 from sengu.experiments.figures.palette import css_variables
 from sengu.experiments.fmea.table import finding_command
 from sengu.experiments.results.formatting import format_seconds
+from sengu.experiments.results.wrapping import join_units
 from sengu.experiments.spec.completion import format_assumptions
 from sengu.experiments.spec.phrases import pluralise
 from sengu.experiments.study.version import program_version, source_digest

@@ -10,7 +10,7 @@ from itertools import product
 from pathlib import Path
 from typing import TYPE_CHECKING, NamedTuple, TypeVar
 
-from sengu.experiments.api.designs import Design
+from sengu.experiments.api.designs import Design, display_title
 from sengu.experiments.api.progress import print_status
 from sengu.experiments.api.studies import simulate_study
 from sengu.experiments.commands.faults.answer import TRIALS, single_faults
@@ -110,8 +110,7 @@ class Review:
     def title_of(self, name: str) -> str:
         """Return the title that a design's file states; empty if it adds nothing to the name."""
         design = self.plan.designs[name]
-        is_generated = any(assumption.path == ("title",) for assumption in design.assumptions)
-        return "" if is_generated or design.spec.title == name else design.spec.title
+        return "" if (title := display_title(design)) in (name, design.name) else title
 
 
 def run_review(

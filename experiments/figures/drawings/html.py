@@ -57,9 +57,10 @@ def svg(drawing: shapes.Drawing, scene: Scene | None = None) -> Markup:
     )
 
 
-def drawing_html(name: str, design: DesignSpec) -> str:
-    """Render a design's drawing with its title and legend, for a notebook."""
-    return environment().get_template("drawing.html").render(name=name, drawing=shapes.draw(design))
+def drawing_html(heading: str, design: DesignSpec) -> str:
+    """Render a design's drawing with a heading and legend, for a notebook."""
+    template = environment().get_template("drawing.html")
+    return template.render(heading=heading, drawing=shapes.draw(design))
 
 
 def _fit(text: str, width: float, letter: float = layout.LETTER) -> str:

@@ -19,7 +19,7 @@ from sengu.experiments.simulation.timeline.selection import (
 )
 from sengu.experiments.simulation.trials.still_failing import still_failing
 from sengu.experiments.simulation.trials.trial import Trial, TrialConfig, run_trial
-from sengu.sim.clock import NS_PER_S, format_duration, to_seconds
+from sengu.sim.clock import NS_PER_S, to_seconds
 
 if TYPE_CHECKING:
     import pandas as pd
@@ -37,8 +37,8 @@ class Timeline:
 def trial_timeline(order: TrialConfig) -> tuple[Trial, Timeline]:
     """Run a trial and return it with its timeline, which spans the first fault to the last event.
 
-    If users are still affected at the end, marks give the remaining time and the reason. A split
-    brain is shown to the end of the trial, because it loses writes even while no event occurs.
+    If users are still affected at the end, or there is a split brain, the timeline extends to the
+    end of the trial, so that its bars add up to the reported totals. Marks then give the reason.
     """
     collectors: list[Collector] = []
     trial = run_trial(order, lambda trial: collectors.append(Collector(trial.world)))
@@ -52,13 +52,13 @@ def trial_timeline(order: TrialConfig) -> tuple[Trial, Timeline]:
     after_ns = max(last_ns - trial.fault_ns, 10 * NS_PER_S)
     start_ns = max(trial.start_ns, trial.fault_ns - after_ns // 20)
     end_ns = min(trial.end_ns, trial.fault_ns + round(1.06 * after_ns))
-    if trial.world.service.second == "split-brain":
+    last_marks = _last_marks(collector, start_ns)
+    if last_marks or trial.world.service.second == "split-brain":
         end_ns = trial.end_ns
-    last_marks = _last_marks(collector, start_ns, trial.end_ns - end_ns)
     return trial, build_timeline(collector, start_ns, end_ns, trial.start_ns, last_marks)
 
 
-def _last_marks(collector: Collector, start_ns: int, remaining_ns: int) -> list[MarkedEvent]:
+def _last_marks(collector: Collector, start_ns: int) -> list[MarkedEvent]:
     """Return marks for everything that is still failing at the end of a trial.
 
     Each mark is placed where the last state of its lane begins.
@@ -66,18 +66,13 @@ def _last_marks(collector: Collector, start_ns: int, remaining_ns: int) -> list[
     reasons = still_failing(collector.world)
     if not reasons:
         return []
-    remaining = (
-        f", {format_duration(remaining_ns // NS_PER_S * NS_PER_S)} more"
-        if remaining_ns >= NS_PER_S
-        else ""
-    )
     state = collector.world.service.second
     state_lane = SPLIT_BRAIN_LANE if state == "split-brain" else CLASS_LANE
     # The servers' own bars already show that both are masters.
     clients = {
         lane: reason for lane, reason in reasons.items() if collector.kinds[lane] == "application"
     }
-    note = f"{state.replace('-', ' ')} until the end{remaining} \N{RIGHTWARDS ARROW}"
+    note = f"{state.replace('-', ' ')} until the end \N{RIGHTWARDS ARROW}"
     labels = {**clients, state_lane: note}
     return [
         MarkedEvent(lane, max(start_ns, collector.bars(lane)[-1][1]), label)

@@ -86,12 +86,13 @@ def shown_value(summary: DesignSummary, metric: Metric) -> Interval | None:
 
 
 def shown_label(summary: DesignSummary, metric: Metric) -> str:
-    """Return the name and unit of a metric in two lines, for an axis."""
+    """Return the name and unit of a metric for an axis; a compound unit gets its own line."""
     if metric == SPLIT_BRAIN_RISK:
         risk = risk_label(summary.long_split_brain_s, summary.period)
         return risk.replace(" >", "\n>") + ", %"
     if metric.name == metric.number:
-        return metric.title.replace(", ", ",\n")
+        return metric.title
     name = _AXIS_NAMES.get(metric) or metric.name or metric.word
     unit = f"{metric.unit}{' a year' * metric.number.endswith('_per_year')}".strip()
-    return f"{name}{',' * bool(metric.unit)}\n{unit}"
+    separator = "," * bool(metric.unit) + ("\n" if " " in unit else " ")
+    return f"{name}{separator}{unit}".rstrip()

@@ -8,6 +8,7 @@ from pathlib import Path
 
 import pytest
 
+from sengu import design
 from sengu.experiments.api.designs import design as design_of
 from sengu.experiments.cli import main
 from sengu.experiments.commands.inject.answer import ordered_trials
@@ -44,6 +45,18 @@ def test_downtime_includes_that_during_a_split_brain() -> None:
     assert float(row["unserved_s"]) > float(row["down_s"])
     assert row["unserved_s"] == pytest.approx(trial.recorder.unserved_s)
     assert row["unserved_s"] >= (users["end_s"] - users["start_s"]).sum() > row["down_s"]
+
+
+def test_an_untitled_design_is_shown_by_its_name() -> None:
+    """If this fails, a figure has a generated subtitle such as "web, shop in redis"."""
+    document = {
+        "hosts": {"a": "east"},
+        "redis": {"shop": ["a"]},
+        "applications": {"web": {"instances": ["a"], "stores": ["shop"]}},
+    }
+    untitled = design(document, "naive")
+    assert inject(untitled, "down a at 60s").timeline().about == "naive: down a at 60s"
+    assert "<b>naive</b>" in untitled._repr_html_()
 
 
 def test_json_holds_events_and_summary(capsys: pytest.CaptureFixture[str]) -> None:

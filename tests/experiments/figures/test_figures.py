@@ -19,7 +19,7 @@ from sengu.experiments.figures.ccdf import plot_downtime_distribution
 from sengu.experiments.figures.convergence import convergence_table, plot_convergence, step_sizes
 from sengu.experiments.figures.dns_names import plot_name_states
 from sengu.experiments.figures.heat import plot_heat
-from sengu.experiments.figures.labels import TITLE_LINES, wrap_title
+from sengu.experiments.figures.labels import TITLE_LINES, relabel, wrap_title
 from sengu.experiments.figures.load import plot_loads
 from sengu.experiments.figures.metrics_table import METRICS, metrics_table
 from sengu.experiments.figures.nines import plot_nines
@@ -616,6 +616,15 @@ def test_a_long_title_has_lines_of_about_equal_length() -> None:
     assert min(map(len, lines)) > 40
     shortened = wrap_title("word " * 200, 84).splitlines()
     assert len(shortened) == TITLE_LINES and shortened[-1].endswith("…")
+
+
+@pytest.mark.parametrize("label", ["outage", "outage (log scale)"])
+def test_a_replaced_label_still_names_the_log_scale(label: str) -> None:
+    """If this fails, ``--xlabel`` makes a logarithmic axis look linear."""
+    _, ax = new_figure()
+    ax.set_xscale("log")
+    relabel([ax], "", label, ["years"])
+    assert (ax.get_xlabel(), ax.get_ylabel()) == ("outage (log scale)", "years")
 
 
 def test_the_curve_is_the_share_of_years_with_more_downtime() -> None:

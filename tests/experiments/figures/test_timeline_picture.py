@@ -194,7 +194,33 @@ def test_a_failover_stays_visible_beside_a_long_repair() -> None:
     plot_timeline(long_repair, marks("sentinel s1"), ax, shorten=True)
     start_px, end_px = ax.transData.transform([(20 / 60, 0), (62 / 60, 0)])[:, 0]
     assert end_px - start_px > 0.2 * ax.bbox.width
-    assert "shortened" in ax.get_xlabel()
+    (band,) = (patch.get_window_extent() for patch in ax.patches if patch.get_gid() == "break")
+    assert end_px < band.x0 and band.height == pytest.approx(ax.bbox.height)
+    assert [text.get_text() for text in ax.texts if text.get_gid() == "omitted"] == [
+        "1 min 15 s omitted"
+    ]
+
+
+@pytest.mark.parametrize("split_brain_s", [10.0, 5000.0])
+def test_outages_and_split_brains_are_to_scale(split_brain_s: float) -> None:
+    """If this fails, an outage of seconds looks as long as a split brain of an hour."""
+    _, ax = new_figure()
+    rows = incident().replace({1180.0: 9000.0})
+    split = ("split brain", "split-brain", "split-brain", 3000.0, 3000.0 + split_brain_s)
+    plot_timeline(pd.concat([rows, pd.DataFrame([split], columns=rows.columns)]), NO_MARKS, ax,
+                  shorten=True)  # fmt: skip
+    widths = {patch.get_gid(): patch.get_window_extent().width for patch in ax.patches}
+    ratio = widths["split brain/split-brain"] / widths["class/down"]
+    assert ratio == pytest.approx(split_brain_s / 42)
+
+
+def test_the_labels_of_outages_add_up_to_the_downtime() -> None:
+    """If this fails, the title reports more downtime than the labels of the bars."""
+    _, ax = new_figure()
+    rows = incident()
+    brief = [("class", "class", "down", start_s, start_s + 1) for start_s in (1100.0, 1120.0)]
+    plot_timeline(pd.concat([rows, pd.DataFrame(brief, columns=rows.columns)]), NO_MARKS, ax)
+    assert {"down 42 s", "down 2.0 s in 2 intervals"} <= {text.get_text() for text in ax.texts}
 
 
 def test_text_is_legible_on_a_slide() -> None:

@@ -254,15 +254,16 @@ ENDS: list[tuple[str, str, str, str, str]] = [
 
 
 @pytest.mark.parametrize(("design", "fault", "second", "instance", "reason"), ENDS)
-def test_a_truncated_timeline_states_the_remaining_time_and_reason(
+def test_a_lasting_outage_is_shown_to_the_end_with_its_reason(
     design: str, fault: str, second: str, instance: str, reason: str
 ) -> None:
     """If this fails, a reader mistakes the last event for the end of the outage."""
     trial, timeline = trial_timeline(order(design, fault))
-    ends_s = timeline.intervals["end_s"].max()
-    more_s = int(trial.end_ns / NS_PER_S - ends_s)
+    users = timeline.intervals.query("kind == 'class' and state == 'down'")
+    assert users["end_s"].max() == pytest.approx(trial.end_ns / NS_PER_S)
+    assert (users["end_s"] - users["start_s"]).sum() == pytest.approx(trial.unserved_s)
     marks = set(zip(timeline.marks["lane"], timeline.marks["label"], strict=True))
-    assert (CLASS_LANE, f"{second} until the end, {more_s}s more →") in marks
+    assert (CLASS_LANE, f"{second} until the end →") in marks
     assert (instance, reason) in marks
 
 

@@ -135,6 +135,7 @@ def test_a_curve_has_a_line_for_each_second_value(pings: sengu.Results) -> None:
     frame = pings.overview().frame
     slow = frame[(frame["metric"] == "detection_time_s") & (frame["ping-wait"] == 3)]
     (ax,) = pings.figure("curve", metric="detection-time").figure.axes
+    assert ax.get_ylabel() == "detection time, s"
     lines = [line for line in ax.lines if line.get_gid() == "curve"]
     assert [line.get_label() for line in lines] == ["ping-wait=1s", "ping-wait=3s"]
     assert lines[1].get_xydata().tolist() == slow[["pings", "estimate"]].to_numpy().tolist()

@@ -1,0 +1,23 @@
+"""Line breaks in titles, axis labels and terminal output."""
+
+from collections.abc import Callable
+
+import pytest
+
+from sengu.experiments.api.display import render_text
+from sengu.experiments.figures.labels import wrap_title
+from sengu.experiments.results.wrapping import fill
+
+WRAPPERS: list[Callable[[str, int], str]] = [
+    fill,
+    wrap_title,
+    lambda text, width: render_text([text], width),
+]
+
+
+@pytest.mark.parametrize("wrapper", WRAPPERS)
+@pytest.mark.parametrize("quantity", ["84 %", "3 min 50 s", "2 h 5 min", "3,400 writes", "time, s"])
+def test_a_unit_stays_with_its_number(wrapper: Callable[[str, int], str], quantity: str) -> None:
+    """If this fails, a line starts with a lone unit."""
+    for width in range(14, 30):
+        assert quantity in wrapper(f"the result is about {quantity}", width)
