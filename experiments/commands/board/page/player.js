@@ -4,7 +4,7 @@ import { isNarrow, onNarrowChange, showDrawing } from "./drawing.js";
 import { cancel, request } from "./requests.js";
 import { active, onView, view } from "./session.js";
 
-const ARROWS = ["black arrow: replication", "dashed arrow: monitoring", "blue: writes"];
+const ARROWS = ["green arrow: requests", "black arrow: replication", "dashed arrow: monitoring"];
 const PLAYBACK_MS = 14000;
 /** The time of the first fault in a trial, as `BEGINS_NS` in `failure_modes.py`. */
 const FIRST_FAULT_S = 60;
