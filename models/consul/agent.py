@@ -1,19 +1,20 @@
 """The Consul agent of a host: server selection, checks, restarts and leaving.
 
-Source for server selection: ``RPC`` in ``consul/client.go``; in ``new`` also ``nodeFail`` in
+Source for server selection: ``RPC`` in ``consul/client.go``; since 0.7 also ``nodeFail`` in
 ``agent/consul/client_serf.go`` and ``agent/router/manager.go``. Source for restart and reload:
 ``command/agent/agent.go`` and ``handleReload`` in ``command/agent/command.go``. On a server's host,
 agent and server are one process.
 
 A client replaces a killed server at once. It replaces a silent server
 
-* in 2015, 30 s after the last successful call. That is drawn as U(0, 30 s), because an idle agent
-  makes few calls;
-* in ``new``, when gossip declares the server failed, or else when the keepalive closes the
+* before 0.7, 30 s after the last successful call. That is drawn as U(0, 30 s), because an idle
+  agent makes few calls;
+* since 0.7, when gossip declares the server failed, or else when the keepalive closes the
   connection (``rpc_connection.py``). Calls in flight always wait for the keepalive.
 
-In ``new``, a client also moves to the next server after any failed call (``NotifyFailedServer``).
-That matters only without a leader, when it may land on a restarted server that cannot answer.
+Since Consul 0.7, a client also moves to the next server after any failed call
+(``NotifyFailedServer``). That matters only without a leader, when it may land on a restarted server
+that cannot answer.
 """
 
 from __future__ import annotations
@@ -54,7 +55,7 @@ class Agent(Entity):
     Attributes:
         server: The server that receives its calls. A server calls itself. A client keeps a random
             one, or has None if it could reach none.
-        forwarding: Each server's connection to the leader, by host; empty in 2015.
+        forwarding: Each server's connection to the leader, by host; empty before 0.7.
         lists_lost_servers: Whether it is isolated, but has not declared all servers failed yet.
         leaving: Whether it has begun to leave the cluster.
     """
@@ -94,7 +95,7 @@ class Agent(Entity):
         self.servers = servers
         self.forwarding = forwarding
         self.own_server = next((server for server in servers if server.process is process), None)
-        self.server = self.own_server or self._pick(servers)
+        self.server = self.own_server or self._random_server(servers)
         self.switch_timer = Timer(kernel, f"{self.path}/give-up")
         self.decay_timer = Timer(kernel, f"{self.path}/list-decay")
         self.leave_timer = Timer(kernel, f"{self.path}/leave")
@@ -169,16 +170,16 @@ class Agent(Entity):
 
     @property
     def is_held(self) -> bool:
-        """Whether its server holds stale reads that another server could answer.
+        """Whether its server delays stale reads that another server could answer.
 
-        A restarted server answers none until it has heard from a leader (``new``).
+        A restarted server answers none until it has heard from a leader (since 0.7).
         """
         server = self.server
         if self.era == "2015" or self.own_server is not None or server is None:
             return False
-        if server.heard_a_leader or self.reachability != "answered":
+        if server.has_seen_leader or self.reachability != "answered":
             return False
-        return any(other.heard_a_leader for other in self.reachable_servers())
+        return any(other.has_seen_leader for other in self.reachable_servers())
 
     def _hanging_connection(self) -> RpcConnection | None:
         """Return the connection on which a write would hang: its own, or its server's."""
@@ -191,7 +192,7 @@ class Agent(Entity):
 
     # Server selection ------------------------------------------------------------------------
 
-    def _pick(self, servers: tuple[Server, ...]) -> Server | None:
+    def _random_server(self, servers: tuple[Server, ...]) -> Server | None:
         return self.kernel.stream(self.path, "server").choice(servers) if servers else None
 
     def reachable_servers(self) -> tuple[Server, ...]:
@@ -201,7 +202,7 @@ class Agent(Entity):
     def _known_servers(self) -> tuple[Server, ...]:
         """Return the reachable servers that are in its server list.
 
-        In ``new``, failed servers are missing from it until the member lists have merged.
+        Since Consul 0.7, failed servers are missing from it until the member lists have merged.
         """
         if self.era == "2015" or self.lists_lost_servers:
             return self.reachable_servers()
@@ -225,23 +226,23 @@ class Agent(Entity):
         (server_state, server), now = change, self.kernel.now
         self.switch_timer.clear()
         if server_state in ("refused", "available"):
-            self._choose()
+            self._select_server()
         elif server_state == "silent" and self.era == "2015":
             wait_ns = self.kernel.stream(self.path, "keepalive").between(0, KEEPALIVE_NS)
-            self.switch_timer.set(now + wait_ns, self._choose)
+            self.switch_timer.set(now + wait_ns, self._select_server)
         elif server_state == "suspect" and server is not None:
             wait_ns = self.gossip.detection_ns(self.process.host.name, server.process, server)
-            self.switch_timer.set(now + wait_ns, self._choose)
+            self.switch_timer.set(now + wait_ns, self._select_server)
         elif server_state == "held":
             self.switch_timer.set(now + RPC_HOLD_NS, self._rotate)
 
     def _on_closed(self) -> None:
         if self.reachability == "silent":
-            self._choose()
+            self._select_server()
 
-    def _choose(self) -> None:
+    def _select_server(self) -> None:
         self.switch_timer.clear()
-        self.server = self._pick(self._known_servers())
+        self.server = self._random_server(self._known_servers())
         self._drop_lost_servers()
         if self.server is None and (decay_ns := self.gossip.list_decay_ns(self.process.host.name)):
             self.lists_lost_servers = True
@@ -252,12 +253,12 @@ class Agent(Entity):
         self.decay_timer.clear()
 
     def _should_rotate(self) -> bool:
-        """Return whether a failed coordinate update could lead to a server that cannot answer."""
+        """Return whether a failed coordinate update could select a server that cannot answer."""
         server = self.server
         if self.leader_in_reach is not None or server is None or self.reachability != "answered":
             return False
         others = self._known_servers()
-        return server.heard_a_leader and not all(other.heard_a_leader for other in others)
+        return server.has_seen_leader and not all(other.has_seen_leader for other in others)
 
     def _rotate(self) -> None:
         """Move to the next server in the list (``cycleServer``)."""
@@ -265,7 +266,7 @@ class Agent(Entity):
         if self.server in servers:
             self.server = servers[(servers.index(self.server) + 1) % len(servers)]
         else:
-            self._choose()
+            self._select_server()
 
     # Process lifecycle -----------------------------------------------------------------------
 
@@ -278,7 +279,7 @@ class Agent(Entity):
         if self.own_server is not None:
             self.own_server.started()
         else:
-            self.server = self._pick(self.reachable_servers())
+            self.server = self._random_server(self.reachable_servers())
         for check in self.checks:
             check.register()
         self.anti_entropy.started()
@@ -319,7 +320,8 @@ class Agent(Entity):
     def leave(self) -> None:
         """Leave the cluster, which deregisters the node, and stop.
 
-        A client of ``new`` keeps answering for a few seconds, so local programs see it go.
+        Since 0.7, a client keeps answering for a few seconds, so local programs see its node
+        disappear.
         """
         if not self.process.running:
             self.process.stop()

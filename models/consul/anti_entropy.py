@@ -1,22 +1,22 @@
 """Anti-entropy: how an agent syncs its check statuses to the catalogue.
 
-Source: ``antiEntropy`` in ``command/agent/local.go``; in ``new``, ``nextFSMState`` in
-``agent/ae/ae.go``. A change is sent at once. If that fails, 2015 drops it, and ``new`` first
-retries for 7 s (``rpc_hold_timeout``). A dropped change is sent with the next change, with the next
-full sync (60 s + U(0, 60 s) after the last), or after a leader event.
+Source: ``antiEntropy`` in ``command/agent/local.go``; since 0.7, ``nextFSMState`` in
+``agent/ae/ae.go``. A change is sent at once. If that fails, Consul before 0.7 drops it; later
+versions first retry for 7 s (``rpc_hold_timeout``). A dropped change is sent with the next change,
+with the next full sync (60 s + U(0, 60 s) after the last), or after a leader event.
 
 After a failed full sync, nothing is sent until a full sync succeeds. It is retried after 15 s +
 U(0, 15 s), or U(0, 3 s) after a leader event.
 
-A call to a silent server hangs (``rpc_connection.py``): for up to 40 s, or in 2015 for a quarter of
-an hour. A single loop makes all calls, so later updates queue behind it. If the call fails in
-``new``, a single change is not sent again, and a full sync is retried as above.
+A call to a silent server hangs (``rpc_connection.py``): for up to 40 s, or before 0.7 for a quarter
+of an hour. A single loop makes all calls, so later updates queue behind it. If the call fails in
+Consul 0.7 or later, a single change is not sent again, and a full sync is retried as above.
 
 The leader event, ``consul:new-leader``, follows every election, even if the same server wins
 (``leaderLoop`` in ``consul/leader.go``). A client treats the return of the servers to its member
-list alike (``nodeJoin`` in ``consul/client.go``). ``new`` responds with a full sync after U(0, 3
-s). In 2015 the event only shortens the wait after a failed full sync; otherwise it stays buffered
-in ``consulCh`` until the next failure.
+list alike (``nodeJoin`` in ``consul/client.go``). Since 0.7, it responds with a full sync after
+U(0, 3 s). Before Consul 0.7, the event only shortens the wait after a failed full sync; otherwise
+it stays buffered in ``consulCh`` until the next failure.
 
 Left out: the return of a single server, which also triggers a sync on a real client.
 """
@@ -41,7 +41,7 @@ from sengu.sim.timer import Timer
 from sengu.sim.watch import Watch
 
 # ``AEInterval`` in ``command/agent/config.go``; ``syncRetryIntv`` and ``syncStaggerIntv`` in
-# ``command/agent/local.go``; ``rpc_hold_timeout`` in ``agent/config/default.go`` (``new``).
+# ``command/agent/local.go``; ``rpc_hold_timeout`` in ``agent/config/default.go`` (since 0.7).
 FULL_SYNC_NS: Final = 60 * NS_PER_S
 RETRY_NS: Final = 15 * NS_PER_S
 AFTER_LEADER_NS: Final = 3 * NS_PER_S
@@ -52,9 +52,9 @@ _UNSCALED_MEMBERS: Final = 128
 def scale_factor(members: int) -> int:
     """Return the multiplier of the random waits: 1 up to 128 members, plus 1 for each doubling.
 
-    In 2015 it also multiplies the fixed part of the full sync interval. Source: ``aeScale`` in
-    ``command/agent/util.go``; in ``new``, ``scaleFactor`` and ``resetNextFullSyncCh`` in
-    ``agent/ae/ae.go``.
+    Before Consul 0.7, it also multiplies the fixed part of the full sync interval. Source:
+    ``aeScale`` in ``command/agent/util.go``; since 0.7, ``scaleFactor`` and ``resetNextFullSyncCh``
+    in ``agent/ae/ae.go``.
     """
     if members <= _UNSCALED_MEMBERS:
         return 1
@@ -65,7 +65,7 @@ SyncKind = Literal["changes", "full"]
 
 
 class BlockedCall(NamedTuple):
-    """A sync that waits for a silent server; ``hang`` numbers the hang of its connection."""
+    """A sync that waits for a silent server. ``hang`` identifies the hang of its connection."""
 
     kind: SyncKind
     connection: RpcConnection
@@ -73,7 +73,7 @@ class BlockedCall(NamedTuple):
 
 
 class LeaderNews(NamedTuple):
-    """The leader as an agent knows it from gossip. Any change of it is a leader event."""
+    """The leader as an agent knows it from gossip. Any change to this value is a leader event."""
 
     leader: Server
     term: int
@@ -86,11 +86,11 @@ class AntiEntropy(Entity):
     Attributes:
         reachable_leader: Returns the leader that the agent's calls reach.
         failing: Whether the last full sync failed.
-        retrying: Whether a change is being retried during the RPC hold (``new``).
+        retrying: Whether a change is being retried during the RPC hold (since 0.7).
         blocked: The call that hangs on a silent server.
         queued: The sync that waits behind ``blocked``.
-        has_buffered_event: Whether a leader event arrived while nothing had failed (2015). That is
-            true in any cluster that has run for a while.
+        has_buffered_event: Whether a leader event arrived while nothing had failed (before 0.7).
+            That is true in any cluster that has run for a while.
     """
 
     process: Final[Process]
@@ -188,7 +188,7 @@ class AntiEntropy(Entity):
                 self.process.record("synced", check=check.spec.check_id, status=check.status)
 
     def push_change(self) -> None:
-        """Send a changed status. If that fails, 2015 drops it, and ``new`` retries for 7 s.
+        """Send a changed status. On failure, drop it (before Consul 0.7) or retry for 7 s.
 
         After a failed full sync, the change waits for the retry of that sync.
         """
@@ -199,11 +199,11 @@ class AntiEntropy(Entity):
             self._start_hold()
 
     def _block(self, kind: SyncKind) -> bool:
-        """Make a sync wait if it hangs or another one does; return whether it waits."""
+        """Block or queue a sync if it or an earlier one hangs. Return whether it has to wait."""
         if self.blocked is not None:
             self.queued = "full" if self.queued == "full" else kind
         elif (connection := self.hanging_connection()) is not None:
-            self.blocked = BlockedCall(kind, connection, connection.hang_of_a_new_call)
+            self.blocked = BlockedCall(kind, connection, connection.new_call_hang_id)
         return self.blocked is not None
 
     def _is_unblocked(self) -> bool:
@@ -212,9 +212,9 @@ class AntiEntropy(Entity):
         connection = self.blocked.connection
         return connection.silent_server is None and not connection.new_calls_hang
 
-    def _on_unblocked(self, over: bool) -> None:
+    def _on_unblocked(self, is_unblocked: bool) -> None:
         blocked, queued = self.blocked, self.queued
-        if not over or blocked is None:
+        if not is_unblocked or blocked is None:
             return
         self.blocked = self.queued = None
         if self.era == "2015" or blocked.connection.last_failed_hang < blocked.hang:
@@ -238,8 +238,8 @@ class AntiEntropy(Entity):
     def _can_send_retry(self) -> bool:
         return self.retrying and self.process.running and self.can_push
 
-    def _send_retry(self, can_go: bool) -> None:
-        if can_go:
+    def _send_retry(self, can_send: bool) -> None:
+        if can_send:
             self.push()
 
     # Full syncs ------------------------------------------------------------------------------

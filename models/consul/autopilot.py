@@ -70,7 +70,7 @@ class Autopilot(Entity):
         if starts_with_leadership:
             Watch(kernel, f"{self.path}/leads", self._is_elected, self._restart_timer, False)
 
-    # As a non-voter --------------------------- ----------------------------------------------
+    # As a non-voter --------------------------------------------------------------------------
 
     def _is_waiting_for_vote(self) -> bool:
         # Without a stale view, it receives every commit.
@@ -83,7 +83,7 @@ class Autopilot(Entity):
         else:
             self.stable.disarm()
 
-    # As the leader---------------------------------------------------------------------------
+    # As the leader ---------------------------------------------------------------------------
 
     def _is_elected(self) -> bool:
         # The leader of term 1 took over long before the run, so its timer has a random phase.

@@ -158,7 +158,7 @@ class Catalogue(Entity):
 
     @computed
     def passing_services(self) -> tuple[tuple[str, tuple[tuple[str, str], ...]], ...]:
-        """All registered services by name, each with (node, address) of its passing instances.
+        """All registered services by name, each with the (node, address) of its passing instances.
 
         As in ``/v1/catalog/services``, this includes services without a passing instance.
         """
@@ -176,7 +176,7 @@ class Catalogue(Entity):
         nodes = tuple(node.name for node in self.nodes if node.serf)
         return Snapshot(services, nodes, self.external, self.kv)
 
-    # Writing (leader only) ------- -----------------------------------------------------------
+    # Writing (leader only) -------------------------------------------------------------------
 
     def make_check_record(
         self, host: str, service: str, check: str, tags: tuple[str, ...]
@@ -229,24 +229,24 @@ class Catalogue(Entity):
         """
         if name in self._nodes:
             raise ValueError(f"{name} is the node of an agent, which registers itself")
-        self.external = _with(self.external, name, address)
+        self.external = _set_pair(self.external, name, address)
         self._record("register-node", node=name, address=address)
 
     def deregister_node(self, name: str) -> None:
         """Commit the removal of an external node. Raises ValueError as ``register_node`` does."""
         if name in self._nodes:
             raise ValueError(f"{name} is the node of an agent, which registers itself")
-        self.external = _without(self.external, name)
+        self.external = _remove_pair(self.external, name)
         self._record("deregister-node", node=name)
 
     def put_key(self, key: str, value: str) -> None:
         """Commit a value of the KV store."""
-        self.kv = _with(self.kv, key, value)
+        self.kv = _set_pair(self.kv, key, value)
         self._record("put-key", key=key, value=value)
 
     def delete_key(self, key: str) -> None:
         """Commit the removal of a key (which need not exist)."""
-        self.kv = _without(self.kv, key)
+        self.kv = _remove_pair(self.kv, key)
         self._record("delete-key", key=key)
 
     def _record(self, event: str, **fields: object) -> None:
@@ -254,9 +254,11 @@ class Catalogue(Entity):
         self.trace.add(self.kernel.now, self.path, event, **fields)
 
 
-def _without(pairs: tuple[tuple[str, str], ...], name: str) -> tuple[tuple[str, str], ...]:
+def _remove_pair(pairs: tuple[tuple[str, str], ...], name: str) -> tuple[tuple[str, str], ...]:
     return tuple(pair for pair in pairs if pair[0] != name)
 
 
-def _with(pairs: tuple[tuple[str, str], ...], name: str, value: str) -> tuple[tuple[str, str], ...]:
-    return tuple(sorted((*_without(pairs, name), (name, value))))
+def _set_pair(
+    pairs: tuple[tuple[str, str], ...], name: str, value: str
+) -> tuple[tuple[str, str], ...]:
+    return tuple(sorted((*_remove_pair(pairs, name), (name, value))))

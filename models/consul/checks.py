@@ -1,6 +1,6 @@
 """Script and HTTP checks: their schedule, timeouts and results.
 
-Source: ``CheckMonitor`` and ``CheckHTTP`` in ``command/agent/check.go``; in ``new``,
+Source: ``CheckMonitor`` and ``CheckHTTP`` in ``command/agent/check.go``; since 0.7,
 ``agent/checks/check.go``. The first run starts U(0, interval) after registration. Each further run
 starts one interval after the previous one ends, so the period is interval + run time. A run that
 hangs becomes critical at the timeout.
@@ -40,8 +40,8 @@ class CheckBody(Protocol):
     def hangs(self) -> bool:
         """Return whether the target accepts connections but never answers."""
 
-    def answered_now(self) -> Status:
-        """Return the result of a hung run that gets its answer now."""
+    def resumed_result(self) -> Status:
+        """Return the result of a hung run whose reply arrives now."""
 
 
 class Check(Entity):
@@ -92,7 +92,7 @@ class Check(Entity):
         )
         Watch(kernel, f"{self.path}/answered", self._is_answered, self._on_answered, initial=False)
 
-    # Schedule  -------------------------------------------------------------------------------
+    # Schedule --------------------------------------------------------------------------------
 
     @property
     def _period_ns(self) -> int:
@@ -106,7 +106,7 @@ class Check(Entity):
         wait_ns = self.kernel.stream(self.path, "phase").between(0, self.spec.interval_ns)
         return Regular(self.kernel.now + wait_ns, self._period_ns)
 
-    # Runs --- --------------------------------------------------------------------------------
+    # Runs ------------------------------------------------------------------------------------
 
     def _should_run(self) -> bool:
         if not self.process.running:
@@ -152,7 +152,7 @@ class Check(Entity):
         else:
             next_ns = now + self._run_ns + self.spec.interval_ns
             self.end_timer.clear()
-            result = self.body.answered_now()
+            result = self.body.resumed_result()
             if result != self.status:
                 self._end_at(now + self._run_ns + self.commit_ns, result)
         self.ticker.regrid(Regular(next_ns, self._period_ns))
@@ -226,7 +226,7 @@ class HttpCheck:
         """Return whether the application accepts connections but does not answer."""
         return self.probe() == "hung"
 
-    def answered_now(self) -> Status:
+    def resumed_result(self) -> Status:
         """Return the result of a hung run that ends now."""
         outcome = self.probe()
         return "critical" if outcome == "hung" else outcome

@@ -108,7 +108,7 @@ class ConsulCluster(Entity):
         self._place_external_nodes()
 
     def _connect_servers(self, servers: tuple[Server, ...]) -> None:
-        """Introduce the servers to each other. Each two share one pair of connections."""
+        """Connect the servers to each other. Each pair of servers shares two connections."""
         heartbeats = {
             (first.host, second.host): Heartbeats(
                 self.kernel,
@@ -182,7 +182,7 @@ class ConsulCluster(Entity):
 
     @computed
     def leader(self) -> Server | None:
-        """The running, established leader; of two, the one with the higher term."""
+        """The running, established leader. If there are two, the one with the higher term."""
         leading = [
             server
             for server in self.servers.values()
@@ -292,5 +292,5 @@ class ConsulCluster(Entity):
             if agent.process.running and node is not None:
                 self.catalogue.join(node)
                 for check in agent.checks:
-                    check.status = check.body.answered_now()
+                    check.status = check.body.resumed_result()
                     check.record.status = check.status

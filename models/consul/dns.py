@@ -7,11 +7,11 @@ its health, and all TTLs are 0.
 
 Without ``dns_config.allow_stale``, every query goes to the leader. With it, a server that has lost
 the leader answers from its last state, until that is older than ``max_stale``. The age counts from
-the loss of contact; in reality, from the last heartbeat. In ``new``, a restarted server must first
-hear from a leader (``canServeReadRequest`` in ``agent/consul/rpc.go``).
+the loss of contact; in reality, from the last heartbeat. Since Consul 0.7, a restarted server must
+first hear from a leader (``canServeReadRequest`` in ``agent/consul/rpc.go``).
 
-Left out: a follower's lag of up to 50 ms (``new``), the 7 s hold before a SERVFAIL (``new``), SOA
-and other record types, and prepared queries.
+Left out: a follower's lag of up to 50 ms (since 0.7), the 7 s hold before a SERVFAIL (since 0.7),
+SOA and other record types, and prepared queries.
 """
 
 from __future__ import annotations
@@ -69,7 +69,7 @@ def parse(name: str, datacenter: str) -> Question:
     return Question("")
 
 
-# In 2015 a UDP answer has at most 3 addresses (``maxServiceResponses``).
+# Before Consul 0.7, a UDP answer has at most 3 addresses (``maxServiceResponses``).
 _UDP_ANSWER_LIMIT: Final = 3
 
 
@@ -101,7 +101,7 @@ class Dns:
         """Return the answer for ``name`` on ``from_host``. Guards may call this.
 
         Without ``query``, the answer has all addresses, sorted. With a query number it is a single
-        UDP answer: shuffled by host and number, and in 2015 limited to 3 addresses.
+        UDP answer: shuffled by host and number, and before 0.7 limited to 3 addresses.
         """
         lookup = self._lookups.get((from_host, name))
         if lookup is None:
@@ -131,7 +131,7 @@ class Dns:
             # The query goes to the leader, or fails at once without one.
             if server.leader_in_reach is None:
                 return DnsAnswer("servfail")
-        elif self.era == "new" and not server.heard_a_leader:
+        elif self.era == "new" and not server.has_seen_leader:
             return DnsAnswer("servfail")
         elif server.stale_view is not None:
             view = server.stale_view

@@ -35,9 +35,9 @@ GOSSIP_INTERVAL_S: Final = 0.2
 
 # ``ReconnectInterval`` in serf: how often a member tries to contact a failed member.
 _RECONNECT_S: Final = 30.0
-# ``new`` gossips to a failed member for 30 s (``GossipToTheDeadTime``), so a short partition may
-# heal at once. Measured, 12 of 24 healed within 2 s; in the others no message was left to gossip
-# (``serf_cuts.csv`` in ``tests/fidelity/data/own``).
+# Since 0.7, Consul gossips to a failed member for 30 s (``GossipToTheDeadTime``), so a short
+# partition may heal at once. Measured, 12 of 24 healed within 2 s; in the others no message was
+# left to gossip (``serf_cuts.csv`` in ``tests/fidelity/data/own``).
 _GOSSIP_TO_THE_DEAD_NS: Final = 30 * NS_PER_S
 _SHORT_SPLIT_S: Final = 2.0
 _P_GOSSIP_HEALS: Final = 0.5
@@ -65,7 +65,7 @@ def lifeguard_factor(members: int, probers: int, spec: ConsulSpec) -> float:
     """Return the factor by which too few confirmations extend a suspicion (``suspicion.go``).
 
     The timeout starts at six times its minimum, and shrinks as other members confirm the
-    suspicion. It stays long on the small side of a partition, where few members can confirm.
+    suspicion. It stays long on the minority side of a partition, where few members can confirm.
     """
     expected = spec.suspicion_multiplier - 2
     if expected < 1 or members - 2 < expected:
@@ -115,30 +115,31 @@ class Gossip:
     def _member_list(self, server: Server) -> list[MemberView]:
         return [self.views[server.host, host] for host in self.members]
 
-    def _neighbours(self, here: str) -> list[str]:
-        """Return the running members that ``here`` reaches directly, including itself."""
+    def _neighbours(self, observer_host: str) -> list[str]:
+        """Return the running members that ``observer_host`` reaches directly, including itself."""
         return [
             host
             for host, process in self.members.items()
-            if process.running and (host == here or self.network.route(here, host).open)
+            if process.running
+            and (host == observer_host or self.network.route(observer_host, host).open)
         ]
 
-    def can_probe(self, here: str, server: Server) -> bool:
-        """Return whether ``server`` answers a direct or an indirect probe from ``here``."""
+    def can_probe(self, observer_host: str, server: Server) -> bool:
+        """Return whether ``server`` answers a direct or indirect probe from that host."""
         return server.process.running and any(
             host == server.host or self.network.route(host, server.host).open
-            for host in self._neighbours(here)
+            for host in self._neighbours(observer_host)
         )
 
-    def detection_ns(self, here: str, member: Process, server: Server) -> int:
-        """Return how long ``here`` takes to declare failed a member that it has just lost.
+    def detection_ns(self, observer_host: str, member: Process, server: Server) -> int:
+        """Return the time that ``observer_host`` needs to declare a newly lost member failed.
 
         ``server`` supplies the member list, from which long-failed members have been dropped.
         """
         spec, now, size = self.spec, self.kernel.now, len(self.members)
         probers, factor = size - 1, 1.0
         if spec.simulated_era == "new":
-            probers = len(self._neighbours(here))
+            probers = len(self._neighbours(observer_host))
             alive = sum(view.status == "alive" for view in self._member_list(server))
             factor = lifeguard_factor(alive, max(1, probers), spec)
         draw = self.kernel.stream("consul/gossip", member.path)
@@ -147,13 +148,13 @@ class Gossip:
         spread_s = GOSSIP_INTERVAL_S * draw.uniform_at(2 * now + 1)
         return from_seconds(probe_s + factor * suspicion_s(size, spec) + spread_s)
 
-    def list_decay_ns(self, here: str) -> int:
-        """Return the time from the first failed server of an isolated client to the last; else 0.
+    def list_decay_ns(self, observer_host: str) -> int:
+        """Return the time an isolated client takes from its first failed server to its last.
 
-        It suspects one member for each slowed probe. The last of S servers in a shuffled list of
-        N - 1 members is at the mean position S N / (S + 1).
+        Return 0 if the client is not isolated. It suspects one member for each slowed probe. The
+        last of S servers in a shuffled list of N - 1 members is at the mean position S N / (S + 1).
         """
-        if self.spec.simulated_era == "2015" or len(self._neighbours(here)) > 1:
+        if self.spec.simulated_era == "2015" or len(self._neighbours(observer_host)) > 1:
             return 0
         servers = len(self.spec.servers)
         probes = servers * len(self.members) / (servers + 1) - 1
@@ -289,7 +290,7 @@ class MemberView(Entity):
         return self.kernel.stream("consul/gossip", "left-to-say").uniform_at(now) < _P_GOSSIP_HEALS
 
     def _detection_at_ns(self) -> int:
-        """Return when the suspicion expires, or adopt the earlier one of a reachable server."""
+        """Return when the suspicion expires, using a reachable server's deadline if it has one."""
         now = self.kernel.now
         for other in self.other_views:
             if self.observer.reaches(other.observer):
@@ -317,7 +318,7 @@ class MemberView(Entity):
             self.returns += 1
 
     def join(self) -> None:
-        """Mark a member alive that left and restarted in the same instant."""
+        """Mark a member as alive after it leaves and restarts at the same instant."""
         if self.status == "left" and self._contact() == "heard":
             self._set("alive")
 

@@ -1,15 +1,15 @@
 """The HTTP API of an agent: catalogue writes and listings.
 
 Source: ``command/agent/http.go`` and ``catalog_endpoint.go``; ``forward`` in ``consul/rpc.go``.
-Each write is one commit. The status is 200, or 500 without a leader or server: at once in 2015,
-after up to 7 s in ``new``. A call waits while the agent's server is silent, and fails when that
+Each write is one commit. The status is 200, or 500 without a leader or server: at once before 0.7,
+after up to 7 s since 0.7. A call waits while the agent's server is silent, and fails when that
 connection closes (``rpc_connection.py``). It also waits for a paused agent, and for a leader
 without a quorum. If no agent is listening, the status is None. If the host goes down, so does the
 caller, and ``done`` is never called.
 
 A listing needs a leader. Without one, a consistent query fails, and a stale query blocks on its
 server until that server catches up. Left out: the 2 s of staleness that consul-template tolerates,
-the 7 s for which ``new`` holds a failing read, and the run time of ``curl``.
+the 7 s for which Consul 0.7 and later hold a failing read, and the run time of ``curl``.
 """
 
 from __future__ import annotations
@@ -31,7 +31,7 @@ CallState = Literal["off", "gone", "hung", "no-server", "silent", "no-leader", "
 
 
 class Request(NamedTuple):
-    """A call in flight. ``hang`` is the number of the connection hang that it waits in, or 0."""
+    """A call in flight. ``hang`` identifies the connection hang that blocks it, or is 0."""
 
     number: int
     apply: Callable[[], object]
@@ -141,7 +141,7 @@ class HttpApi(Entity):
         elif request.hang and self.agent.connection.silent_server is not None:
             self._wait(request)
         elif state == "silent":
-            self._wait(request._replace(hang=self.agent.connection.hang_of_a_new_call))
+            self._wait(request._replace(hang=self.agent.connection.new_call_hang_id))
         elif state == "good":
             leader = self.agent.leader_in_reach
             written = leader is not None and leader.commit(request.apply)
@@ -233,7 +233,7 @@ class AgentListing(Entity):
         agent, server = self.agent, self.agent.server
         if server is None or agent.reachability != "answered":
             return False
-        return agent.era == "2015" or server.heard_a_leader or agent.is_held
+        return agent.era == "2015" or server.has_seen_leader or agent.is_held
 
     def nodes(self) -> tuple[tuple[str, str], ...]:
         """Return (name, address) of all nodes, including dead ones, sorted."""

@@ -61,14 +61,16 @@ class Server(Entity):
     """A Consul server.
 
     Attributes:
-        suffrage: Its role in the other servers' Raft configuration. It is not aware of "none".
+        suffrage: Its role in the other servers' Raft configuration. A removed server ("none") does
+            not know that it was removed.
         known_leader: The server that it considers leader, possibly itself; None if there is none.
         heard_a_leader: Whether it has heard from a leader since it started.
         established: Whether it leads and has finished taking over, so that it answers queries.
         stale_view: Its catalogue when it lost the leader; None while it receives all commits.
         not_yet_called_by: A leader that has not noticed yet that this server is back.
         final_caller: A leader that has removed this server, and will call it once more.
-        cannot_win_since_ns: The start of its uncounted hopeless elections; -1 if there are none.
+        cannot_win_since_ns: The start of the failed elections that are not yet added to its term;
+            -1 if there are none.
     """
 
     host: Final[str]
@@ -90,10 +92,10 @@ class Server(Entity):
     role: Role = state("follower")
     term: int = state(0)
     known_leader: Server | None = state(None)
-    heard_a_leader: bool = state(False)
+    has_seen_leader: bool = state(False)
     established: bool = state(False)
     stale_view: Snapshot | None = state(None)
-    not_yet_called_by: Server | None = state(None)
+    awaited_leader: Server | None = state(None)
     final_caller: Server | None = state(None)
     stopped_at_ns: int = hidden(-1)
     stale_index: int = hidden(0)
@@ -130,7 +132,7 @@ class Server(Entity):
         Watch(
             kernel,
             f"{self.path}/contact",
-            self._leader_heard,
+            self._heartbeat_source,
             self._on_leader_change,
             initial=None,
         )
@@ -185,14 +187,14 @@ class Server(Entity):
         first_ns = self.kernel.now + timeout_ns + stream.between(0, timeout_ns)
         return Paired(first_ns, timeout_ns, 2 * timeout_ns, stream)
 
-    def _leader_heard(self) -> Server | None:
+    def _heartbeat_source(self) -> Server | None:
         """Return the leader whose heartbeats it receives."""
         heard = [
             other
             for other in self.others
             if other.role == "leader"
             and (self.suffrage != "none" or other is self.final_caller)
-            and other is not self.not_yet_called_by
+            and other is not self.awaited_leader
             and self.reaches(other)
         ]
         return max(heard, key=lambda other: other.term, default=None)
@@ -208,7 +210,7 @@ class Server(Entity):
             if self.role == "leader":
                 self.step_down("newer-term")
             self.role, self.term, self.known_leader = "follower", leader.term, leader
-            self.heard_a_leader, self.stale_view = True, None
+            self.has_seen_leader, self.stale_view = True, None
             self.heartbeat_timeout.disarm()
 
     def _depose(self, leader: Server) -> None:
@@ -317,7 +319,7 @@ class Server(Entity):
     def lead(self) -> None:
         """Become leader, and serve the catalogue once established."""
         self.role, self.known_leader, self.stale_view = "leader", self, None
-        self.heard_a_leader = True
+        self.has_seen_leader = True
         # Its first log entry. A server that misses it has an older log from now on.
         self.catalogue.index += 1
         self.heartbeat_timeout.disarm()
@@ -370,7 +372,7 @@ class Server(Entity):
     def remove(self, leader: Server) -> None:
         """Drop this server from the Raft configuration of ``leader``.
 
-        In ``new``, the leader makes one last call to it once the current call has timed out
+        Since Consul 0.7, the leader makes one last call to it once the current call has timed out
         (``replicate`` in ``replication.go``). If a partition heals by then, it deposes the leader.
         """
         if self.era == "new" and self.suffrage != "none" and self.process.alive:
@@ -383,7 +385,7 @@ class Server(Entity):
         self.final_caller = None
 
     def rejoin(self) -> None:
-        """Rejoin the Raft configuration: as a voter in 2015, as a non-voter in ``new``."""
+        """Rejoin the Raft configuration: as a voter before Consul 0.7, otherwise as a non-voter."""
         if self.suffrage == "none":
             self.suffrage = "voter" if self.era == "2015" else "nonvoter"
 
@@ -391,13 +393,13 @@ class Server(Entity):
 
     def started(self) -> None:
         """Start as a follower, with the log on disk and no known leader."""
-        self.heard_a_leader = False
+        self.has_seen_leader = False
         self.heartbeat_timeout.arm(self.kernel.now)
-        self._wait_to_be_called()
+        self._await_leader_contact()
         self.election_timer.regrid(self._election_grid())
 
-    def _wait_to_be_called(self) -> None:
-        """Wait for the leader's next retry, which is late after a long outage (2015).
+    def _await_leader_contact(self) -> None:
+        """Wait for the leader's next retry, which is late after a long outage (before 0.7).
 
         By then this server has started an election, and its newer term deposes the leader for about
         1.6 s. Measured, that happened for 38 of 41 servers that were down for 25 to 35 s, for half
@@ -405,18 +407,18 @@ class Server(Entity):
         (``raft_restarts.csv`` in ``tests/fidelity/data/own``). Since raft 1.3.7, the leader waits
         at most half a heartbeat timeout.
         """
-        self.not_yet_called_by = None
+        self.awaited_leader = None
         now, incarnation = self.kernel.now, self.process.incarnation
         overdue_ns = now - self.stopped_at_ns - _FIRST_LATE_RETRY_NS
         if self.stopped_at_ns < 0 or overdue_ns < 0 or self.era == "new":
             return
-        self.not_yet_called_by = next((peer for peer in self.others if peer.role == "leader"), None)
+        self.awaited_leader = next((peer for peer in self.others if peer.role == "leader"), None)
         next_try_ns = now + _LONGEST_BACKOFF_NS - overdue_ns % _LONGEST_BACKOFF_NS
         self.kernel.call_at(next_try_ns, self.call_rank, lambda: self._on_leader_call(incarnation))
 
     def _on_leader_call(self, incarnation: int) -> None:
         if incarnation == self.process.incarnation:
-            self.not_yet_called_by = None
+            self.awaited_leader = None
 
     def stopped(self) -> None:
         """Stop. The term and the log stay on disk."""

@@ -1,16 +1,17 @@
 """RPCs that are in flight when a server falls silent.
 
 All calls from an agent to its server share one yamux connection over TCP, with a keepalive ping
-every 30 s (``keepalive`` and ``Ping`` in yamux's ``session.go``). In ``new`` the ping times out
-after 10 s, which closes the connection and fails all its calls. In 2015 the ping has no timeout, so
-the calls hang until TCP gives up after a quarter of an hour, although new calls go to another
-server by then. In ``new``, a follower's connection to the leader hangs in the same way.
+every 30 s (``keepalive`` and ``Ping`` in yamux's ``session.go``). Since Consul 0.7, the ping times
+out after 10 s, which closes the connection and fails all its calls. Before Consul 0.7, the ping has
+no timeout, so the calls hang until TCP gives up after a quarter of an hour, although new calls go
+to another server by then. Since Consul 0.7, a follower's connection to the leader hangs in the same
+way.
 
 If the server returns in time, TCP delivers what was sent and the calls continue. If it has
 restarted, they fail at once.
 
 Simplification: a second server that falls silent meanwhile starts no separate hang. Left out:
-forwarded calls in 2015, and TCP's wait for its next retransmission.
+forwarded calls before 0.7, and TCP's wait for its next retransmission.
 """
 
 from __future__ import annotations
@@ -101,7 +102,7 @@ class RpcConnection(Entity):
         return server is not None and link_to(server, self.network, host) == "silent"
 
     @property
-    def hang_of_a_new_call(self) -> int:
+    def new_call_hang_id(self) -> int:
         """The number of the hang that a new call to a silent server joins."""
         return self.hangs_begun + (self.silent_server is None)
 

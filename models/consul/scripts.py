@@ -58,8 +58,8 @@ class RedisMasterCheck:
         """Return whether ``redis-cli`` blocks."""
         return self.probe() == "hung"
 
-    def answered_now(self) -> Literal["passing", "critical"]:
-        """Return the result of condition 3, where a run resumes after waiting for Redis."""
+    def resumed_result(self) -> Literal["passing", "critical"]:
+        """Return the result of the role check, at which a run resumes after waiting for Redis."""
         return "passing" if self.probe() == "master" else "critical"
 
     def _fails_dns_condition(self) -> bool:
@@ -79,8 +79,9 @@ Step = Callable[[Done], object]
 
 
 def deregister_master_db(api: HttpApi, spec: HooksSpec, done: Callable[[int], object]) -> None:
-    """Run ``deregister-master-db.sh``, which removes the master's name; pass ``done`` the exit
-    code.
+    """Run ``deregister-master-db.sh``, which removes the master's name.
+
+    ``done`` is called with the exit code.
     """
     _run(
         (

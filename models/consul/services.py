@@ -31,16 +31,16 @@ def build_consul(
     for name in sorted(spec.services):
         service = spec.services[name]
         if service.check is not None:
-            _check_store(cluster, name, service, stores[service.of])
+            _register_store_checks(cluster, name, service, stores[service.of])
         else:
-            _check_application(cluster, name, service, applications[service.of])
+            _register_application_checks(cluster, name, service, applications[service.of])
     for process in agents.values():
         process.start()
     cluster.bootstrap()
     return cluster
 
 
-def _check_store(
+def _register_store_checks(
     cluster: ConsulCluster, name: str, service: ConsulServiceSpec, store: Store
 ) -> None:
     assert service.check is not None
@@ -50,7 +50,7 @@ def _check_store(
         cluster.register_check(host, name, service.tags, service.check, probe)
 
 
-def _check_application(
+def _register_application_checks(
     cluster: ConsulCluster,
     name: str,
     service: ConsulServiceSpec,

@@ -107,14 +107,15 @@ class CheckSpec(AnyCheckSpec):
     timeout: PositiveDuration | None = None
     """The script's timeout; ignored before Consul 0.7. Default: `30s`"""
     script: Script = "three-conditions"
-    """The passing condition. `role-only`: Redis is a master. `three-conditions`, the talk's script:
-    in addition, Consul lists at most one master. `yield`: in addition, Consul lists no other host.
+    """The passing condition. `role-only`: Redis is a master. `three-conditions` (the talk's
+    script): in addition, Consul lists at most one master. `yield`: in addition, Consul lists no
+    other host.
     """
     script_run_time: Duration = from_seconds(0.1)
     """The script's run time after it has read DNS and the role; typically 0.05 to 0.2 s."""
 
     def timeout_ns(self, era: Era) -> int:
-        """Return the timeout of a run; 2015 ignores ``timeout`` for scripts."""
+        """Return the timeout of a run. Before Consul 0.7, ``timeout`` is ignored for scripts."""
         if era == "2015" or self.timeout is None:
             return _SCRIPT_TIMEOUT_NS
         return self.timeout
@@ -141,8 +142,8 @@ class HttpCheckSpec(AnyCheckSpec):
     def timeout_ns(self, era: Era) -> int:
         """Return the request timeout: ``timeout``, or 10 s.
 
-        2015 ignores a timeout that is not below the interval, and never waits longer than the
-        interval.
+        Before 0.7, Consul ignores a timeout that is not below the interval, and never waits longer
+        than the interval.
         """
         if era == "new":
             return self.timeout or _HTTP_TIMEOUT_NS
@@ -173,9 +174,9 @@ class DnsConfigSpec(StrictModel):
 
     kind: ClassVar[str] = "dns-config"
     other_names: ClassVar[Mapping[str, str]] = {
-        "service-ttl": "the default of 0 is assumed; leave it out",
-        "node-ttl": "the default of 0 is assumed; leave it out",
-        "only-passing": "a warning counts as healthy, the default; leave it out",
+        "service-ttl": "the default of 0 is assumed; remove it",
+        "node-ttl": "the default of 0 is assumed; remove it",
+        "only-passing": "a warning counts as healthy, the default; remove it",
     }
     allow_stale: YesNo | None = None
     """Let any server answer, even without a leader. Otherwise DNS fails while there is no leader.
@@ -249,9 +250,9 @@ class ConsulSpec(StrictModel):
     other_names: ClassVar[Mapping[str, str]] = {
         "allow-stale": "it belongs in dns-config",
         "max-stale": "it belongs in dns-config",
-        "bootstrap-expect": "the cluster is assumed to be complete; leave it out",
-        "retry-join": "the cluster is assumed to be complete; leave it out",
-        "leave-on-terminate": "the default is assumed (since 0.7, a client leaves); leave it out",
+        "bootstrap-expect": "the cluster is assumed to be complete; remove it",
+        "retry-join": "the cluster is assumed to be complete; remove it",
+        "leave-on-terminate": "the default is assumed (since 0.7, a client leaves); remove it",
         "performance": "put raft-multiplier directly in the consul block",
     }
     services: dict[Name, ConsulServiceSpec] = Field(default={})
@@ -260,19 +261,22 @@ class ConsulSpec(StrictModel):
 
     @model_validator(mode="after")
     def _derive_version_and_era(self) -> ConsulSpec:
-        """Derive each from the other. Old studies store only ``era``, which is 2015 before 1.0."""
+        """Derive ``version`` and ``era`` from each other.
+
+        Old studies store only ``era``, which is ``2015`` for all versions before 1.0.
+        """
         fields_set = self.model_fields_set
         if "version" not in fields_set and self.era == "2015":
             object.__setattr__(self, "version", RELEASES.oldest)
         era = "2015" if self.version.startswith("0.") else "new"
         if "era" in fields_set and self.era != era:
-            raise FieldError(("era",), f"version {self.version} says otherwise; leave era out")
+            raise FieldError(("era",), f"conflicts with version {self.version}; remove era")
         object.__setattr__(self, "era", era)
         return self
 
     @property
     def simulated_era(self) -> Era:
-        """The set of rules that the models follow: ``new`` since 0.7.0."""
+        """The rules that the models follow: ``new`` since Consul 0.7.0, otherwise ``2015``."""
         return "new" if _NEW_ERA.holds(self.version) else "2015"
 
     @property
@@ -294,13 +298,13 @@ class ConsulSpec(StrictModel):
 
     @property
     def max_stale_ns(self) -> int:
-        """The maximum age of a stale answer (same source)."""
+        """The maximum age of a stale answer, in ns. See ``allows_stale`` for the source."""
         default_s = 87600 * 3600 if _TEN_YEARS_MAX_STALE.holds(self.version) else 5
         return self.dns_config.max_stale or from_seconds(default_s)
 
     @property
     def suspicion_multiplier(self) -> int:
-        """The multiplier of the suspicion timeout: 5, and since 0.9 4."""
+        """The multiplier of the suspicion timeout: 5 before Consul 0.9, and 4 since."""
         if self.gossip.suspicion_mult is not None:
             return self.gossip.suspicion_mult
         return 4 if _SUSPICION_MULT_4.holds(self.version) else 5

@@ -18,8 +18,8 @@ CONSUL: Final = System(
     evidence=Evidence(
         "Consul",
         Level.PREDICTED,
-        "Failovers, partitions and compressed years on 1.7.3, simulated before they were measured. "
-        "Versions before 0.7, such as the talk's, are source only.",
+        "Failovers, partitions and compressed years on 1.7.3 were simulated first, then measured. "
+        "Versions before 0.7, such as the talk's, were not measured.",
     ),
     omits="Several datacenters, ACLs, TCP and TTL checks are left out.",
     process="consul",

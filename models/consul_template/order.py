@@ -1,8 +1,8 @@
 """The order of a service's lines in a hosts file, which determines who receives the requests.
 
 consul-template sorts instances by node name (``dependency/health_service.go``, v0.10.0), so all
-hosts have the same first line. The other orders are what-ifs for a template that does its own
-sorting.
+hosts have the same first line. The other orders are hypothetical: they model a template that does
+its own sorting.
 """
 
 from __future__ import annotations

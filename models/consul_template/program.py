@@ -59,7 +59,7 @@ _NOTHING_FETCHED: Final[Mapping[str, int]] = MappingProxyType({})
 
 # All hosts of a world make the same queries at nearly the same time.
 @lru_cache(maxsize=256)
-def _answers(nodes: Entries, services: Services) -> Mapping[str, Entries]:
+def _query_results(nodes: Entries, services: Services) -> Mapping[str, Entries]:
     """Return the result of each query, by its name."""
     results: dict[str, Entries] = {
         NODES: nodes,
@@ -153,9 +153,9 @@ class ConsulTemplate(Entity):
     # Queries ---------------------------------------------------------------------------------
 
     @computed
-    def _current(self) -> Mapping[str, Entries]:
+    def _current_results(self) -> Mapping[str, Entries]:
         """The current result of each query, by its name."""
-        return _answers(self.view.nodes(), self.view.services())
+        return _query_results(self.view.nodes(), self.view.services())
 
     def _queries(self) -> Queries:
         if not self.process.running or self.phase != "asking":
@@ -163,7 +163,7 @@ class ConsulTemplate(Entity):
         query_state = self.view.query_state(self.token)
         if query_state != "answered":
             return Queries(query_state)
-        return Queries(query_state, self.process.incarnation, self._current)
+        return Queries(query_state, self.process.incarnation, self._current_results)
 
     def _on_queries_change(self, queries: Queries) -> None:
         if queries.query_state == "answered":
@@ -221,7 +221,7 @@ class ConsulTemplate(Entity):
             return
         # The next query starts as soon as the answer arrives.
         self.token = self.view.start_query()
-        current = self._current
+        current = self._current_results
         if self.spec.version != "0.10":
             self.fetched_ns = {**self.fetched_ns, name: self.kernel.now}
         results = self.results
@@ -315,18 +315,18 @@ class ConsulTemplate(Entity):
         incarnation, number = self.process.incarnation, self.rewrites
 
         def on_exit(code: int) -> None:
-            if self._is_same_run(incarnation, number):
+            if self._is_awaiting_command(incarnation, number):
                 self._run_or_defer(lambda: self._on_command_exit(code))
 
         def on_timeout() -> None:
-            if self._is_same_run(incarnation, number):
+            if self._is_awaiting_command(incarnation, number):
                 self._exit("command-timeout")
 
         self._schedule(self.timeout, self.kernel.now + COMMAND_TIMEOUT_NS, on_timeout)
         self.command(on_exit)
 
-    def _is_same_run(self, incarnation: int, number: int) -> bool:
-        """Return whether the program still waits for the command of that incarnation and render."""
+    def _is_awaiting_command(self, incarnation: int, number: int) -> bool:
+        """Return whether the program is still waiting for this run of the command."""
         alive = self.process.alive and self.process.incarnation == incarnation
         return alive and self.command_running and self.rewrites == number
 
@@ -349,7 +349,7 @@ class ConsulTemplate(Entity):
     def settle(self) -> None:
         """Enter the steady state: store all results and write the file, without the command."""
         self._reset()
-        self.results = dict(self._current)
+        self.results = dict(self._current_results)
         self.write(self.current_lines())
 
     def started(self) -> None:

@@ -48,9 +48,9 @@ class ConsulTemplateSpec(StrictModel):
     """
     order: Order = "by-name"
     """The order of a service's lines in the hosts file; a host sends all its requests to the first.
-    consul-template sorts by node name (`by-name`). The other values are what-ifs for a template
-    that does its own sorting: `as-listed` follows the application's `instances`, and `shuffled`
-    gives each host a random order that is fixed for a run.
+    consul-template sorts by node name (`by-name`). The other values are hypothetical, and model a
+    template that does its own sorting: `as-listed` follows the application's `instances`, and
+    `shuffled` gives each host a random order that is fixed for a run.
     """
     fetch_delay: DistributionField = Uniform(0.005, 0.05)
     """Time from a change in Consul to the file on disk, drawn once for each change. The default is

@@ -15,7 +15,8 @@ CONSUL_TEMPLATE: Final = System(
     evidence=Evidence(
         "consul-template",
         Level.PREDICTED,
-        "Hosts files rendered by 0.19.5 in Consul's trials. Version 0.10 is source only.",
+        "Compared with the hosts files that 0.19.5 rendered in the Consul trials. Version 0.10 "
+        "was not measured.",
     ),
     omits="Keys in templates, splay and dedup are left out.",
     process="consul-template",

@@ -26,10 +26,11 @@ def backoff_ns(attempts: int) -> int:
 
 
 class Quiescence:
-    """The two timers of the ``wait`` option: ``min`` after the last change, ``max`` at the latest.
+    """The timers of the ``wait`` option, which debounce rendering.
 
-    v0.10.0 counts ``max`` from the previous render, so it renders an isolated change at once if
-    that render is older. v0.39.1 counts it from the first change. Times are in nanoseconds.
+    A render is due ``min`` after the last change, and after ``max`` at the latest. v0.10.0 counts
+    ``max`` from the previous render, so it renders an isolated change at once if that render is
+    older. v0.39.1 counts it from the first change. Times are in nanoseconds.
     """
 
     def __init__(self, spec: WaitSpec, version: Version) -> None:

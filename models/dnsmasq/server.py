@@ -113,9 +113,9 @@ class Dnsmasq(Entity):
             self.loaded = self.hosts.by_name
 
     def restart(self, on_exit: Callable[[int], None]) -> None:
-        """Run ``service dnsmasq restart``, and pass ``on_exit`` its exit code unless the host dies.
+        """Run ``service dnsmasq restart``, and call ``on_exit`` with its exit code.
 
-        A new restart replaces one that is in progress.
+        ``on_exit`` is not called if the host dies. A new restart replaces one that is in progress.
         """
         self._cancel_restart()
         self.restarts += 1

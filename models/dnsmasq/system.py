@@ -10,13 +10,13 @@ from sengu.models.base.system import System
 DNSMASQ: Final = System(
     singular="dnsmasq",
     plural="dnsmasq",
-    role="dnsmasq, which answers from the hosts file",
+    role="dnsmasq, which answers DNS queries from the hosts file",
     name="dnsmasq",
     evidence=Evidence(
         "dnsmasq",
         Level.PREDICTED,
-        "Answers and forwarding of 2.90 in Consul's trials. Restarts by an init system are not "
-        "measured.",
+        "Answers and forwarding were compared with 2.90 in the Consul trials. Restarts by an init "
+        "system were not measured.",
     ),
     omits="AAAA queries and the cloud's name servers are left out.",
     process="dnsmasq",

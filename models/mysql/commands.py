@@ -38,7 +38,7 @@ _COMMANDS_5_7: Final = (
     Command(
         "SHOW SLAVE STATUS",
         _slave_status,
-        "`None` for a master, else a dict with `Master_Host`, `Slave_IO_Running` and "
+        "`None` for a master; otherwise a dict with `Master_Host`, `Slave_IO_Running` and "
         "`Slave_SQL_Running`",
     ),
     Command("SET GLOBAL read_only = <on>", _set_read_only, "`None`", acts=True),

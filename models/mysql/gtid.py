@@ -77,7 +77,7 @@ class GtidSet:
             counts[stream] = max(count, counts.get(stream, 0.0))
         return GtidSet(counts)
 
-    def towards(self, later: GtidSet, share: float) -> GtidSet:
+    def interpolate(self, later: GtidSet, share: float) -> GtidSet:
         """Interpolate linearly between this set (``share`` 0) and ``later`` (``share`` 1)."""
         if share >= 1.0:
             return later
@@ -89,8 +89,8 @@ class GtidSet:
             }
         )
 
-    def beyond(self, other: GtidSet) -> frozenset[str]:
-        """Return the sources of which this set has whole transactions that ``other`` lacks."""
+    def sources_ahead_of(self, other: GtidSet) -> frozenset[str]:
+        """Return the sources from which this set has whole transactions that ``other`` lacks."""
         return frozenset(
             stream.source
             for stream, count in self._counts.items()

@@ -59,7 +59,7 @@ class IoThread(Entity):
         running: its status in SHOW SLAVE STATUS.
         tcp_carries: false from the start of a partition until the first retransmission after it.
         master_end_gone: whether the master has dropped this connection.
-        retries_for: the kind of attempt that the retry schedule was computed for.
+        retries_for: the outcome of an attempt that the retry schedule was computed for.
     """
 
     server: Final[MySqlServer]
@@ -85,11 +85,13 @@ class IoThread(Entity):
         self.retry = Ticker(kernel, f"{self.path}/retry", grid, self._may_connect, self._connect)
         up: PathState = "open"
         idle: Attempt = "idle"
-        Watch(kernel, f"{self.path}/wire", lambda: self._path_state, self._path_changed, up)
-        Watch(kernel, f"{self.path}/outlook", lambda: self._attempt, self._attempt_changed, idle)
-        Watch(kernel, f"{self.path}/flows", lambda: self.flows, self._flows_changed, False)
-        Watch(kernel, f"{self.path}/silent", lambda: self._silent, self._silent_changed, False)
-        Watch(kernel, f"{self.path}/broken", lambda: self._broken, self._broken_changed, False)
+        Watch(kernel, f"{self.path}/wire", lambda: self._path_state, self._on_path_change, up)
+        Watch(kernel, f"{self.path}/outlook", lambda: self._attempt, self._on_attempt_change, idle)
+        Watch(kernel, f"{self.path}/flows", lambda: self.flows, self._on_flow_change, False)
+        Watch(
+            kernel, f"{self.path}/silent", lambda: self._is_silent, self._on_silence_change, False
+        )
+        Watch(kernel, f"{self.path}/broken", lambda: self._is_broken, self._on_broken_change, False)
         Watch(
             kernel, f"{self.path}/tired", lambda: self.retry_limit.due, self._on_retry_limit, False
         )
@@ -112,7 +114,7 @@ class IoThread(Entity):
         return "open" if self._route(master).open and all(host.running for host in hosts) else "cut"
 
     @property
-    def _same_peer(self) -> bool:
+    def _is_same_peer(self) -> bool:
         master = self.server.master
         return (
             master is not None
@@ -127,7 +129,7 @@ class IoThread(Entity):
         return (
             self.running == "Yes"
             and master is not None
-            and self._same_peer
+            and self._is_same_peer
             and self.server.process.running
             and master.process.running
             and self._path_state == "open"
@@ -136,15 +138,15 @@ class IoThread(Entity):
         )
 
     @property
-    def _silent(self) -> bool:
+    def _is_silent(self) -> bool:
         return self.running == "Yes" and self.server.process.running and not self.flows
 
     @property
-    def _broken(self) -> bool:
+    def _is_broken(self) -> bool:
         """Whether it has detected the loss of its connection, by a close or a timeout."""
         if self.running != "Yes" or not self.server.process.running:
             return False
-        closed = self._path_state == "open" and self.tcp_carries and not self._same_peer
+        closed = self._path_state == "open" and self.tcp_carries and not self._is_same_peer
         return closed or self.net_timeout.due
 
     @property
@@ -206,7 +208,7 @@ class IoThread(Entity):
         tried_ns = tuple(after_ns for after_ns in syns_ns if after_ns < duration_ns)
         return Stepped(first_ns, tried_ns, duration_ns + spec.master_connect_retry)
 
-    def _attempt_changed(self, attempt: Attempt) -> None:
+    def _on_attempt_change(self, attempt: Attempt) -> None:
         """Recompute the retry schedule, starting after the current attempt or wait."""
         if attempt not in ("idle", self.retries_for):
             self.retries_for = attempt
@@ -220,7 +222,7 @@ class IoThread(Entity):
         assert master is not None
         self.retry_limit.disarm()
         self.net_timeout.disarm()
-        if self._has_more_than(master):
+        if self._has_transactions_lost_by(master):
             # Last_IO_Errno, with the text of ER_SLAVE_HAS_MORE_GTIDS_THAN_MASTER.
             self._set_status("No", last_error=1236)
             return
@@ -231,7 +233,7 @@ class IoThread(Entity):
         self._set_status("Yes")
         self.server.start_receiving()
 
-    def _has_more_than(self, master: MySqlServer) -> bool:
+    def _has_transactions_lost_by(self, master: MySqlServer) -> bool:
         """Return whether this replica has transactions of the master that the master has lost.
 
         Since 5.6.23 and 5.7.6, such a replica is rejected (mysql bug 72635). If the master has
@@ -251,7 +253,7 @@ class IoThread(Entity):
 
     # Disconnecting -----------------------------------------------------------------------------
 
-    def _path_changed(self, path_state: PathState) -> None:
+    def _on_path_change(self, path_state: PathState) -> None:
         """Resume after a partition at the master's next retransmission, if it still sends any."""
         if path_state != "open":
             if self.tcp_carries:
@@ -271,19 +273,19 @@ class IoThread(Entity):
     def _resume_tcp(self) -> None:
         self.tcp_carries = True
 
-    def _flows_changed(self, flows: bool) -> None:
+    def _on_flow_change(self, flows: bool) -> None:
         if flows:
             self.server.start_receiving()
         else:
             self.server.stop_receiving()
 
-    def _silent_changed(self, silent: bool) -> None:
+    def _on_silence_change(self, silent: bool) -> None:
         if silent:
             self.net_timeout.arm(self.kernel.now + self.server.spec.net_timeout_ns)
         else:
             self.net_timeout.disarm()
 
-    def _broken_changed(self, broken: bool) -> None:
+    def _on_broken_change(self, broken: bool) -> None:
         """Reconnect at once, and then every MASTER_CONNECT_RETRY."""
         if broken:
             self._disconnect("Connecting")

@@ -26,7 +26,10 @@ def _values(words: Mapping[str, str], scene: LogContext) -> Mapping[str, str]:
 
 
 def _notices(server: MySqlServer) -> Iterator[Notice]:
-    """Yield a replica's failed connection attempt: at once if refused, else after 1 s (chosen)."""
+    """Yield a replica's failed connection attempt.
+
+    It is logged immediately if it is refused, and otherwise after an assumed delay of 1 s.
+    """
     from sengu.models.base.network.connection import call_now  # every command loads this table
 
     master, host = server.master, server.process.host.name

@@ -59,7 +59,7 @@ class MySqlRunbook(RunbookOf[MySqlStore]):
         if slave.sql_thread.wait_ns(now):
             return False
         behind_ns = slave.io_lag_ns() + slave.sql_lag_ns()
-        return not master.offered_at(now).beyond(master.offered_at(now - behind_ns))
+        return not master.offered_at(now).sources_ahead_of(master.offered_at(now - behind_ns))
 
     def start_as_replica(self, server: Server) -> None:
         """Start a server read-only. That alone does not make it a replica."""
@@ -67,7 +67,7 @@ class MySqlRunbook(RunbookOf[MySqlStore]):
         self.store.servers[server.address].set_read_only(True)
 
     def prepare_replica(self) -> None:
-        """Set read_only as the next failover needs it.
+        """Set ``read_only`` to the values that the next failover needs.
 
         With a manager, the replicas get the value in my.cnf. With manual failover, the value is
         persisted, so that replicas restart read-only and the master does not.
@@ -249,13 +249,16 @@ class MySqlRunbook(RunbookOf[MySqlStore]):
         if len(masters) > 1 or (masters and is_broken):
             busiest = max(masters, key=lambda server: (server.attempted_per_s, server is current))
             if busiest is not current:
-                self.store.follow_by_hand(busiest)
+                self.store.make_authoritative(busiest)
 
     def _api(self, master: MySqlServer) -> HttpApi | None:
         return self.consul.http(master.process.host.name) if self.consul is not None else None
 
     def _publish_slave(self, master: MySqlServer) -> None:
-        """Point the replica's name, which the script of slide 70 removed, to a running replica."""
+        """Point the replica's DNS name to a running replica, after the failover hook removed it.
+
+        The hook is the script on slide 70 of the talk.
+        """
         published, api = self.store.spec.published, self._api(master)
         servers = self.store.servers.values()
         slave = next(
@@ -275,7 +278,7 @@ _PROMOTE_AT_POSITION: Final = (
 """Without GTIDs, the replicas start from the new master's position before its first write."""
 
 _QUOTE_POSITION: Final = """awk '{print "\\047" $1 "\\047," $2}'"""
-"""Turns ``mysql-bin.000003 154`` into ``'mysql-bin.000003',154``."""
+"""An awk command that converts ``mysql-bin.000003 154`` into ``'mysql-bin.000003',154``."""
 
 _FOLLOW: Final = (
     "mysql -h {} -e \"SET GLOBAL read_only = 1; STOP SLAVE; CHANGE MASTER TO MASTER_HOST='{}', "

@@ -77,13 +77,13 @@ class SemiSync(Entity):
         slaves = (server for server in self.server.group if server.master is self.server)
         return [slave for slave in slaves if slave.spec.rpl_semi_sync_slave_enabled]
 
-    def _are_enough(self, slaves: Iterable[object]) -> bool:
+    def _meets_wait_count(self, slaves: Iterable[object]) -> bool:
         return sum(map(bool, slaves)) >= self.server.spec.rpl_semi_sync_master_wait_for_slave_count
 
     @property
     def acked(self) -> bool:
         """Whether enough replicas are currently acknowledging transactions."""
-        return self._are_enough(slave.io_thread.flows for slave in self._slaves)
+        return self._meets_wait_count(slave.io_thread.flows for slave in self._slaves)
 
     @property
     def _has_too_few_slaves(self) -> bool:
@@ -91,7 +91,7 @@ class SemiSync(Entity):
         connected = (
             slave.io_thread.running != "No" or slave.process.host.down for slave in self._slaves
         )
-        return self.on and not self._are_enough(connected)
+        return self.on and not self._meets_wait_count(connected)
 
     @property
     def blocks(self) -> bool:
@@ -119,13 +119,13 @@ class SemiSync(Entity):
             self.on = False
 
     def started(self) -> None:
-        """Turn semi-sync on after a start, unless it is a replica that times out at once."""
+        """Turn semi-sync on after a start, except on a replica, where it would time out."""
         self.on = self.enabled and not self._logs_replicated_writes
 
     def settle(self) -> None:
-        """Initialise the steady state, in which any initial wait has long timed out."""
+        """Initialise the steady state, in which any initial wait timed out long ago."""
         waits_forever = self.server.spec.rpl_semi_sync_master_timeout == "infinite"
-        self.on = self.enabled and (waits_forever or self._are_enough(self._slaves))
+        self.on = self.enabled and (waits_forever or self._meets_wait_count(self._slaves))
 
     def _on_acked(self, acked: bool) -> None:
         if acked and not self.on:
@@ -146,7 +146,7 @@ class SemiSync(Entity):
 
     # Transactions in flight --------------------------------------------------------------------
 
-    def fastest(self) -> MySqlServer | None:
+    def fastest_replica(self) -> MySqlServer | None:
         """Return the replica that has all acknowledged writes, or None if semi-sync is off.
 
         Among several acknowledging replicas, it is the one with the lowest current lag.
@@ -168,7 +168,7 @@ class SemiSync(Entity):
             waited_s = to_seconds(self.kernel.now - self.waits_since_ns)
             attempted = self.server.attempted_per_s * waited_s
             return min(attempted, float(self.server.spec.max_connections))
-        slave = self.fastest()
+        slave = self.fastest_replica()
         if slave is None:
             return 0.0
         own_host, slave_host = self.server.process.host.name, slave.process.host.name

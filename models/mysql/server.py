@@ -34,7 +34,8 @@ class MySqlServer(Transactions):
 
     Attributes:
         read_only: the current value. A restart resets it to the configured one.
-        failover_console: the monitor registered in that table, or "". It survives restarts.
+        failover_console: the monitor registered in ``mysql.failover_console``, or "". It survives
+            restarts.
         sql_running: ``Slave_SQL_Running``; meaningless on a master.
         attempted_per_s: the rate of incoming writes, whether or not they are accepted.
     """
@@ -219,7 +220,7 @@ class MySqlServer(Transactions):
             + self.network.path(other_host, own_host).delay_ns
         )
         offered = other.offered_at(self.kernel.now)
-        if offered.beyond(before):
+        if offered.sources_ahead_of(before):
             takes_ns += self.sql_lag_ns()
             self.received = self.received.union(offered)
             self.sql_thread.fall_behind(before, takes_ns, self.kernel.now)
@@ -233,18 +234,18 @@ class MySqlServer(Transactions):
         return max(waits_ns, self.sql_lag_ns()) if self.receiving else waits_ns
 
     def missing_sources(self, other: MySqlServer) -> int:
-        """Return the number of sources of which ``other`` has applied more transactions."""
-        return len(other.executed_now().beyond(self.executed_now()))
+        """Return the number of sources from which ``other`` has applied more transactions."""
+        return len(other.executed_now().sources_ahead_of(self.executed_now()))
 
     def errant_sources(self, others: tuple[MySqlServer, ...]) -> int:
-        """Return the number of sources of which it has transactions that all ``others`` lack.
+        """Return the number of sources of errant transactions, which none of ``others`` has.
 
-        Its current master is excluded.
+        This server's current master is not counted.
         """
         elsewhere = EMPTY
         for other in others:
             elsewhere = elsewhere.union(other.executed_now())
-        sources = self.executed_now().beyond(elsewhere)
+        sources = self.executed_now().sources_ahead_of(elsewhere)
         return len(sources - {self.master.address} if self.master is not None else sources)
 
     def rebuild_from(self, master: MySqlServer) -> None:
@@ -252,7 +253,7 @@ class MySqlServer(Transactions):
         self.stop_receiving()
         self.acked_writes.count_losses()
         cloned = master.executed_now()
-        discarded = self.received_now().beyond(cloned)
+        discarded = self.received_now().sources_ahead_of(cloned)
         self.replace_all(cloned, master.skipped)
         self.change_master(master)
         self.record("rebuilt", master=master.address, discarded_sources=len(discarded))
@@ -324,7 +325,8 @@ class MySqlServer(Transactions):
     def ready(self) -> None:
         """Open the port and start the replication threads, unless ``skip_slave_start`` is set.
 
-        The option is ignored at the first start, after which an operator has long started them.
+        The option is ignored at the first start, because an operator started the threads before the
+        run.
         """
         if self.spec.skip_slave_start and self.process.incarnation > 1:
             if self.master is not None:
@@ -347,7 +349,7 @@ class MySqlServer(Transactions):
         self.acked_writes.count_losses()
 
     def _keep_unacked(self, waiting: float) -> None:
-        """Keep the commits that were waiting for a replica, as recovery finds them in the binlog.
+        """Keep the commits that were waiting for a replica; recovery finds them in the binlog.
 
         They were never acknowledged. With AFTER_COMMIT, other clients may already have read them.
         """
@@ -367,7 +369,7 @@ _IDLE = Rates(0.0, 0.0)
 
 
 class WriteMeter:
-    """Advances a server's transaction count with its clients' writes.
+    """A meter that advances a server's transaction count at the rate of its clients' writes.
 
     ``attempted_per_s`` returns the rate that connected clients send, whether or not it is executed.
     A client whose commit waits for a replica still counts.

@@ -61,7 +61,7 @@ _LEGACY_KEYS: Final = (
 
 
 class MySqlSpec(StrictModel):
-    """A MySQL master and its replicas: the options of my.cnf, followed by durations.
+    """A MySQL master and its replicas: the options of my.cnf, plus lag and recovery times.
 
     Keys may also use the terms of MySQL 8: `source`, `replicas`, `replica-net-timeout`.
     """

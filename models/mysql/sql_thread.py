@@ -1,4 +1,4 @@
-"""A replica's SQL thread: the transactions that it has applied, and the time for the rest.
+"""A replica's SQL thread: the applied transactions, and the time needed to apply the rest.
 
 Its lag delays a promotion but loses no data, because the relay log can still be applied.
 """
@@ -9,7 +9,7 @@ from sengu.models.mysql.gtid import GtidSet
 
 
 class SqlThread:
-    """Applies the relay log at a constant pace, finishing at a known time.
+    """The thread that applies the relay log at a constant rate, finishing at a known time.
 
     Guards must not read it. They can use the server's observable ``sql_running``.
     """
@@ -41,7 +41,7 @@ class SqlThread:
         if elapsed_ns >= self._backlog_ns and self.running:
             return received
         share = elapsed_ns / self._backlog_ns if self._backlog_ns else 0.0
-        return self._applied.towards(received, share)
+        return self._applied.interpolate(received, share)
 
     def wait_ns(self, now_ns: int) -> int:
         """Return the time until all received transactions are applied, in ns."""

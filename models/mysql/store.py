@@ -44,7 +44,7 @@ class MySqlGroup:
         master = slave.master
         return slave.io_thread.flows and master is not None and master.accepts_writes
 
-    def follow_by_hand(self, master: MySqlServer) -> None:
+    def make_authoritative(self, master: MySqlServer) -> None:
         """Make an old master authoritative again, after operators have sent clients back to it."""
         self.acked_writes.reverted_to(master)
         master.announce_role()
@@ -90,9 +90,9 @@ class MySqlStore(StoreOf[MySqlServer]):
         self.authoritative = first
         self.on_role_change(self._update_authoritative)
 
-    def follow_by_hand(self, server: MySqlServer) -> None:
-        """Make a server authoritative, because operators send the clients there."""
-        self.group.follow_by_hand(server)
+    def make_authoritative(self, server: MySqlServer) -> None:
+        """Make a server authoritative, because operators have redirected the clients to it."""
+        self.group.make_authoritative(server)
         self._update_authoritative()
 
     def _update_authoritative(self) -> None:

@@ -44,7 +44,7 @@ def propose_orchestrator(design: DesignSpec, system: System) -> Iterator[Propose
                 for option in ("gtid-mode=yes", "read-only=yes", *FAST_DETECTION)
             )
             yield ProposedChange(
-                f"Let Orchestrator, on a new host {at_site(design, site)}, fail {name} over",
+                f"Add Orchestrator on a new host {at_site(design, site)} to fail over {name}",
                 (host_setting, f"orchestrator.{name}={block}", *needed),
                 note="it needs GTIDs, and read_only in each my.cnf",
             )
@@ -71,12 +71,12 @@ def propose_semi_sync(design: DesignSpec, system: System) -> Iterator[ProposedCh
         slower_ns = min(round_trip_ns(design, group.master, host) for host in group.slaves)
         text = f"Turn on semi-synchronous replication in MySQL {name}"
         # "Semisynchronous Replication Installation": MySQL does not start with the options alone.
-        note = "each my.cnf needs its plugins as well: plugin_load_add"
+        note = "each my.cnf must also load the semi-sync plugins with plugin_load_add"
         yield ProposedChange(text, settings, "writes_lost", (), slower_ns, note=note)
 
 
 def propose_no_restart(design: DesignSpec, system: System) -> Iterator[ProposedChange]:
-    """Propose leaving a crashed master down, so that it cannot return beside its successor."""
+    """Propose leaving a crashed master down, so that it cannot return as a second master."""
     for name in dict.fromkeys(monitor.of for monitor in design.mysqlfailover.values()):
         if (group := design.mysql[name]).restart is not None:
             yield ProposedChange(
@@ -106,12 +106,12 @@ MYSQL: Final = System(
     evidence=Evidence(
         "MySQL",
         Level.FITTED,
-        "Follows the manual; replicas' timeouts and semi-synchronous waits are compared with "
-        "8.4.2.",
+        "The model follows the manual. Replica timeouts and semi-synchronous waits were compared "
+        "with 8.4.2.",
     ),
     omits=(
         "Purged binary logs, filters, multi-threaded replicas, conflicts that stop the SQL thread, "
-        "load and locks are left out; a rebuilt replica has its data at once."
+        "load and locks are left out; a rebuilt replica has its data immediately."
     ),
     process="mysql",
     selector="mysql",
@@ -124,7 +124,7 @@ MYSQL: Final = System(
     in_words=command_for_version,
     # "Upgrading or Downgrading a Replication Topology" in its manual.
     upgrade_note=(
-        "Replicas before the source, and one major release at a time: 5.7, 8.0, 8.4. "
+        "Upgrade the replicas before the source, and one major release at a time: 5.7, 8.0, 8.4. "
         f"{MAJOR_UPGRADE_WARNING}"
     ),
     upgrade="stop",

@@ -33,7 +33,8 @@ class Transactions(Server):
     Attributes:
         received: the transactions from other streams, as of the last change.
         own: the stream of the writes that it acknowledges, which grows continuously.
-        log_ends: the streams of which its binary log has less than its tables, with that count.
+        log_ends: the streams that are shorter in its binary log than in its tables, each with its
+            length in the log.
         skipped: the streams whose first transactions it lacks, with their count.
     """
 
@@ -69,20 +70,20 @@ class Transactions(Server):
 
     # Current state -----------------------------------------------------------------------------
 
-    def _with_own(self, gtids: GtidSet, at_ns: int) -> GtidSet:
+    def _with_own_stream(self, gtids: GtidSet, at_ns: int) -> GtidSet:
         return gtids.with_count(self.own, self.own_count.at(at_ns))
 
     def received_now(self) -> GtidSet:
         """Return all its transactions, whether applied or still in the relay log."""
-        gtids = self._with_own(self.received, self.kernel.now)
+        gtids = self._with_own_stream(self.received, self.kernel.now)
         if self.receiving and self.master is not None:
-            is_acknowledger = self.master.semisync.fastest() is self
+            is_acknowledger = self.master.semisync.fastest_replica() is self
             lag_ns = 0 if is_acknowledger else self.steady_io_ns
             gtids = gtids.union(self.master.offered_at(self.kernel.now - lag_ns))
         return gtids
 
     @property
-    def _applies_at_once(self) -> bool:
+    def _applies_immediately(self) -> bool:
         """Whether its SQL thread is running and has no backlog."""
         return self.sql_thread.running and not self.sql_thread.wait_ns(self.kernel.now)
 
@@ -90,15 +91,15 @@ class Transactions(Server):
         """Return ``gtid_executed``: the transactions in its tables."""
         now = self.kernel.now
         executed = self.sql_thread.executed(self.received, now)
-        if self.receiving and self.master is not None and self._applies_at_once:
+        if self.receiving and self.master is not None and self._applies_immediately:
             lag_ns = self.steady_io_ns + self.steady_sql_ns
             executed = executed.union(self.master.offered_at(now - lag_ns))
-        return self._with_own(executed, now)
+        return self._with_own_stream(executed, now)
 
     def offered_at(self, at_ns: int) -> GtidSet:
         """Return the transactions that its binary log offered to replicas at a recent time."""
         gtids = self.received if self.master is None else self.executed_now()
-        gtids = self._with_own(gtids, at_ns)
+        gtids = self._with_own_stream(gtids, at_ns)
         for stream, end in self.log_ends:
             gtids = gtids.with_count(stream, min(end, gtids.count(stream)))
         return gtids
@@ -129,14 +130,14 @@ class Transactions(Server):
         self.receiving = True
 
     def stop_receiving(self) -> None:
-        """Stop at the master's position one lag ago, or at its latest under semi-sync."""
+        """Stop receiving, one lag behind the master or, under semi-sync, at its latest position."""
         master, now = self.master, self.kernel.now
         if not self.receiving or master is None:
             return
-        io_ns = 0 if master.semisync.fastest() is self else self.io_lag_ns()
+        io_ns = 0 if master.semisync.fastest_replica() is self else self.io_lag_ns()
         sql_ns = self.sql_lag_ns()
         executed = self.sql_thread.executed(self.received, now)
-        if self._applies_at_once:
+        if self._applies_immediately:
             executed = executed.union(master.offered_at(now - io_ns - sql_ns))
         self.received = self.received.union(master.offered_at(now - io_ns))
         if self.sql_thread.running:
@@ -154,7 +155,7 @@ class Transactions(Server):
         self.sql_thread.forget()
 
     def replace_all(self, gtids: GtidSet, skipped: tuple[tuple[Stream, float], ...]) -> None:
-        """Replace all data with ``gtids``, as a restore does. Its own numbering continues there."""
+        """Replace all data with ``gtids``, as a restore does, and continue numbering from there."""
         self._begin_stream(self.acked_writes.highest_number(gtids, self.address))
         self.received, self.log_ends, self.skipped = gtids, (), skipped
         self.sql_thread.forget()
@@ -168,14 +169,14 @@ class Transactions(Server):
         """Start a new stream after ``number_before``, possibly reusing numbers."""
         rate_per_s = self.own_count.rate_per_s
         self.own_count.set_rate(self.kernel.now, 0.0)
-        self.received = self._with_own(self.received, self.kernel.now)
+        self.received = self._with_own_stream(self.received, self.kernel.now)
         self.own = self.own._replace(epoch=self.own.epoch + 1)
         self.acked_writes.open(self.own, number_before).set_rate(self.kernel.now, rate_per_s)
 
     def truncate_logs(self, *, logged: float, in_tables: float) -> bool:
-        """Truncate its own transactions to ``in_tables``, and to ``logged`` in the binary log.
+        """Truncate its own stream to ``in_tables`` in the tables and ``logged`` in the binlog.
 
-        Return whether any were lost.
+        Return whether any transactions were lost.
         """
         acked, old = self.own_count.at(self.kernel.now), self.own
         if logged >= acked and in_tables >= acked:

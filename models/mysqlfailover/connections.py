@@ -1,4 +1,4 @@
-"""The tool's network operations (connect, query and ping), and the timeouts that end them.
+"""mysqlfailover's network operations (connect, query and ping), and the timeouts that end them.
 
 Neither the tool nor Connector/Python sets a timeout. A connect to a silent host fails when Linux
 has exhausted its SYN retries or, on the same network, when ARP fails. A query to a vanished server
@@ -37,7 +37,10 @@ ConnectOutcome = Literal["open", "denied", "refused", "hung", "silent"]
 
 
 class Attempt(NamedTuple):
-    """The retry and failure times of a connect to a silent server, ns after its start."""
+    """The retry and failure times of a connection attempt to a silent server.
+
+    Times are in ns after the start of the attempt.
+    """
 
     tries_ns: tuple[int, ...]
     fails_ns: int
@@ -61,9 +64,9 @@ class Link(Entity):
     def open(self) -> None:
         """Connect to the current mysqld process."""
         self.incarnation = self.server.process.incarnation
-        self.heard(self.kernel.now)
+        self.record_reply(self.kernel.now)
 
-    def heard(self, at_ns: int) -> None:
+    def record_reply(self, at_ns: int) -> None:
         """Record a reply from the host, which confirms its ARP entry for a while."""
         self.arp_stale_ns = at_ns + self.kernel.stream(self.path, "confirmed").between(
             *REACHABLE_TIME_NS
@@ -81,7 +84,7 @@ class Link(Entity):
 
 
 class Connections:
-    """The tool's network operations, as generators for its thread."""
+    """The network operations of mysqlfailover, as generators that run on its thread."""
 
     def __init__(
         self,
@@ -108,7 +111,7 @@ class Connections:
         return host.running and self.network.route(self.host, host.name).open
 
     def connect_outcome(self, server: MySqlServer) -> ConnectOutcome:
-        """Return the outcome of a connect now. An unknown name counts as a refusal."""
+        """Return the outcome of a connection attempt now. An unknown name counts as a refusal."""
         if not self.resolves(server):
             return "refused"
         arrives, listening = self.carries(server), server.listening
@@ -143,10 +146,10 @@ class Connections:
             return (yield from self._await_greeting(link, opened_ns))
         deadline_ns = opened_ns + self.attempt(link, opened_ns).fails_ns
         yield Wait(deadline_ns, lambda: self.connect_outcome(server) != "silent")
-        return (yield from self.try_again(link, opened_ns))
+        return (yield from self.resume_connect(link, opened_ns))
 
-    def try_again(self, link: Link, opened_ns: int) -> Work[bool]:
-        """Continue a connect that began at ``opened_ns``, from its next SYN."""
+    def resume_connect(self, link: Link, opened_ns: int) -> Work[bool]:
+        """Continue a connection attempt that began at ``opened_ns``, from its next SYN."""
         tries_ns, fails_ns = self.attempt(link, opened_ns)
         now, deadline_ns = self.kernel.now, opened_ns + fails_ns
         syns = [opened_ns + after_ns for after_ns in tries_ns if opened_ns + after_ns >= now]
@@ -197,7 +200,7 @@ class Connections:
         elif not server.process.running:
             answered = yield from self._await_reply(server, link.incarnation, limit_ns)
         if answered:
-            link.heard(self.kernel.now)
+            link.record_reply(self.kernel.now)
         else:
             link.close()
         return answered
@@ -224,11 +227,11 @@ class Connections:
         host = link.server.process.host.name
         out, back = self.network.path(self.host, host), self.network.path(host, self.host)
         if out.open and back.open:
-            link.heard(self.kernel.now)
+            link.record_reply(self.kernel.now)
             yield Wait(self.kernel.now + out.delay_ns + back.delay_ns)
 
     def attempt(self, link: Link, opened_ns: int) -> Attempt:
-        """Return the schedule of a connect to a silent server that began at ``opened_ns``.
+        """Return the schedule of a connection attempt to a silent server, begun at ``opened_ns``.
 
         On the local network, Linux sends SYNs while it has an ARP entry. The first SYN after the
         entry turns stale starts 8 s of unicast probes. The first SYN after those waits for an ARP

@@ -91,7 +91,7 @@ class Cycle(NamedTuple):
 
     @property
     def can_be_skipped(self) -> bool:
-        """Whether the ticks are exact. With a silent replica they are only if the tool sleeps."""
+        """Whether the ticks are exact. With a silent replica, this requires the tool to sleep."""
         return not self.probes_ns or self._wakes_ns > self.offsets_ns[-1]
 
     def grid(self, began_ns: int) -> Stepped:

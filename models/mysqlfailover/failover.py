@@ -3,11 +3,11 @@
 Source: ``failover`` in ``topology.py``, followed by ``run_auto_failover`` in ``rpl_admin.py``. The
 main consequences:
 
-- The tool connects to the candidates without error handling, so one that is down ends it.
+- The tool connects to the candidates without error handling, so one that is down makes it exit.
 - It promotes the first eligible server, not the most advanced one. That server fetches missing
   transactions from the others, but a timeout of this step is ignored.
 - Nothing stops the old master from accepting writes.
-- Any exception ends the tool and leaves the topology half changed.
+- Any exception terminates the tool and leaves the topology half changed.
 
 In the model, only CHANGE MASTER, waits and name lookups take time.
 """
@@ -60,7 +60,10 @@ def fail_over(tool: MysqlFailover) -> Work[None]:
 
 
 def _choose_candidate(tool: MysqlFailover) -> Work[MySqlServer]:
-    """Return the first eligible candidate or, in mode auto, replica (``find_best_slave``)."""
+    """Return the first eligible candidate (``find_best_slave``).
+
+    In mode auto, fall back to the first eligible replica.
+    """
     connections = tool.connections
     for name in tool.command_line.candidates:
         candidate = tool.servers[name]
@@ -91,7 +94,7 @@ def _live_slaves(tool: MysqlFailover) -> Work[tuple[MySqlServer, ...]]:
 
 
 def _check_slaves_status(tool: MysqlFailover) -> Work[None]:
-    """Warn of dead or stopped replicas. With ``--pedantic``, any of them ends the tool."""
+    """Warn about dead or stopped replicas. With ``--pedantic``, exit if there are any."""
     live = yield from _live_slaves(tool)
     for slave in tool.slaves:
         if slave not in live:

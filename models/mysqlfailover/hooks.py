@@ -1,8 +1,8 @@
 """The hook scripts of mysqlfailover, through which a design updates names and addresses.
 
 Source: ``run_script`` in ``topology.py``. Scripts have no timeout. An exit code at or above
-``--script-threshold`` ends the tool, even in the middle of a failover. From 1.6.5 on, it is only
-logged.
+``--script-threshold`` terminates the tool, even in the middle of a failover. From 1.6.5 on, it is
+only logged.
 """
 
 from __future__ import annotations

@@ -77,7 +77,7 @@ class Loop:
 
     def _try_enter_grid(self, step: int) -> bool:
         """Go back to skipping ticks if a healthy cycle starts now. Return whether it did."""
-        if step == AWAKE and self.tool.may_sleep():
+        if step == AWAKE and self.tool.can_skip_cycle():
             self.tool.enter_grid(self.tool.kernel.now)
             return True
         return False
@@ -96,11 +96,11 @@ class Loop:
     def _end_step(self, step: int) -> Work[None]:
         ends = (
             self._wake,
-            self._master_checked,
-            self._master_pinged,
-            self._slaves_checked,
-            self._master_reported,
-            self._slaves_reported,
+            self._on_master_checked,
+            self._on_master_pinged,
+            self._on_slaves_checked,
+            self._on_master_reported,
+            self._on_slaves_reported,
         )
         yield from ends[step]()
 
@@ -151,7 +151,7 @@ class Loop:
         if self.tool.hooks.exec_fail_check is None and self.tool.master_link.incarnation:
             yield from self.tool.connections.sleep(self.tool.cycle_now().alive_check_ns)
 
-    def _master_checked(self) -> Work[None]:
+    def _on_master_checked(self) -> Work[None]:
         tool = self.tool
         if tool.hooks.exec_fail_check is not None:
             code = yield from run_script(
@@ -184,7 +184,7 @@ class Loop:
         answered = tool.spec.ping_answered
         self._ping_answered = yield from tool.connections.ping(tool.master, sent, replied=answered)
 
-    def _master_pinged(self) -> Work[None]:
+    def _on_master_pinged(self) -> Work[None]:
         tool = self.tool
         if tool.hooks.exec_fail_check is not None:
             return
@@ -213,7 +213,7 @@ class Loop:
         yield from discover(tool)
         yield from tool.connections.sleep(tool.cycle_now().errant_check_ns)
 
-    def _slaves_checked(self) -> Work[None]:
+    def _on_slaves_checked(self) -> Work[None]:
         """Query the replicas. A silent one blocks the loop, but a dead one does not."""
         tool = self.tool
         if self._from_grid:
@@ -240,7 +240,7 @@ class Loop:
         if self._reports:
             yield from tool.connections.sleep(tool.cycle_now().report_master_ns)
 
-    def _master_reported(self) -> Work[None]:
+    def _on_master_reported(self) -> Work[None]:
         if self._reports:
             yield from self._query_master()
 
@@ -249,11 +249,11 @@ class Loop:
             times, own_factor = self.tool.spec.query_times, self.tool.process.host.slow_factor
             yield from self.tool.connections.sleep(round(times.report_slaves * own_factor))
 
-    def _slaves_reported(self) -> Work[None]:
+    def _on_slaves_reported(self) -> Work[None]:
         tool = self.tool
         if self._reports:
             for slave in tool.slaves:
-                if not (self._from_grid and tool.answers_as_before(slave)):
+                if not (self._from_grid and tool.responds_normally(slave)):
                     yield from self._check_health(tool.link(slave))
         self._disconnect()
 
@@ -282,6 +282,8 @@ class Loop:
         link = self.tool.link(slave)
         pings_since_ns = probe_ns - connections.attempt(link, begun_ns).fails_ns
         if pings_since_ns < 0:
-            yield from self._ping_if_due(link, (yield from connections.try_again(link, begun_ns)))
+            yield from self._ping_if_due(
+                link, (yield from connections.resume_connect(link, begun_ns))
+            )
         else:
             yield from connections.ping(slave, pings_since_ns // NS_PER_S)

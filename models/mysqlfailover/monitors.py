@@ -79,7 +79,7 @@ class FailoverMonitors(ManagerOf[MySqlStore]):
 
     @property
     def obstacle(self) -> str:
-        """The reason why no monitor can fail over, if none runs in a mode that promotes."""
+        """The reason why no monitor can fail over, or an empty string if one can."""
         modes = {tool.mode for tool in self.programs if tool.process.alive}
         if not modes:
             return "mysqlfailover is not running"
@@ -92,7 +92,7 @@ class FailoverMonitors(ManagerOf[MySqlStore]):
             tool.master.process.host.running for tool in self.programs
         ):
             return ""
-        return "its query to a silent host waits until TCP gives up"
+        return "its query to an unresponsive host blocks until TCP times out"
 
     @property
     def detection_ns(self) -> int:
@@ -105,7 +105,7 @@ class FailoverMonitors(ManagerOf[MySqlStore]):
 
     @property
     def loops(self) -> Mapping[Process, Ticker]:
-        """The monitoring cycles. For 0.1 s of every 18 s, a failed query ends the tool."""
+        """Each monitor's loop. During 0.1 s of each 18 s cycle, a failed query makes it exit."""
         return {tool.process: tool.ticker for tool in self.programs}
 
     @property

@@ -40,20 +40,20 @@ PINGTIME_NS = 3 * NS_PER_S
 ECHOES = 3
 
 
-def _whole_seconds(value_ns: int) -> int:
+def _require_whole_seconds(value_ns: int) -> int:
     if value_ns % NS_PER_S:
-        raise ValueError("mysqlfailover takes whole seconds")
+        raise ValueError("mysqlfailover accepts only whole seconds")
     return value_ns
 
 
-def _at_least_five(value_ns: int) -> int:
+def _require_minimum_interval(value_ns: int) -> int:
     if value_ns < 5 * NS_PER_S:
         raise ValueError("mysqlfailover requires 5s or more")
     return value_ns
 
 
-_Seconds = Annotated[PositiveDuration, AfterValidator(_whole_seconds)]
-_Interval = Annotated[_Seconds, AfterValidator(_at_least_five)]
+_Seconds = Annotated[PositiveDuration, AfterValidator(_require_whole_seconds)]
+_Interval = Annotated[_Seconds, AfterValidator(_require_minimum_interval)]
 
 
 class QueryTimes(StrictModel):
@@ -119,19 +119,19 @@ class MysqlFailoverSpec(StrictModel):
     pedantic: YesNo = False
     """Exit if a replica is dead, has stopped or has errant transactions."""
     tcp_syn_retries: int = Field(default=6, ge=1, le=8)
-    """The Linux sysctl on its host. With 6, a connect times out after 131 s, or after 127 s with
-    `network.tcp-syn-linear-timeouts: 0`.
+    """The Linux sysctl on its host. With 6, a connection attempt times out after 131 s, or after
+    127 s with `network.tcp-syn-linear-timeouts: 0`.
     """
     tcp_retries2: int = Field(default=15, ge=3, le=15)
     """The Linux sysctl on its host. With 15, an open connection times out after 924 s."""
     connector_timeout: PositiveDuration | None = None
-    """What-if: a timeout for each connect and read. No version of the tool has one."""
+    """Hypothetical option: a timeout for each connect and read. No version of the tool has one."""
     pings: int = Field(default=3, ge=1, le=100)
-    """What-if: the number of attempts to reconnect to the master. Every version hard-codes 3
-    (`_reconnect_master`). The tool runs two such rounds before a failover.
+    """Hypothetical option: the number of attempts to reconnect to the master. Every version
+    hard-codes 3 (`_reconnect_master`). The tool runs two such rounds before a failover.
     """
     ping_wait: PositiveDuration = PINGTIME_NS
-    """What-if: the wait after each failed attempt. Every version hard-codes 3 s."""
+    """Hypothetical option: the wait after each failed attempt. Every version hard-codes 3 s."""
     ping_answered: YesNo = True
     """Whether the hosts answer ICMP pings, which a firewall may drop."""
     alias_check: DistributionField = Fixed(0.0)
@@ -144,7 +144,7 @@ class MysqlFailoverSpec(StrictModel):
     @model_validator(mode="after")
     def _check_options(self) -> Self:
         if not self.slaves and not self.discover_slaves_login:
-            raise FieldError(("slaves",), "name the slaves, or discover-slaves-login: yes")
+            raise FieldError(("slaves",), "list the slaves, or set discover-slaves-login: yes")
         if self.failover_mode == "elect" and not self.candidates:
             raise FieldError(("failover_mode",), "elect needs candidates")
         if self.master in (*self.slaves, *self.candidates):
@@ -167,7 +167,7 @@ class MysqlFailoverSpec(StrictModel):
 
     @property
     def survives_scripts(self) -> bool:
-        """Whether a failed script is only logged (since 1.6.5) instead of ending the tool."""
+        """Whether a failed script is only logged (since 1.6.5) instead of terminating the tool."""
         return self.version == "1.6.5"
 
     @property
@@ -217,7 +217,7 @@ class MonitorSpec(MysqlFailoverSpec):
                 require_server(host, watched.hosts, (*place, key, number))
         require_server(self.master, watched.hosts, (*place, "master"))
         if (self.exec_before or self.exec_after) and watched.published is None:
-            raise FieldError(place, f"the scripts need published in mysql '{self.of}'")
+            raise FieldError(place, f"the scripts require the key published in mysql '{self.of}'")
         if watched.version == "5.7" and self.version in ("1.5.3", "1.6.2"):
             raise FieldError(
                 (*place, "version"),

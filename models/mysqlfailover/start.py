@@ -38,7 +38,7 @@ def register(tool: MysqlFailover, *, clear: bool = False) -> bool:
 
 
 def unregister_slaves(tool: MysqlFailover) -> None:
-    """Drop the registration table on all connected replicas, whoever created it."""
+    """Drop the registration table on all connected replicas, even another monitor's."""
     if tool.mode == "fail":
         return
     for slave in tool.slaves:
@@ -88,7 +88,7 @@ def discover(tool: MysqlFailover) -> Work[None]:
 
 
 def check_errant(tool: MysqlFailover) -> None:
-    """Log changes in errant transactions. With ``--pedantic``, any of them ends the tool."""
+    """Log changes in errant transactions. With ``--pedantic``, exit if there are any."""
     errant = tool.errant()
     if errant != tool.errant_known:
         tool.errant_known = errant

@@ -87,7 +87,10 @@ class MysqlFailover(Entity):
         hooks: Hooks | None = None,
         resolves: Callable[[MySqlServer], object] = lambda server: True,
     ) -> None:
-        """Create the tool. ``resolves(server)`` returns whether DNS knows it, observably."""
+        """Create the tool.
+
+        ``resolves(server)`` returns whether the server's name resolves, from observable state.
+        """
         kernel = process.kernel
         super().__init__(kernel, f"{process.path}/tool")
         self.process = process
@@ -134,11 +137,11 @@ class MysqlFailover(Entity):
         """Return the connection to a server."""
         return self.links[server.address]
 
-    def gets_ping(self, slave: MySqlServer) -> bool:
-        """Return whether the report pings a replica, as it is dead or follows another master."""
+    def needs_ping(self, slave: MySqlServer) -> bool:
+        """Return whether the health report pings a replica: one that is dead or misconfigured."""
         return not self.connections.answers(self.link(slave)) or slave.master is not self.master
 
-    def answers_as_before(self, slave: MySqlServer) -> bool:
+    def responds_normally(self, slave: MySqlServer) -> bool:
         """Return whether a query to a replica has the usual result and duration."""
         link = self.link(slave)
         dead = not link.incarnation and self.connections.connect_outcome(slave) in (
@@ -195,12 +198,12 @@ class MysqlFailover(Entity):
             and link.current
             and self.connections.connect_outcome(self.master) == "open"
             and all(
-                self.answers_as_before(slave) or self.stays_silent(slave) for slave in self.slaves
+                self.responds_normally(slave) or self.stays_silent(slave) for slave in self.slaves
             )
             and not self.new_slaves()
         )
 
-    def may_sleep(self) -> bool:
+    def can_skip_cycle(self) -> bool:
         """Return whether the ticks of a cycle that starts now can be skipped."""
         return self.is_healthy() and self.cycle_now().can_be_skipped
 
@@ -214,7 +217,7 @@ class MysqlFailover(Entity):
         times, own_factor = self.spec.query_times, self.process.host.slow_factor
         master_factor = own_factor * self.master.process.host.slow_factor
         slowest = max((slave.process.host.slow_factor for slave in self.slaves), default=1.0)
-        pinged = [slave for slave in self.slaves if self.gets_ping(slave)]
+        pinged = [slave for slave in self.slaves if self.needs_ping(slave)]
         probes_ns: tuple[int, ...] = ()
         report_slaves_ns = round(times.report_slaves * own_factor * slowest)
         if pinged and self.stays_silent(pinged[0]):
@@ -251,7 +254,7 @@ class MysqlFailover(Entity):
         reported_ns = tick_ns - tick.offset_ns - self.cycle.period_ns + self.cycle.offsets_ns[-1]
         for link in map(self.link, (self.master, *self.slaves)):
             if link.arp_stale_ns is not None:
-                link.heard(reported_ns)
+                link.record_reply(reported_ns)
         if tick.step == AWAKE:
             self.master_link.close()
         self.busy = True
@@ -268,7 +271,7 @@ class MysqlFailover(Entity):
             for slave in self.slaves
         )
 
-    def _reset_clean_checks(self, news: object) -> None:
+    def _reset_clean_checks(self, states: object) -> None:
         self.clean_checks = 0
 
     def _check_errant(self) -> None:

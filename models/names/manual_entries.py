@@ -33,7 +33,7 @@ def build_local_resolvers(
 def write_manual_entries(
     spec: HostsFileSpec, names: Names, masters: Mapping[str, StaticAddress]
 ) -> None:
-    """Write the entries to every hosts file, and update them when somebody corrects a master.
+    """Write the entries to every hosts file, and update them when a master is reconfigured.
 
     ``masters`` has the master of each data store as operators and scripts have configured it.
     """

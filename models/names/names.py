@@ -114,9 +114,7 @@ def build_names(
 
 
 def _name_server(host: Host, dnsmasq: Dnsmasq | None) -> Callable[[str], DnsAnswer]:
-    """Return the lookup of ``host`` and ``dig``, which query the name server and skip the hosts
-    file.
-    """
+    """Return the lookup function of ``host`` and ``dig``, which bypass the hosts file."""
 
     def ask(name: str) -> DnsAnswer:
         if dnsmasq is None or host.resolv_conf_lost:

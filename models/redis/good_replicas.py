@@ -40,9 +40,15 @@ class Acknowledgements(Entity):
         self.route = master.network.route(master.process.host.name, replica.process.host.name)
         self.lag = Alarm(kernel, f"{self.path}/lag")
         Watch(
-            kernel, f"{self.path}/flows", lambda: self._flows, self._on_flow_changed, initial=False
+            kernel,
+            f"{self.path}/flows",
+            lambda: self._is_acknowledging,
+            self._on_flow_changed,
+            initial=False,
         )
-        Watch(kernel, f"{self.path}/closed", lambda: self._closed, self._on_closed, initial=False)
+        Watch(
+            kernel, f"{self.path}/closed", lambda: self._is_closed, self._on_closed, initial=False
+        )
         Watch(
             kernel, f"{self.path}/resets", lambda: master.resets, self._on_master_reset, initial=0
         )
@@ -53,11 +59,11 @@ class Acknowledgements(Entity):
         return self.connected and not self.lag.due
 
     @property
-    def _flows(self) -> bool:
+    def _is_acknowledging(self) -> bool:
         return self.link.server.master is self.master and self.link.acknowledges
 
     @property
-    def _closed(self) -> bool:
+    def _is_closed(self) -> bool:
         """Whether the master has noticed that the replica's connection is closed."""
         replica = self.link.server
         streams = (
@@ -75,7 +81,7 @@ class Acknowledgements(Entity):
         self.lag.arm(self.kernel.now + self.master.spec.min_replicas_max_lag + self._extra_lag_ns())
 
     def _extra_lag_ns(self) -> int:
-        """Draw for how long a replica counts beyond ``min-replicas-max-lag``: 0 to 2 s, in ns.
+        """Draw the time by which a replica outlasts ``min-replicas-max-lag``: 0 to 2 s, in ns.
 
         The phases of the master's clock (``fraction``) and of its cron are shared by all replicas
         that go silent together. The age of the last ACK differs between replicas.
@@ -89,7 +95,7 @@ class Acknowledgements(Entity):
 
     def _on_master_reset(self, _resets: int) -> None:
         """Drop the replica, because the master has died or changed its role."""
-        self._on_closed(not self._flows)
+        self._on_closed(not self._is_acknowledging)
 
     def _on_closed(self, closed: bool) -> None:
         if closed:

@@ -11,11 +11,11 @@ from typing import Final
 from sengu.models.base.stores.branches import Branches, Head
 
 NO_BACKLOG: Final = math.inf
-"""The start offset of the backlog of a server that has none."""
+"""The backlog start offset of a server that has no backlog."""
 
 
 class History(Branches):
-    """The write history, with the start of the backlog of each branch's first master."""
+    """The write history, extended by the offset at which each branch's backlog starts."""
 
     def __init__(self) -> None:
         super().__init__()
@@ -36,7 +36,7 @@ class History(Branches):
         """Return ``master_repl_offset`` at ``head``, in writes."""
         return head.offset - self._origin[head.branch]
 
-    def continues(self, master: Head, replica: Head) -> bool:
+    def allows_partial_resync(self, master: Head, replica: Head) -> bool:
         """Return whether the master's history allows a partial resync of the replica.
 
         A master knows two replication IDs: its own, and the previous one up to the fork (``replid``

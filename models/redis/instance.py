@@ -30,7 +30,7 @@ class Info(NamedTuple):
 
 
 class Instance(Entity):
-    """A server with its replication link; ``group`` has all instances, by address."""
+    """A Redis server and its replication link. ``group`` maps addresses to all instances."""
 
     address: Final[str]
     process: Final[Process]
@@ -79,9 +79,9 @@ class Instance(Entity):
         return server.history.replication_offset(server.head_now()) if server.has_offset else -1.0
 
     def link_down_ns(self) -> int:
-        """Return INFO's ``master_link_down_since_seconds`` in ns; 0 if up, and for a master.
+        """Return INFO's ``master_link_down_since_seconds`` in ns, or 0 if the link is up.
 
-        Before 6.2.2, a replica that has never connected counts from 1970.
+        A master also returns 0. Before 6.2.2, a replica that has never connected counts from 1970.
         """
         since_ns = self.link.since_ns if self.server.role == "slave" else -1
         if since_ns < 0:

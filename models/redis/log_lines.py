@@ -19,7 +19,7 @@ def _values(words: Mapping[str, str], scene: LogContext) -> Mapping[str, str]:
 REDIS_LOG: Final = ProgramLog(
     "redis",
     tags=("redis-server", "redis", "valkey-server", "valkey"),
-    # Before 3.0 without the role.
+    # Before 3.0, the prefix does not include the role.
     form=(
         r"(?:\d+:(?P<role>[MSC]) \d\d \w{3}(?: \d{4})?|\[\d+\] \d\d \w{3}) "
         r"\d\d:\d\d:\d\d\.\d{3} [-.*#] "

@@ -64,10 +64,10 @@ class Replication(Entity):
         self.cron = Ticker(kernel, f"{self.path}/cron", grid, self._should_connect, self._connect)
         writes = Traffic(self._writes_per_s, self._missing_writes)
         self.data = self._create_direction(
-            "data", Sender(self._data_cut, self._next_data_ns, lambda _: None, writes)
+            "data", Sender(self._is_data_blocked, self._next_data_ns, lambda _: None, writes)
         )
         self.acks = self._create_direction(
-            "acks", Sender(self._acks_cut, self._next_ack_ns, self._dropped_at_ns)
+            "acks", Sender(self._are_acks_blocked, self._next_ack_ns, self._dropped_at_ns)
         )
         Watch(kernel, f"{self.path}/broken", lambda: self.broken, self._on_broken, initial=False)
         Watch(
@@ -114,7 +114,7 @@ class Replication(Entity):
         )
 
     @property
-    def _same_stream(self) -> bool:
+    def _is_same_stream(self) -> bool:
         master = self.server.master
         return (
             master is not None
@@ -124,16 +124,16 @@ class Replication(Entity):
 
     @property
     def flows(self) -> bool:
-        """Whether the master's writes arrive."""
-        return self._streams and self.data.carries
+        """Whether the master's writes are reaching this replica."""
+        return self._is_streaming and self.data.carries
 
     @property
     def acknowledges(self) -> bool:
         """Whether its ACKs, one per second, reach the master."""
-        return self._streams and self.acks.carries
+        return self._is_streaming and self.acks.carries
 
     @property
-    def _streams(self) -> bool:
+    def _is_streaming(self) -> bool:
         return self.server.process.running and self._connected
 
     @property
@@ -143,7 +143,7 @@ class Replication(Entity):
         if self.phase != "streaming" or master is None or route is None:
             return False
         is_open = route.open and not route.connection.stalled
-        return is_open and master.process.running and self._same_stream
+        return is_open and master.process.running and self._is_same_stream
 
     @property
     def broken(self) -> bool:
@@ -155,7 +155,7 @@ class Replication(Entity):
         master = self.server.master
         if master is None or not self.server.process.running:
             return False
-        return self._notices_close and not (master.process.alive and self._same_stream)
+        return self._notices_close and not (master.process.alive and self._is_same_stream)
 
     @property
     def _notices_close(self) -> bool:
@@ -171,7 +171,7 @@ class Replication(Entity):
         return self.acks.carries or (same_run and self.data.carries)
 
     @property
-    def _connectable(self) -> bool:
+    def _can_connect(self) -> bool:
         master = self.server.master
         return (
             self.reachable
@@ -184,7 +184,7 @@ class Replication(Entity):
     @property
     def _is_linked(self) -> bool:
         """Whether it can serve replicas of its own, instead of replying NOMASTERLINK."""
-        return self.phase == "streaming" and self._same_stream
+        return self.phase == "streaming" and self._is_same_stream
 
     def settle(self) -> None:
         """Initialise the steady state, in sync with the master."""
@@ -201,7 +201,7 @@ class Replication(Entity):
     # Connecting ------------------------------------------------------------------------------
 
     def _should_connect(self) -> bool:
-        return self.phase == "connecting" and self._connectable
+        return self.phase == "connecting" and self._can_connect
 
     def _connect(self) -> None:
         master = self.server.master
@@ -209,7 +209,7 @@ class Replication(Entity):
         self.incarnation = master.process.incarnation
         self.resets_seen = master.resets
         self._renew_connection()
-        if self._partial_is_possible(master):
+        if self._can_resync_partially(master):
             self._start_streaming("partial-resync")
             return
         self.phase = "syncing"
@@ -217,7 +217,7 @@ class Replication(Entity):
         done_ns = self._transfer_ends_ns(master) + self._load_ns + SYNC_HANDSHAKE_NS
         self.syncing.set(done_ns, self._on_sync_done)
 
-    def _partial_is_possible(self, master: RedisServer) -> bool:
+    def _can_resync_partially(self, master: RedisServer) -> bool:
         """Return whether PSYNC results in a partial resync.
 
         The master must know the replica's replication ID, and its backlog must reach back to the
@@ -231,7 +231,7 @@ class Replication(Entity):
         if not resyncs and self.server.head.branch != master.head.branch:
             return False
         own_head = self.server.head_now()
-        shares_history = self.server.history.continues(master.head_now(), own_head)
+        shares_history = self.server.history.allows_partial_resync(master.head_now(), own_head)
         return shares_history and master.backlog_covers(own_head, self.server.in_sync_ns)
 
     @property
@@ -266,7 +266,7 @@ class Replication(Entity):
 
     def _on_sync_done(self) -> None:
         master = self.server.master
-        arrives = self.reachable and self.data.carries and self._same_stream
+        arrives = self.reachable and self.data.carries and self._is_same_stream
         if master is None or not arrives:
             self._disconnect("connecting")
             return
@@ -279,7 +279,7 @@ class Replication(Entity):
         self.since_ns, self.was_linked = -1, True
         self.server.resumable = self.server.has_offset = True
         self.server.record("link-up", how=resync)
-        # The watch on `flows` sees no change if another master's writes flowed until this event.
+        # The watch on `flows` does not fire if writes from another master were arriving until now.
         if self.flows:
             self.server.follow()
 
@@ -289,7 +289,7 @@ class Replication(Entity):
         if broken:
             self._disconnect("connecting")
             # The replica reconnects at once, or before 6.2 at the next cron.
-            self._connect_at_once()
+            self._connect_immediately()
 
     def _disconnect(self, phase: Phase) -> None:
         self.syncing.clear()
@@ -325,13 +325,13 @@ class Replication(Entity):
         return self.cron.grid.after(self.kernel.now + self.server.spec.repl_timeout + beyond_ns)
 
     def _on_role_changed(self) -> None:
-        """Drop the old link after SLAVEOF, and connect to the new master; since 6.2 at once."""
+        """Drop the old link after SLAVEOF. Since 6.2, connect to the new master immediately."""
         self._disconnect("connecting" if self.server.role == "slave" else "off")
         if self.server.role == "slave":
-            self._connect_at_once()
+            self._connect_immediately()
 
-    def _connect_at_once(self) -> None:
-        if CONNECTS_AT_ONCE.holds(self.server.spec.version) and self._connectable:
+    def _connect_immediately(self) -> None:
+        if CONNECTS_AT_ONCE.holds(self.server.spec.version) and self._can_connect:
             self._connect()
 
     def _on_alive_changed(self, alive: bool) -> None:
@@ -370,10 +370,10 @@ class Replication(Entity):
         is_open = route.open and both_on and receiver.process.host.running
         return self.phase in ("syncing", "streaming") and not is_open
 
-    def _data_cut(self) -> bool:
+    def _is_data_blocked(self) -> bool:
         return self._is_blocked(self.server)
 
-    def _acks_cut(self) -> bool:
+    def _are_acks_blocked(self) -> bool:
         return self._is_blocked(self.server.master)
 
     def _next_data_ns(self) -> int:

@@ -23,8 +23,8 @@ _ADDRESS: Final = "$(getent ahostsv4 {} | awk '{{print $1; exit}}')"
 class RedisRunbook(RunbookOf[RedisStore]):
     """An operator's actions on a Redis master and its replicas.
 
-    ``chosen`` is the master that an operator promoted last. It matters if no manager demotes
-    others.
+    ``chosen`` is the master that an operator promoted last. It is needed if no manager demotes
+    the other masters.
     """
 
     consul: Final[ConsulCluster | None]
@@ -154,7 +154,7 @@ class RedisRunbook(RunbookOf[RedisStore]):
         """Send REPLICAOF. Ask the manager for the address, as it may have chosen another master."""
         cli, query = _cli(server), self.manager.master_query_command
         address = f"$({query})" if query else f"{master.process.host.name} 6379"
-        condition = f"until it prints another address than that of {server.process.host.name}"
+        condition = f"until it prints an address other than that of {server.process.host.name}"
         wait = [f"{query}   # {condition}"] if query else []
         follow = (
             [] if server.fenced and self._uses_failover_command else [f"{cli} REPLICAOF {address}"]

@@ -262,7 +262,7 @@ class RedisServer(ReplicatedData):
         self.saved_id = self._dump_has_id(orderly=orderly)
         if not (self.spec.appendonly or self.spec.save_rules):
             return
-        rate_per_s = self._arriving_per_s()
+        rate_per_s = self._incoming_writes_per_s()
         age_s = 0.0 if orderly else self._age_on_disk_s(rate_per_s)
         written = own_head.offset - rate_per_s * age_s
         # A dump that was loaded or received remains until a newer one is written.
@@ -282,7 +282,7 @@ class RedisServer(ReplicatedData):
         rate_per_s = max(rate_per_s, 1e-9)
         return min(max(seconds, changes / rate_per_s) for seconds, changes in self.spec.save_rules)
 
-    def _arriving_per_s(self) -> float:
+    def _incoming_writes_per_s(self) -> float:
         source = self if self.role == "master" else self.master
         return source.write_rate_per_s if source is not None else 0.0
 

@@ -49,7 +49,7 @@ class DatasetSpec(StrictModel):
 
     kind: ClassVar[str] = "dataset"
     transfer_time: Duration = 0
-    """Time to dump the data and send them to a replica."""
+    """Time to dump the data and send it to a replica."""
     load_time: Duration = 0
     """Time to load the data, at start-up or after a full resync. The server replies LOADING
     meanwhile.
@@ -189,7 +189,7 @@ class RedisGroupSpec(RedisSpec):
         require_distinct_hosts(self.replicas, (*place, "replicas"))
         known = design.consul.external_nodes if design.consul is not None else {}
         if self.published is not None and self.published not in known:
-            message = f"consul has no '{self.published}' among its external-nodes"
+            message = f"'{self.published}' is not among the external-nodes of consul"
             raise FieldError((*place, "published"), message)
         for host in self.replica_priorities:
             if host not in self.hosts:

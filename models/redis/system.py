@@ -42,8 +42,7 @@ REDIS: Final = System(
     evidence=Evidence(
         "Redis",
         Level.PREDICTED,
-        "Lost writes in chains of faults on 7.0.15, chosen and simulated before they were "
-        "measured.",
+        "Lost writes in chains of faults on 7.0.15 were simulated first, then measured.",
     ),
     omits="Cluster mode, WAIT, memory limits, eviction and scripts are left out.",
     process="redis",
@@ -58,8 +57,8 @@ REDIS: Final = System(
     ),
     upgrade="package",
     upgrade_note=(
-        "All replicas before the master: a replica of an older major release cannot load the data "
-        "of a newer master."
+        "Upgrade all replicas before the master: a replica with an older major release cannot load "
+        "the data of a newer master."
     ),
     lanes={
         "process": {

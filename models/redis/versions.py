@@ -39,7 +39,7 @@ VALKEY: Final = Releases("Valkey", {}, "7.2.5", "8.0.1")
 _SINCE_VALKEY: Final = _OnlyValkey("Valkey", {}, VALKEY.oldest, VALKEY.newest)
 
 SAYS_REPLICA: Final = REDIS_RELEASES.since("5.0.0")
-"""``REPLICAOF`` and ``min-replicas-to-write`` replace the names with "slave"."""
+"""``REPLICAOF`` and ``min-replicas-to-write`` replace the older names that contain "slave"."""
 
 
 HANDS_OVER: Final = REDIS_RELEASES.since("6.2.0")
@@ -61,7 +61,7 @@ RESYNCS_AFTER_FAILOVER: Final = REDIS_RELEASES.since("4.0.0")
 """Partial resync works across a failover or a restart (``replid2`` in ``replication.c``)."""
 
 SAVES_HOURLY: Final = REDIS_RELEASES.since("6.2.0")
-"""``save 3600 1 300 100 60 10000`` in ``redis.conf``, before that ``900 1 300 10 60 10000``."""
+"""The default is ``save 3600 1 300 100 60 10000`` instead of ``900 1 300 10 60 10000``."""
 
 CONNECTS_AT_ONCE: Final = REDIS_RELEASES.since("6.2.0")
 """A replica connects to a new master at once, not a second later (``replicationSetMaster``)."""
@@ -72,7 +72,7 @@ seconds since 1970, which rules out promotion (``master_link_down_since_seconds`
 """
 
 SYNCS_DISKLESS: Final = REDIS_RELEASES.since("7.0.0")
-"""``repl-diskless-sync yes`` in ``redis.conf``."""
+"""``repl-diskless-sync`` defaults to ``yes`` in ``redis.conf``."""
 
 WAITS_FOR_REPLICAS: Final = REDIS_RELEASES.since("7.0.0")
 """A graceful shutdown waits until the replicas have caught up (``prepareForShutdown``)."""
@@ -89,7 +89,7 @@ PINGS_BESIDE_INFO: Final = REDIS_RELEASES.since("4.0.10")
 """A tick can send both INFO and PING (``sentinelSendPeriodicCommands``)."""
 
 KNOWS_LOADING: Final = REDIS_RELEASES.since("7.0.0")
-"""``master-reboot-down-after-period`` (``sentinelCheckSubjectivelyDown``)."""
+"""``master-reboot-down-after-period`` is supported (``sentinelCheckSubjectivelyDown``)."""
 
 SYNCS_DIRECTORY: Final = REDIS_RELEASES.since("7.0.3")
 """Each write of ``sentinel.conf`` costs three fsyncs instead of one (``config.c``)."""

@@ -36,7 +36,7 @@ class ClientView(Entity):
             self.kernel,
             f"{self.path}/master",
             lambda: sentinel.current_master,
-            lambda _: sentinel.event_loop.show(self.update),
+            lambda _: sentinel.event_loop.make_visible(self.update),
             initial=self.master,
         )
 
@@ -53,10 +53,10 @@ class ClientView(Entity):
         fields: dict[str, object] = {}
         if subject is not None:
             fields = {"role": subject.role, "name": subject.address}
-        sentinel.event_loop.show(
+        sentinel.event_loop.make_visible(
             lambda: trace.add(kernel.now, sentinel.name, event, **fields, **details)
         )
 
     def retire(self) -> None:
-        """Stop watching the Sentinel, which has been removed."""
+        """Stop tracking the Sentinel after it has been removed."""
         self.changes.retire()

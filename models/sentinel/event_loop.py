@@ -52,15 +52,15 @@ class EventLoop(Entity):
         """Handle an incoming message as soon as the process runs and the thread is free."""
         self._when_free(lambda: self.process.deliver(handle))
 
-    def show(self, change: Callable[[], object]) -> None:
+    def make_visible(self, change: Callable[[], object]) -> None:
         """Make a change visible once the thread is free, unless the process dies first."""
         if self.kernel.now >= self.busy_until_ns:
             change()
         else:
             self.receive(change)
 
-    def _when_free(self, act: Callable[[], object]) -> None:
+    def _when_free(self, action: Callable[[], object]) -> None:
         if self.kernel.now >= self.busy_until_ns:
-            act()
+            action()
         else:
-            self.kernel.call_at(self.busy_until_ns, self.rank, act)
+            self.kernel.call_at(self.busy_until_ns, self.rank, action)

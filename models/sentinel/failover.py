@@ -12,8 +12,8 @@ from typing import TYPE_CHECKING, Final, Literal
 
 from sengu.models.sentinel.redis_view import RedisView
 from sengu.models.sentinel.timers import (
-    FRESH_CALM_INFO_NS,
     FRESH_NS,
+    FRESH_SLOW_INFO_NS,
     MAX_DESYNC_NS,
     MAX_ELECTION_NS,
     RECONF_TIMEOUT_NS,
@@ -45,12 +45,12 @@ class Failover(Entity):
 
     ``stage``: the state of the attempt in progress. ``chosen``: the replica being promoted.
 
-    ``may_try`` is due when a new attempt is allowed: 2 x ``failover-timeout`` after the last
-    attempt began, or after a vote for another Sentinel.
+    ``next_attempt`` is an alarm that is due when a new attempt is allowed: 2 x ``failover-timeout``
+    after the last attempt began, or after a vote for another Sentinel.
     """
 
     sentinel: Final[Sentinel]
-    may_try: Final[Alarm]
+    next_attempt: Final[Alarm]
     election_timeout: Final[Alarm]
     step_timeout: Final[Alarm]
     reconf_timeout: Final[Alarm]
@@ -64,20 +64,20 @@ class Failover(Entity):
         kernel = sentinel.kernel
         super().__init__(kernel, f"{sentinel.name}/failover")
         self.sentinel = sentinel
-        self.may_try = Alarm(kernel, f"{self.path}/may-try")
+        self.next_attempt = Alarm(kernel, f"{self.path}/may-try")
         self.election_timeout = Alarm(kernel, f"{self.path}/election-over")
         self.step_timeout = Alarm(kernel, f"{self.path}/step-over")
         self.reconf_timeout = Alarm(kernel, f"{self.path}/reconf-over")
-        self.may_try.arm(kernel.now)
+        self.next_attempt.arm(kernel.now)
 
     # Starting --------------------------------------------------------------------------------
 
     @property
     def start_due(self) -> bool:
         """Whether an attempt would start at the next tick."""
-        return self.sentinel.odown and self.stage == "none" and self.may_try.due
+        return self.sentinel.odown and self.stage == "none" and self.next_attempt.due
 
-    def hold_off(self) -> None:
+    def postpone(self) -> None:
         """Delay the next attempt by 2 x failover-timeout, after voting for another Sentinel."""
         self._delay_next_attempt()
         if self.stage == "wait-start":
@@ -86,7 +86,7 @@ class Failover(Entity):
     def _delay_next_attempt(self) -> None:
         desync_ms = self.kernel.stream(self.path, "desync").between(0, MAX_DESYNC_NS // NS_PER_MS)
         self.start_ns = self.kernel.now + desync_ms * NS_PER_MS
-        self.may_try.arm(self.start_ns + 2 * self.sentinel.spec.failover_timeout)
+        self.next_attempt.arm(self.start_ns + 2 * self.sentinel.spec.failover_timeout)
 
     def start(self) -> None:
         """Start an attempt: open a new epoch and begin collecting votes."""
@@ -135,7 +135,7 @@ class Failover(Entity):
                 return self.step_timeout.due
             case "reconf-slaves":
                 return (
-                    self._next_to_send() is not None
+                    self._next_to_reconfigure() is not None
                     or self._all_reconfigured
                     or self._has_timed_out
                 )
@@ -188,7 +188,7 @@ class Failover(Entity):
         self.stage = "wait-promotion"
         self.step_timeout.arm(self.kernel.now + self.sentinel.spec.failover_timeout)
 
-    def promoted(self) -> None:
+    def on_promoted(self) -> None:
         """Handle the chosen replica's report that it is master. The attempt can no longer abort."""
         sentinel = self.sentinel
         assert self.chosen is not None
@@ -218,26 +218,26 @@ class Failover(Entity):
 
     @property
     def _replica_timed_out(self) -> bool:
-        return self.reconf_timeout.due and self._may_send
+        return self.reconf_timeout.due and self._has_free_sync_slot
 
     @property
     def _failover_timed_out(self) -> bool:
         return self.step_timeout.due and self.chosen is not None and not self.chosen.sdown
 
     @property
-    def _may_send(self) -> bool:
+    def _has_free_sync_slot(self) -> bool:
         syncing = sum(view.reconf in ("sent", "inprog") for view in self._other_replicas())
         return syncing < self.sentinel.spec.parallel_syncs
 
-    def _next_to_send(self) -> RedisView | None:
-        if not self._may_send:
+    def _next_to_reconfigure(self) -> RedisView | None:
+        if not self._has_free_sync_slot:
             return None
         pending = [
             view for view in self._other_replicas() if view.reconf == "none" and view.link.connected
         ]
-        return min(pending, key=self._dict_order, default=None)
+        return min(pending, key=self._hash_table_order, default=None)
 
-    def _dict_order(self, view: RedisView) -> tuple[int, int]:
+    def _hash_table_order(self, view: RedisView) -> tuple[int, int]:
         """Return the sort key for the order in which replicas are sent SLAVEOF.
 
         The real program iterates over a hash table whose seed changes at each start. It has 4, 8,
@@ -256,7 +256,7 @@ class Failover(Entity):
         if self._replica_timed_out:
             self._expire_stalled_replicas()
         newly_sent = []
-        while (view := self._next_to_send()) is not None:
+        while (view := self._next_to_reconfigure()) is not None:
             self.sentinel.record("+slave-reconf-sent", view)
             newly_sent.append(view)
             view.reconf = "sent"
@@ -276,7 +276,7 @@ class Failover(Entity):
             self._arm_reconf_timeout()
 
     def _expire_stalled_replicas(self) -> None:
-        """Mark replicas as done that have made no progress 10 s after SLAVEOF."""
+        """Mark replicas as done if they have made no progress within 10 s of SLAVEOF."""
         for view in self._other_replicas():
             if view.reconf == "sent" and self.kernel.now - view.reconf_sent_ns >= RECONF_TIMEOUT_NS:
                 self.sentinel.record("-slave-reconf-sent-timeout", view)
@@ -291,7 +291,7 @@ class Failover(Entity):
         else:
             self.reconf_timeout.disarm()
 
-    def follow_reconfiguration(self, view: RedisView) -> None:
+    def track_reconfiguration(self, view: RedisView) -> None:
         """Advance a replica from SENT to INPROG to DONE, according to its INFO."""
         if self.stage != "reconf-slaves" or self.chosen is None or view.seen is None:
             return
@@ -305,7 +305,7 @@ class Failover(Entity):
     # Replica selection and clean-up ----------------------------------------------------------
 
     def _best_replica(self) -> RedisView | None:
-        candidates = [view for view in self.sentinel.views if self._is_good(view)]
+        candidates = [view for view in self.sentinel.views if self._is_promotable(view)]
         return min(
             candidates,
             key=lambda view: (
@@ -321,9 +321,9 @@ class Failover(Entity):
 
         For a replica this is the current offset; the real program uses that of the last INFO, up to
         1 s old. A master's INFO has no such offset, so the last one that it reported as a replica
-        is used, or 0. That value can be too old, because only INFOs with news are simulated. As a
-        result, a replica from an aborted failover is promoted again in 81 of 100 trials (measured:
-        49 of 60; ``tests/fidelity/data/own``, M4b).
+        is used, or 0. That value can be too old, because only INFO replies with changes are
+        simulated. As a result, a replica from an aborted failover is promoted again in 81 of 100
+        trials (measured: 49 of 60; ``tests/fidelity/data/own``, M4b).
         """
         assert view.seen is not None
         return view.instance.offset() if view.seen.role == "slave" else view.slave_offset
@@ -333,15 +333,15 @@ class Failover(Entity):
         incarnation = view.link.peer.incarnation
         return self.kernel.stream(view.address, "runid").digest_at(incarnation).hex()
 
-    def _is_good(self, view: RedisView) -> bool:
+    def _is_promotable(self, view: RedisView) -> bool:
         sentinel = self.sentinel
         if view.is_master or view.sdown or not view.link.connected or view.seen is None:
             return False
         if view.instance.priority() == 0:
             return False
         master = sentinel.master_view
-        info_limit_ns = FRESH_NS if master.sdown else FRESH_CALM_INFO_NS
-        if view.link.pong_age_ns() > FRESH_NS or not view.informed_within(info_limit_ns):
+        info_limit_ns = FRESH_NS if master.sdown else FRESH_SLOW_INFO_NS
+        if view.link.pong_age_ns() > FRESH_NS or not view.has_info_within(info_limit_ns):
             return False
         down_ns = self.kernel.now - master.down_since_ns if master.sdown else 0
         limit_ns = down_ns + 10 * sentinel.spec.down_after_milliseconds
@@ -360,11 +360,11 @@ class Failover(Entity):
         for view in self.sentinel.views:
             view.reconf = "none"
 
-    def clear(self, *, may_try: bool) -> None:
+    def clear(self, *, allow_retry: bool) -> None:
         """Abandon any attempt, after a master switch, a reset or a restart."""
         self._end()
-        if may_try:
-            self.may_try.arm(self.kernel.now)
+        if allow_retry:
+            self.next_attempt.arm(self.kernel.now)
 
 
 # Leader election: each Sentinel has one vote per epoch, and gives it to the first candidate.
@@ -395,11 +395,11 @@ class Election(Entity):
             sentinel.event_loop.flush_config()
             sentinel.record("+vote-for-leader", leader=candidate, epoch=epoch)
             if candidate != sentinel.name:
-                sentinel.failover.hold_off()
+                sentinel.failover.postpone()
         return self.leader, self.leader_epoch
 
     def may_vote(self, epoch: int) -> bool:
-        """Return whether it has not voted in this epoch yet, and knows no later epoch."""
+        """Return whether this Sentinel has neither voted in ``epoch`` nor seen a later epoch."""
         return self.leader_epoch < epoch and self.sentinel.current_epoch <= epoch
 
     def _votes_of_others(self) -> Counter[str]:

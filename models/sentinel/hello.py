@@ -23,8 +23,8 @@ if TYPE_CHECKING:
 class HelloChannel(Entity):
     """The hellos that one Sentinel publishes on one Redis server or peer.
 
-    ``published_ns`` is ``last_pub_time`` of ``sentinel.c`` as of the last restart of the period:
-    the arrival of a hello, or the creation of the record.
+    ``published_ns`` corresponds to ``last_pub_time`` in ``sentinel.c``. It is updated when the
+    period restarts, at the arrival of a hello or at the creation of the record.
     """
 
     sentinel: Final[Sentinel]
@@ -43,23 +43,25 @@ class HelloChannel(Entity):
         self.rank = kernel.claim_rank(f"{path}/message")
         self._start_period(kernel.now)
         self.publish = Ticker(
-            kernel, f"{path}/publish", self._grid(sentinel.ticks), self._has_news, self._publish
+            kernel, f"{path}/publish", self._grid(sentinel.ticks), self._has_update, self._publish
         )
 
     def _reaches(self, listener: Sentinel) -> bool:
         """Return whether ``listener`` is the target or is subscribed to it."""
-        return listener.name == self.target or listener.hears(self.target)
+        return listener.name == self.target or listener.is_subscribed_to(self.target)
 
-    def _has_news(self) -> bool:
-        # Test the cheapest condition first: there is rarely any news.
-        uninformed = self.sentinel.uninformed
-        return bool(uninformed) and self.link.answering and any(map(self._reaches, uninformed))
+    def _has_update(self) -> bool:
+        # Test the cheapest condition first: the peers are almost always up to date.
+        outdated_peers = self.sentinel.outdated_peers
+        return (
+            bool(outdated_peers) and self.link.answering and any(map(self._reaches, outdated_peers))
+        )
 
     def _publish(self) -> None:
         sender = self.sentinel
         hello = sender.hello()
         via_host = self.link.peer.host.name
-        for listener in sender.uninformed:
+        for listener in sender.outdated_peers:
             if self._reaches(listener):
                 self._send(listener, hello, via_host)
 
@@ -76,7 +78,7 @@ class HelloChannel(Entity):
     # Scheduling --------------------------------------------------------------------------------
 
     def last_published(self) -> int:
-        """Return the arrival time of the last hello, in ns. None arrives over a silent link."""
+        """Return the arrival time of the last hello, in ns. A silent link delivers no hellos."""
         return (
             self._published_until(self.kernel.now)
             if self.link.answered
@@ -98,11 +100,11 @@ class HelloChannel(Entity):
         """Publish now if a hello became due while the link was silent."""
         tick = self.publish.grid.until(self.kernel.now)
         if tick is not None and tick > self._published_before_silence():
-            if self._has_news():
+            if self._has_update():
                 self._publish()
-            self.count_from(self.kernel.now)
+            self.restart_schedule(self.kernel.now)
 
-    def count_from(self, published_ns: int) -> None:
+    def restart_schedule(self, published_ns: int) -> None:
         """Restart the periodic schedule, with the next hello one period after ``published_ns``."""
         self._start_period(published_ns)
         self.publish.regrid(self._grid(self.sentinel.ticks))
@@ -121,7 +123,7 @@ class HelloChannel(Entity):
 
     def settle(self) -> None:
         """Start mid-cycle, in phase with the Sentinel's other hellos, as in the steady state."""
-        self.count_from(self.sentinel.phases.hello_ns - HELLO_NS - TURNAROUND_NS)
+        self.restart_schedule(self.sentinel.phases.hello_ns - HELLO_NS - TURNAROUND_NS)
 
     def regrid(self, ticks: Ticks) -> None:
         """Switch to the ticks of the Sentinel's restarted timer."""

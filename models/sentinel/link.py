@@ -67,8 +67,8 @@ class Link(Entity):
         info_first: returns whether an INFO is due that takes precedence over the PING.
         info_since_ns: the first send time of an INFO that is blocking PINGs, or -1.
         silenced: the PING schedule before the last silence, and when that silence began.
-        heard: called when the peer starts answering.
-        silent: called when the peer stops answering.
+        on_up: called when the peer starts answering.
+        on_silent: called when the peer stops answering.
     """
 
     own: Final[Process]
@@ -95,8 +95,8 @@ class Link(Entity):
     ticks: Ticks | None = hidden(None)
     tcp_timeout: Final[Timer]
     info_first: Callable[[], bool] = hidden(lambda: False)
-    heard: Callable[[], object] = hidden(lambda: None)
-    silent: Callable[[], object] = hidden(lambda: None)
+    on_up: Callable[[], object] = hidden(lambda: None)
+    on_silent: Callable[[], object] = hidden(lambda: None)
 
     def __init__(
         self,
@@ -160,7 +160,7 @@ class Link(Entity):
         return self.condition == "answering"
 
     @property
-    def too_late(self) -> bool:
+    def is_ping_overdue(self) -> bool:
         """Whether a PING has been pending for longer than down-after-milliseconds."""
         # Test the rare condition first: every short silence leaves a PING pending, but few make it
         # overdue.
@@ -201,7 +201,7 @@ class Link(Entity):
     def retire(self) -> None:
         """Close the link permanently, because its record was dropped."""
         super().retire()
-        self.info_first = self.heard = self.silent = do_nothing
+        self.info_first = self.on_up = self.on_silent = do_nothing
         for part in (self.ping, self.reconnect, self.changes, self.tcp, self.late_answers):
             part.retire()
         self.overdue.disarm()
@@ -282,7 +282,7 @@ class Link(Entity):
         self.connected, self.incarnation = True, self.peer.incarnation
 
     def _on_tcp_resumed(self) -> None:
-        """Complete a connection attempt from during the silence, or retry if it is refused."""
+        """Complete a connection attempt that began during the outage, or retry if it is refused."""
         if not self.connected and self.own.running:
             if self.peer.listening:
                 self._connect()
@@ -303,14 +303,14 @@ class Link(Entity):
         if condition == "answering":
             self.answered = True
             if self.pending_ns >= 0 or self.info_since_ns >= 0:
-                self._ping_after_answer()
+                self._schedule_next_ping()
             self._stop_repeating_info()
             self._clear_pending_ping()
-            self.heard()
+            self.on_up()
         elif self.answered:
             self.answered = False
             self.silenced = self.ping.grid, self.kernel.now
-            self.silent()
+            self.on_silent()
         if condition == "reset":
             self._stop_repeating_info()
             # Reconnect at the next tick. In reality, one Sentinel in a few dozen made an attempt
@@ -318,7 +318,7 @@ class Link(Entity):
             self.connected = False
             self._reconnect_from_now()
 
-    def _ping_after_answer(self) -> None:
+    def _schedule_next_ping(self) -> None:
         """Schedule the next PING one period after the reply that has just arrived."""
         self.ping_drift_ns = self._draw_drift_ns("ping-drift")
         self.ping_phase_ns = self.kernel.now + self.ping_period_ns + TURNAROUND_NS
@@ -354,7 +354,8 @@ class TcpConnection(Entity):
     """The TCP connection under a link.
 
     Attributes:
-        carries: false from the start of a partition until the first successful retry after it.
+        carries: whether it carries data; false from the start of a partition until the first
+            successful retry after it.
         fresh: whether the resumed connection is so new that no hello is queued in it.
         waiting_since: returns the send time of the oldest unanswered data, or None.
         opened: returns when the program opens its first new connection, or None for never.
@@ -499,10 +500,10 @@ class LateAnswers(LossyConnection):
             peer_repeats, peer_got_syn = peer_got_syn, peer_got_syn or self.uniform() > p_loss
             chances = peer_repeats + peer_got_syn
             if chances and self.uniform() > p_loss**chances:
-                return to_seconds(syn_ns) + self._late_by_s()
+                return to_seconds(syn_ns) + self._first_ping_delay_s()
         return float("inf")
 
-    def _late_by_s(self) -> float:
+    def _first_ping_delay_s(self) -> float:
         """Draw the delay of the first PING's reply, on a connection with the minimum RTO."""
         p_retransmit = self.loss.p * (2.0 - self.loss.p)
         if self.uniform() > p_retransmit:

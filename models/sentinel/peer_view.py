@@ -64,7 +64,7 @@ class PeerView(Entity):
             self._on_polling_changed,
             initial=False,
         )
-        link.heard = self._on_link_up
+        link.on_up = self._on_link_up
 
     @property
     def role(self) -> str:
@@ -77,14 +77,14 @@ class PeerView(Entity):
         return self.peer.name
 
     @property
-    def down_now(self) -> bool:
+    def meets_sdown_condition(self) -> bool:
         """Whether the peer meets the condition for SDOWN."""
-        return self.link.too_late
+        return self.link.is_ping_overdue
 
     @computed
-    def flips(self) -> bool:
+    def sdown_would_change(self) -> bool:
         """Whether the next tick would begin or end an SDOWN."""
-        return self.down_now != self.sdown
+        return self.meets_sdown_condition != self.sdown
 
     @property
     def expired(self) -> bool:
@@ -103,20 +103,20 @@ class PeerView(Entity):
         sentinel = self.sentinel
         return sentinel.master_sdown and not sentinel.tilt and self.link.answering
 
-    def _would_differ(self) -> bool:
-        """Return whether asking now would change the recorded reply or obtain a vote."""
+    def _would_reply_change(self) -> bool:
+        """Return whether a request now would change the recorded reply or obtain a vote."""
         if not self._is_polling:
             return False
-        if self.peer.opinion(self.sentinel.master) != self.says_down:
+        if self.peer.reports_down(self.sentinel.master) != self.says_down:
             return True
         return self.sentinel.failing_over and self.vote_epoch < self.sentinel.current_epoch
 
     def _ask_due(self) -> bool:
-        return not self.awaiting_reply and self._would_differ()
+        return not self.awaiting_reply and self._would_reply_change()
 
     @property
     def unanswered(self) -> bool:
-        """Whether the request repeats at each tick, as the period runs from the last reply."""
+        """Whether a request is unanswered while polling, and so is repeated at each tick."""
         return self.awaiting_reply and self._is_polling
 
     def repeat_ask(self) -> None:
@@ -125,7 +125,7 @@ class PeerView(Entity):
             self.send_ask()
 
     def ask_now(self) -> None:
-        """Ask at this tick, and then one second after each reply."""
+        """Query the peer at this tick, and then one second after each reply."""
         self._restart_ask_period()
         # A silent connection has been closed by now, and the new one is not established.
         if self.link.connected and self.link.tcp.carries:
@@ -141,7 +141,7 @@ class PeerView(Entity):
         master, epoch = sender.master, sender.current_epoch
 
         def handle_request() -> None:
-            is_down = peer.opinion(master)
+            is_down = peer.reports_down(master)
             leader, leader_epoch = "", 0
             if candidate and peer.master == master:
                 leader, leader_epoch = peer.election.vote(epoch, candidate)
@@ -209,6 +209,6 @@ class PeerView(Entity):
     def renew(self) -> None:
         """Reset the record: disconnected, and without a reply."""
         self.link.renew()
-        self.sentinel.channel_of(self).count_from(self.kernel.now)
+        self.sentinel.channel_of(self).restart_schedule(self.kernel.now)
         self.sdown = self.awaiting_reply = False
         self.forget_answer()

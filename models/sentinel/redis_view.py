@@ -43,7 +43,7 @@ class RedisView(Entity):
     """A Sentinel's record of a Redis master or replica.
 
     Attributes:
-        seen: the last INFO reply that had news.
+        seen: the last INFO reply that reported a change.
         has_info: whether any INFO was answered (``info_refresh`` is not 0 in ``sentinel.c``).
         slave_offset: the offset in the last simulated INFO that reported the role slave.
         link_down_ns: when its replication link went down according to that INFO; None if up.
@@ -95,15 +95,19 @@ class RedisView(Entity):
         limit_ns = sentinel.spec.master_reboot_down_after_period
         self.reboot = Reboot(kernel, f"{path}/reboot", instance, limit_ns)
         self.info = Ticker(
-            kernel, f"{path}/info", self._grid(sentinel.ticks), self._has_news, self.ask_info
+            kernel, f"{path}/info", self._grid(sentinel.ticks), self._has_update, self.ask_info
         )
         self.period_changes = Watch(
-            kernel, f"{path}/info-period", lambda: self.fast, self._on_period_changed, initial=False
+            kernel,
+            f"{path}/info-period",
+            lambda: self.polls_fast,
+            self._on_period_changed,
+            initial=False,
         )
         if not PINGS_BESIDE_INFO.holds(sentinel.spec.version):
             link.info_first = lambda: self._is_info_overdue
-        link.heard = self._on_link_up
-        link.silent = self._on_link_silent
+        link.on_up = self._on_link_up
+        link.on_silent = self._on_link_silent
 
     # The Sentinel's view ---------------------------------------------------------------------
 
@@ -118,19 +122,19 @@ class RedisView(Entity):
         return "master" if self.is_master else "slave"
 
     @property
-    def down_now(self) -> bool:
-        """Whether SDOWN applies: no PONG, or a master with the wrong role or a slow load."""
-        return self.link.too_late or (
+    def meets_sdown_condition(self) -> bool:
+        """Whether PONG is overdue, or a master has the wrong role or loads for too long."""
+        return self.link.is_ping_overdue or (
             self.is_master and (self.wrong_role.due or self.reboot.loads_too_long)
         )
 
     @computed
-    def flips(self) -> bool:
+    def sdown_would_change(self) -> bool:
         """Whether the next tick would begin or end an SDOWN."""
-        return self.down_now != self.sdown
+        return self.meets_sdown_condition != self.sdown
 
     @property
-    def fast(self) -> bool:
+    def polls_fast(self) -> bool:
         """Whether INFO is sent every second instead of every 10 s.
 
         This applies to replicas while the master is ODOWN or a failover is in progress. Since 3.2.2
@@ -142,7 +146,7 @@ class RedisView(Entity):
         fast_by_link = link_down and ASKS_FOR_LINK.holds(self.sentinel.spec.version)
         return self.sentinel.odown or self.sentinel.failing_over or fast_by_link
 
-    def informed_within(self, limit_ns: int) -> bool:
+    def has_info_within(self, limit_ns: int) -> bool:
         """Return whether the last INFO reply is at most ``limit_ns`` old."""
         return self.has_info and self.kernel.now - self._last_info_ns() <= limit_ns
 
@@ -151,9 +155,9 @@ class RedisView(Entity):
         """Whether replicas may be pointed at this master (``sentinelMasterLooksSane``)."""
         says_master = self.seen is None or self.seen.role == "master"
         is_up = not self.sdown and not self.sentinel.odown
-        return says_master and is_up and self.informed_within(MASTER_SANE_INFO_NS)
+        return says_master and is_up and self.has_info_within(MASTER_SANE_INFO_NS)
 
-    def not_down_for(self, wait_ns: int) -> bool:
+    def has_no_sdown_within(self, wait_ns: int) -> bool:
         """Return whether no SDOWN has begun within the last ``wait_ns``."""
         return self.down_since_ns < 0 or self.kernel.now - self.down_since_ns > wait_ns
 
@@ -175,10 +179,10 @@ class RedisView(Entity):
     # INFO ------------------------------------------------------------------------------------
 
     def _grid(self, ticks: Ticks) -> Grid:
-        return every(FAST_INFO_NS if self.fast else INFO_NS, self.info_phase_ns, ticks)
+        return every(FAST_INFO_NS if self.polls_fast else INFO_NS, self.info_phase_ns, ticks)
 
-    def _has_news(self) -> bool:
-        """Return whether an INFO reply would bring news or could trigger a reconfiguration."""
+    def _has_update(self) -> bool:
+        """Return whether an INFO reply would report a change or could trigger a reconfiguration."""
         return self.link.answering and (self.instance.info != self.seen or self.misconfigured)
 
     @property
@@ -202,7 +206,7 @@ class RedisView(Entity):
                 server_host,
                 own_host,
                 self.info_rank,
-                lambda: event_loop.receive(lambda: self._info_arrived(info_reply, *replication)),
+                lambda: event_loop.receive(lambda: self._on_info_reply(info_reply, *replication)),
             )
 
         network.send(own_host, server_host, self.info_rank, lambda: self.link.peer.deliver(reply))
@@ -239,13 +243,13 @@ class RedisView(Entity):
         """Return the time of the last INFO reply in ns, or None if there was none."""
         return self._last_info_ns() if self.has_info else None
 
-    def keep_cycles(self, info_ns: int | None, last_published_ns: int) -> None:
+    def inherit_schedules(self, info_ns: int | None, last_published_ns: int) -> None:
         """Continue the INFO and hello schedules of the record that this one replaces."""
-        self.sentinel.channel_of(self).count_from(last_published_ns)
+        self.sentinel.channel_of(self).restart_schedule(last_published_ns)
         if info_ns is not None:
             self.has_info = True
             self.info_ns = info_ns
-            self.count_info_from(info_ns + INFO_NS + TURNAROUND_NS)
+            self.reschedule_info(info_ns + INFO_NS + TURNAROUND_NS)
 
     def _on_period_changed(self, fast: bool) -> None:
         """Switch the INFO period, counting from the last INFO. Send an overdue one now."""
@@ -254,20 +258,20 @@ class RedisView(Entity):
         if self.link.answering and self.kernel.now - self.info_ns > period_ns:
             if self.sentinel.failover.forced:
                 # SENTINEL FAILOVER arrived between two ticks, so the next tick sends the INFO.
-                self.count_info_from(self.kernel.now)
+                self.reschedule_info(self.kernel.now)
                 return
-            # Ask even without news, to get the offset, which a master's INFO lacks.
+            # Send INFO even if nothing has changed, to get the offset, which a master's INFO lacks.
             self.ask_info()
-        self.count_info_from(self.info_ns + period_ns + TURNAROUND_NS)
+        self.reschedule_info(self.info_ns + period_ns + TURNAROUND_NS)
 
     def _on_link_up(self) -> None:
-        """Handle the link's recovery: an INFO that became due in the silence is answered now."""
+        """Handle the link's recovery by sending any INFO that became due during the outage."""
         if self._is_info_overdue:
-            if self._has_news():
+            if self._has_update():
                 self.ask_info()
             self.info_ns = self.kernel.now
-            period_ns = FAST_INFO_NS if self.fast else INFO_NS
-            self.count_info_from(self.kernel.now + period_ns + TURNAROUND_NS)
+            period_ns = FAST_INFO_NS if self.polls_fast else INFO_NS
+            self.reschedule_info(self.kernel.now + period_ns + TURNAROUND_NS)
         if not self.link.tcp.fresh:
             self.sentinel.channel_of(self).catch_up()
 
@@ -283,7 +287,7 @@ class RedisView(Entity):
     def _on_link_silent(self) -> None:
         self.silenced = self.info.grid, self.kernel.now
 
-    def count_info_from(self, phase_ns: int) -> None:
+    def reschedule_info(self, phase_ns: int) -> None:
         """Schedule INFO at the absolute time ``phase_ns``, and periodically after that."""
         self.info_phase_ns = phase_ns
         self.info.regrid(self._grid(self.sentinel.ticks))
@@ -295,7 +299,7 @@ class RedisView(Entity):
 
     # Handling of INFO replies ------------------------------------------------------------------
 
-    def _info_arrived(self, info_reply: Info, offset: float, link_down_ns: int | None) -> None:
+    def _on_info_reply(self, info_reply: Info, offset: float, link_down_ns: int | None) -> None:
         before = self.seen
         self._store_info(info_reply, offset, link_down_ns)
         now = self.kernel.now
@@ -331,14 +335,17 @@ class RedisView(Entity):
         """Return whether a returned old master may be demoted, which takes at least 8 s."""
         long_enough = self.kernel.now - self.role_ns > CONVERT_WAIT_NS
         sane = self.sentinel.master_view.looks_sane
-        return sane and long_enough and self.not_down_for(CONVERT_WAIT_NS)
+        return sane and long_enough and self.has_no_sdown_within(CONVERT_WAIT_NS)
 
     def may_fix(self) -> bool:
-        """Return whether a replica of the wrong master may be fixed, after ``failover-timeout``."""
+        """Return whether a replica of the wrong master may be repointed (``+fix-slave-config``).
+
+        Sentinel first waits for ``failover-timeout``.
+        """
         wait_ns = self.sentinel.spec.failover_timeout
         return (
             self.sentinel.master_view.looks_sane
-            and self.not_down_for(wait_ns)
+            and self.has_no_sdown_within(wait_ns)
             and self.kernel.now - self.master_ns > wait_ns
         )
 
@@ -367,9 +374,9 @@ class RedisView(Entity):
     # Lifecycle -------------------------------------------------------------------------------
 
     def renew(self) -> None:
-        """Reset the record to know nothing about the server, as after a master switch."""
+        """Clear all recorded information about the server, as after a master switch."""
         self.link.renew()
-        self.sentinel.channel_of(self).count_from(self.kernel.now)
+        self.sentinel.channel_of(self).restart_schedule(self.kernel.now)
         self.wrong_role.disarm()
         self.seen = None
         self.has_info = False

@@ -114,7 +114,7 @@ class Sentinel(Entity):
         return self.failover.stage != "none"
 
     @property
-    def odown_now(self) -> bool:
+    def meets_odown_condition(self) -> bool:
         """Whether ODOWN applies: the master is SDOWN here, and a quorum agrees."""
         if not self.master_view.sdown:
             return False
@@ -133,7 +133,7 @@ class Sentinel(Entity):
             return chosen.address
         return self.master
 
-    def opinion(self, master: str) -> bool:
+    def reports_down(self, master: str) -> bool:
         """Answer ``is-master-down-by-addr``. The reply is False in TILT or for another master."""
         return not self.tilt and self.master == master and self.master_view.sdown
 
@@ -146,12 +146,12 @@ class Sentinel(Entity):
     @property
     def _work_due(self) -> bool:
         for view in self.views:
-            if view.flips:
+            if view.sdown_would_change:
                 return True
         for peer in self.peers:
-            if peer.flips or peer.expired or peer.unanswered:
+            if peer.sdown_would_change or peer.expired or peer.unanswered:
                 return True
-        if self.odown_now != self.odown:
+        if self.meets_odown_condition != self.odown:
             return True
         return self.failover.start_due or self.failover.step_due
 
@@ -185,7 +185,7 @@ class Sentinel(Entity):
             self.switch_master(self.failover.chosen.address)
 
     def _check_sdown(self, view: RedisView | PeerView) -> bool:
-        if not view.flips:
+        if not view.sdown_would_change:
             return False
         view.sdown = not view.sdown
         if view.sdown:
@@ -194,8 +194,8 @@ class Sentinel(Entity):
         return True
 
     def _check_odown(self) -> None:
-        if self.odown_now != self.odown:
-            self.odown = self.odown_now
+        if self.meets_odown_condition != self.odown:
+            self.odown = self.meets_odown_condition
             self.record("+odown" if self.odown else "-odown", self.master_view)
 
     def _expire_answers(self) -> None:
@@ -215,11 +215,11 @@ class Sentinel(Entity):
         """Advance the failover or reconfigure a replica after its INFO. Not called in TILT."""
         if view.is_master or view.seen is None:
             return
-        self.failover.follow_reconfiguration(view)
+        self.failover.track_reconfiguration(view)
         if view.seen.role == "master":
             if view is self.failover.chosen:
                 if self.failover.stage == "wait-promotion":
-                    self.failover.promoted()
+                    self.failover.on_promoted()
             elif view.may_convert():
                 self.record("+convert-to-slave", view)
                 view.send_replicaof(self.master)
@@ -232,28 +232,28 @@ class Sentinel(Entity):
         return self.name, self.current_epoch, self.current_master, self.config_epoch
 
     @computed
-    def uninformed(self) -> tuple[Sentinel, ...]:
-        """The other Sentinels to which a hello from this one would bring news."""
+    def outdated_peers(self) -> tuple[Sentinel, ...]:
+        """The other Sentinels for which a hello from this one would contain new information."""
         return tuple(
             other
             for other in self.group.members
-            if other is not self and other._would_learn_from(self)
+            if other is not self and other._would_be_updated_by(self)
         )
 
-    def _would_learn_from(self, other: Sentinel) -> bool:
-        """Return whether a hello from ``other`` would bring news."""
+    def _would_be_updated_by(self, other: Sentinel) -> bool:
+        """Return whether a hello from ``other`` would contain new information."""
         return (
             other.current_epoch > self.current_epoch
             or other.config_epoch > self.config_epoch
-            or other.name not in self.known
+            or other.name not in self.peer_names
         ) and self.process.running
 
     @computed
-    def known(self) -> frozenset[str]:
+    def peer_names(self) -> frozenset[str]:
         """The names of its peers."""
         return frozenset(peer.address for peer in self.peers)
 
-    def hears(self, address: str) -> bool:
+    def is_subscribed_to(self, address: str) -> bool:
         """Return whether it is subscribed to the hello channel of the server at ``address``."""
         for view in self.views:
             if view.address == address:
@@ -262,7 +262,7 @@ class Sentinel(Entity):
 
     def process_hello(self, name: str, epoch: int, master: str, config_epoch: int) -> None:
         """Process a hello; the higher configuration epoch wins."""
-        if name not in self.known:
+        if name not in self.peer_names:
             known_instances.add_sentinel(self, self.group.member(name))
             self.event_loop.flush_config()
         if epoch > self.current_epoch:
@@ -297,12 +297,12 @@ class Sentinel(Entity):
         if view is None:
             view = known_instances.add_redis(self, self.group.instances[address])
         self.record("+switch-master", old=old, new=address)
-        self.failover.clear(may_try=True)
+        self.failover.clear(allow_retry=True)
         self.master_view = view
         self.odown = False
         for record in self.views:
             record.renew()
-        view.keep_cycles(info_ns, last_published_ns)
+        view.inherit_schedules(info_ns, last_published_ns)
         self.event_loop.flush_config()
 
     def adopt_epoch(self, epoch: int) -> None:
@@ -352,7 +352,7 @@ class Sentinel(Entity):
         self.tilt = False
         self.tilt_timeout.disarm()
         self.odown = False
-        self.failover.clear(may_try=True)
+        self.failover.clear(allow_retry=True)
         for view in self.views:
             view.renew()
         for peer in self.peers:
@@ -377,11 +377,11 @@ class Sentinel(Entity):
         info_ns = self.master_view.last_answer_ns()
         last_published_ns = self.channel_of(self.master_view).last_published()
         self.record("+reset-master")
-        self.failover.clear(may_try=True)
+        self.failover.clear(allow_retry=True)
         self.odown = False
         known_instances.forget_all(self)
         self.master_view.renew()
-        self.master_view.keep_cycles(info_ns, last_published_ns)
+        self.master_view.inherit_schedules(info_ns, last_published_ns)
 
     def retire(self) -> None:
         """Release a Sentinel that an operator has removed permanently."""

@@ -95,14 +95,14 @@ class Sentinels(ManagerOf[RedisStore]):
 
     @property
     def obstacle(self) -> str:
-        """The reason why too few Sentinels can reach each other to fail over, if so."""
+        """The reason why the Sentinels lack the votes to fail over, or an empty string."""
         alive = [sentinel for sentinel in self.group.members if sentinel.process.alive]
         if not alive:
             return "no Sentinel is running"
         if any(map(_could_win, alive)):
             return ""
-        best = max(alive, key=_votes_within_reach)
-        reachable, voters = _votes_within_reach(best), len(best.peers) + 1
+        best = max(alive, key=_reachable_votes)
+        reachable, voters = _reachable_votes(best), len(best.peers) + 1
         rule = "quorum" if best.spec.quorum > voters // 2 + 1 else "a majority"
         return f"{describe_shortfall(reachable, voters, 'Sentinels', _votes_needed(best))} ({rule})"
 
@@ -113,7 +113,7 @@ class Sentinels(ManagerOf[RedisStore]):
 
     @property
     def fencing_gap(self) -> str:
-        """The reason why ``min-replicas-to-write``, Redis's only fence, does not stop a master."""
+        """The reason why ``min-replicas-to-write`` does not fence the old master."""
         store, needed = self.store, self.store.spec.min_replicas_to_write
         if needed and all(len(store.in_sync(master)) >= needed for master in store.accepting):
             return f"each master keeps enough replicas for min-replicas-to-write {needed}"
@@ -177,7 +177,7 @@ class Sentinels(ManagerOf[RedisStore]):
         return not any(view.sdown for sentinel in running for view in sentinel.views)
 
     def names_as_master(self, master: Server) -> bool:
-        """Return whether any Sentinel reports this master, which takes a second after promotion."""
+        """Return whether any Sentinel reports this master. That begins 1 s after its promotion."""
         answers = (sentinel.answer for sentinel in self.group.members if sentinel.process.running)
         return master.address in answers
 
@@ -206,7 +206,7 @@ class Sentinels(ManagerOf[RedisStore]):
     def assign_operators(
         self, ground: Infrastructure, on_call: OnCall | None
     ) -> Iterator[Operator]:
-        """Set up the moving of Sentinels, if configured, and the alert for a second master."""
+        """Yield the operator that moves Sentinels, if any, and set up the split-brain alert."""
         operator_spec = ground.design.operator
         if operator_spec is not None and operator_spec.move_sentinels is not None:
             mover = SentinelMover(
@@ -219,10 +219,10 @@ class Sentinels(ManagerOf[RedisStore]):
 
 def _could_win(sentinel: Sentinel) -> bool:
     """Return whether a Sentinel reaches enough peers to declare ODOWN and be elected."""
-    return _votes_within_reach(sentinel) >= _votes_needed(sentinel)
+    return _reachable_votes(sentinel) >= _votes_needed(sentinel)
 
 
-def _votes_within_reach(sentinel: Sentinel) -> int:
+def _reachable_votes(sentinel: Sentinel) -> int:
     host = sentinel.process.host.name
     return 1 + sum(
         peer.peer.process.alive and sentinel.network.route(host, peer.peer.process.host.name).open
@@ -267,7 +267,7 @@ def _reconfig_scripts(
 def _lane_of(sentinel: Sentinel) -> Lane:
     """Return a Sentinel's timeline lane, which shows its view of the master."""
 
-    def opinion() -> str:
+    def lane_state() -> str:
         if not sentinel.process.running:
             return "down"
         if sentinel.tilt:
@@ -278,4 +278,4 @@ def _lane_of(sentinel: Sentinel) -> Lane:
             return "odown"
         return "sdown" if sentinel.master_sdown else "ok"
 
-    return Lane(sentinel.name, "sentinel", opinion)
+    return Lane(sentinel.name, "sentinel", lane_state)

@@ -43,7 +43,7 @@ class SentinelSpec(StrictModel):
     }
     version: RedisVersion = "7.0"
     """The Redis version, such as `6.2.14`. `7.0` means 7.0.15, and `2015` means 2.8 and 3.0. Up to
-    4.0.9, Sentinel takes about 15 minutes to notice 1 in 20 unresponsive servers.
+    4.0.9, Sentinel takes about 15 minutes to notice an unresponsive server in 1 case out of 20.
     """
     quorum: int = Field(ge=1)
     """The number of Sentinels that must agree that the master is down. A failover also needs the
@@ -68,8 +68,8 @@ class SentinelSpec(StrictModel):
     started_ago: Duration = 0
     """With `started-apart`: how long ago the Sentinels were started."""
     other_names: ClassVar[Mapping[str, str]] = {
-        "down-after": "write down-after-milliseconds",
-        "monitor": "the master comes from the redis block of the same name; write quorum",
+        "down-after": "use down-after-milliseconds",
+        "monitor": "the master comes from the redis block of the same name; set only quorum here",
         "notification-script": "notification scripts are not simulated; remove it",
         "client-reconfig-script": "set published in the redis block of the same name",
     }
@@ -94,10 +94,13 @@ class SentinelSpec(StrictModel):
         name = place[-1]
         if name not in design.redis:
             known = listed(design.redis)
-            raise FieldError(place, f"sentinel '{name}' monitors no redis; known groups: {known}")
+            raise FieldError(
+                place,
+                f"sentinel '{name}' has no redis group of the same name; known groups: {known}",
+            )
         if self.quorum > len(self.processes):
             raise FieldError(
                 (*place, "quorum"),
-                f"quorum {self.quorum} of sentinel '{name}' is above the number of "
+                f"quorum {self.quorum} of sentinel '{name}' exceeds the number of "
                 f"Sentinels, {len(self.processes)}: no failover could ever start",
             )

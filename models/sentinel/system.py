@@ -32,15 +32,15 @@ SENTINEL: Final = System(
     singular="Sentinel",
     plural="Sentinels",
     letter="S",
-    role="Redis Sentinel, which watches Redis and promotes the replica",
+    role="Redis Sentinel, which monitors Redis and promotes a replica",
     name="sentinel",
     evidence=Evidence(
         "Sentinel",
         Level.PREDICTED,
-        "Chains of faults on 7.0.15, simulated before they were measured. Two delays of "
-        "milliseconds are fitted to failovers of 7.0.15 and 2.8.19.",
+        "Chains of faults on 7.0.15 were simulated first, then measured. Two millisecond-scale "
+        "delays are fitted to failovers of 7.0.15 and 2.8.19.",
     ),
-    omits="Scripts for notification, NAT, passwords and CPU load are left out.",
+    omits="Notification scripts, NAT, passwords and CPU load are left out.",
     selector="sentinels",
     unit="redis-sentinel",
     shows_health=(
@@ -48,7 +48,8 @@ SENTINEL: Final = System(
         "done   # from each: slave, without s_down"
     ),
     upgrade="package",
-    # sentinelGetLeader counts all that it has ever seen; "Adding or removing Sentinels".
+    # sentinelGetLeader counts every Sentinel that was ever seen. See "Adding or removing Sentinels"
+    # in the manual.
     leaving=(
         "then run SENTINEL RESET on each other Sentinel, 30 s apart, so they forget the old one"
     ),

@@ -43,7 +43,7 @@ CONVERT_WAIT_NS: Final = 4 * HELLO_NS
 MASTER_SANE_INFO_NS: Final = 2 * INFO_NS
 WRONG_ROLE_GRACE_NS: Final = 2 * INFO_NS
 FRESH_NS: Final = 5 * PING_NS
-FRESH_CALM_INFO_NS: Final = 3 * INFO_NS
+FRESH_SLOW_INFO_NS: Final = 3 * INFO_NS
 
 _MEAN_GAP_S: Final = sum(TICK_GAPS_NS) / len(TICK_GAPS_NS) / NS_PER_S
 _MEAN_SQUARE_S2: Final = sum((gap / NS_PER_S) ** 2 for gap in TICK_GAPS_NS) / len(TICK_GAPS_NS)
@@ -97,7 +97,7 @@ def ping_cycle_ns(down_after_ns: int) -> int:
 
 
 class Phases(NamedTuple):
-    """Phases of a Sentinel's first PING, INFO and hello, ns."""
+    """The times of a Sentinel's first PING, INFO and hello, in ns."""
 
     ping_ns: int
     info_ns: int

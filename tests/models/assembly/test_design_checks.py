@@ -49,8 +49,8 @@ ERRORS: Final[tuple[tuple[str, tuple[str, ...]], ...]] = (
     ("no write could ever be accepted", ("redis.sessions.min-replicas-to-write=2",)),
     ("replicas: a host is listed twice", ("redis.sessions.replicas=[web02, web02]",)),
     ("'db01' runs no server of this Redis group", ("redis.sessions.replica-priorities={db01: 1}",)),
-    ("consul has no 'x' among its external-nodes", ("redis.sessions.published=x",)),
-    ("sentinel 'x' monitors no redis", ("sentinel.x={quorum: 1, processes: {s9: db01}}",)),
+    ("'x' is not among the external-nodes of consul", ("redis.sessions.published=x",)),
+    ("sentinel 'x' has no redis group", ("sentinel.x={quorum: 1, processes: {s9: db01}}",)),
     ("no failover could ever start", ("sentinel.sessions.quorum=4",)),
     ("there are no Sentinels to move", ("sentinel={}", f"{STORES}.sessions={USE}fixed}}")),
     # Redis Cluster.
@@ -89,7 +89,7 @@ ERRORS: Final[tuple[tuple[str, tuple[str, ...]], ...]] = (
     ("published needs Consul", ("consul=null", "names=null")),
     ("unknown mysql 'x'", ("mysqlfailover.monitor.of=x",)),
     ("'db09' is not a server of the group", ("mysqlfailover.monitor.master=db09",)),
-    ("the scripts need published", ("mysql.shop-db.published=null",)),
+    ("the scripts require the key published", ("mysql.shop-db.published=null",)),
     (
         "does not work with MySQL 5.7",
         (

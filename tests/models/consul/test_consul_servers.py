@@ -148,7 +148,7 @@ def test_setting_the_version_overrides_the_era() -> None:
 
 def test_an_era_that_contradicts_the_version_is_refused() -> None:
     """If this fails, one of the two keys is silently ignored."""
-    with pytest.raises(sengu.SpecError, match="leave era out"):
+    with pytest.raises(sengu.SpecError, match="remove era"):
         load_design("deck-names", ["consul={era: new, version: 0.5.2, servers: [consul01]}"])
 
 

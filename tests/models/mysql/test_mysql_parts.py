@@ -18,9 +18,9 @@ A, B = Stream("a"), Stream("b")
 def test_sets_compare_whole_transactions() -> None:
     """A rounding error or half a transaction would make a source count as missing."""
     gtids = GtidSet({A: 100.0, B: 3.4})
-    assert gtids.beyond(GtidSet({A: 100.0000000001, B: 3.0})) == frozenset()
-    assert gtids.beyond(GtidSet({A: 98.0, B: 2.9})) == {"a", "b"}
-    assert gtids.beyond(EMPTY) == {"a", "b"}
+    assert gtids.sources_ahead_of(GtidSet({A: 100.0000000001, B: 3.0})) == frozenset()
+    assert gtids.sources_ahead_of(GtidSet({A: 98.0, B: 2.9})) == {"a", "b"}
+    assert gtids.sources_ahead_of(EMPTY) == {"a", "b"}
     assert whole(2.9999999) == 3
     assert gtids.with_count(A, 0.0) == GtidSet({B: 3.4})
     assert gtids.streams() == (A, B)
@@ -30,8 +30,8 @@ def test_sets_compare_whole_transactions() -> None:
 def test_sets_can_be_interpolated() -> None:
     """The applied position halfway through a backlog would be wrong."""
     early, late = GtidSet({A: 10.0}), GtidSet({A: 20.0, B: 4.0})
-    assert early.towards(late, 0.5) == GtidSet({A: 15.0, B: 2.0})
-    assert early.towards(late, 1.0) == late
+    assert early.interpolate(late, 0.5) == GtidSet({A: 15.0, B: 2.0})
+    assert early.interpolate(late, 1.0) == late
     assert early.union(late) == late
 
 

@@ -231,7 +231,7 @@ def test_operators_can_choose_the_authoritative_server() -> None:
     world.run(60.0)
     world.write("db02", 0.0)
     world.write("db01", RATE_PER_S)
-    world.group.follow_by_hand(world["db01"])
+    world.group.make_authoritative(world["db01"])
     at_the_choice = world.acked_writes.lost
     world.run(10.0)
     assert world.acked_writes.lost == pytest.approx(at_the_choice)

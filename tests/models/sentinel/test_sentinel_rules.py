@@ -167,9 +167,9 @@ def test_replicas_are_polled_every_second_only_during_trouble() -> None:
     """Healthy replicas would be polled too often, or the period would be under a second."""
     cluster = Cluster("sentinel.foo.quorum=1")
     view = view_of(cluster.s1, "redis@b")
-    assert not view.fast
+    assert not view.polls_fast
     cluster.kill("s2@b", "s3@c", "redis@a")
-    while not view.fast:
+    while not view.polls_fast:
         cluster.kernel.step()
     assert view.info_phase_ns - view.info_ns > NS_PER_S
 

@@ -117,7 +117,7 @@ def info_after_settling(measured: Measured) -> Attach:
         first_ns = (trial.fault_ns + from_seconds(due_s)) % INFO_CYCLE_NS
         for sentinel in sentinels_of(trial):
             for view in sentinel.views:
-                view.count_info_from(first_ns)
+                view.reschedule_info(first_ns)
 
     return attach
 
