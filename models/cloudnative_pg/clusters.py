@@ -108,7 +108,13 @@ class Cluster(ManagerOf[PostgresqlStore]):
             self._on_operator_change,
             initial=True,
         )
-        Watch(kernel, f"{path}/released", lambda: self._released, self._release, initial=False)
+        Watch(
+            kernel,
+            f"{path}/released",
+            lambda: self._is_lease_released,
+            self._release_lease,
+            initial=False,
+        )
         Watch(
             kernel,
             f"{path}/awaited",
@@ -118,7 +124,7 @@ class Cluster(ManagerOf[PostgresqlStore]):
         )
 
     def answers(self, host: str) -> bool:
-        """Return whether an API server is reachable from a host; for '', from anywhere."""
+        """Return whether an API server is reachable from ``host``, or at all if it is empty."""
         return answers(self.api, host)
 
     @property
@@ -135,7 +141,7 @@ class Cluster(ManagerOf[PostgresqlStore]):
 
     @property
     def _is_leader_up(self) -> bool:
-        """Whether the leading operator pod works; always true if the design places none."""
+        """Whether the leading operator pod works. Always true if the design lists no such pod."""
         if not self.operators:
             return True
         first = self.operators[0]
@@ -254,14 +260,14 @@ class Cluster(ManagerOf[PostgresqlStore]):
         return next((instance for instance in self.instances if instance.host == self.lease), None)
 
     @property
-    def _released(self) -> bool:
+    def _is_lease_released(self) -> bool:
         """Whether the holder has seen its server stop, and releases the lease."""
         holder = self.holder
         if holder is None or self.orphaned or holder.server.process.alive:
             return False
         return holder.process.running and self.answers(holder.host)
 
-    def _release(self, released: bool) -> None:
+    def _release_lease(self, released: bool) -> None:
         if released:
             self.lease = ""
 
@@ -293,13 +299,13 @@ class Cluster(ManagerOf[PostgresqlStore]):
 
     # For meters --------------------------------------------------------------------------------
 
-    def would_promote(self, stand_by: Server, without: str) -> bool:
-        """Return whether its pod is ready, and the API server has a quorum without that host."""
+    def would_promote(self, replica: Server, without: str) -> bool:
+        """Return whether the replica is ready, and the API has a quorum without that host."""
         if self.by_hand:
             return True
         remaining = [member for host, member in self.api.members.items() if host != without]
         quorum = sum(member.process.running for member in remaining) > len(self.api.members) // 2
-        return self.pods[stand_by.process.host.name].ready and quorum
+        return self.pods[replica.process.host.name].ready and quorum
 
     @property
     def stage(self) -> Stage:
@@ -330,7 +336,7 @@ class Cluster(ManagerOf[PostgresqlStore]):
 
     @property
     def remembered(self) -> Mapping[str, object]:
-        """The primary, according to its status."""
+        """The current primary, according to the cluster status."""
         return {self.path: self.current}
 
     @property
@@ -358,25 +364,25 @@ class Cluster(ManagerOf[PostgresqlStore]):
         """Whether a switchover is in progress."""
         return self.target != self.current
 
-    def accepts(self, stand_by: Server) -> bool:
-        """Return whether a switchover to it would be accepted."""
-        return self.pods[stand_by.process.host.name].ready
+    def accepts(self, replica: Server) -> bool:
+        """Return whether a switchover to ``replica`` would be accepted."""
+        return self.pods[replica.process.host.name].ready
 
-    def hand_over(self, stand_by: Server) -> bool:
+    def hand_over(self, replica: Server) -> bool:
         """Run ``kubectl cnpg promote``, unless a change is in progress or the API is down."""
         if self.at_work or not self.answers(""):
             return False
-        self.target = stand_by.process.host.name
+        self.target = replica.process.host.name
         return True
 
-    def hand_over_commands(self, stand_by: Server) -> tuple[str, ...]:
+    def hand_over_commands(self, replica: Server) -> tuple[str, ...]:
         """Return the promote command; each host is named after its pod."""
-        return (f"kubectl cnpg promote {self.store.name} {stand_by.process.host.name}",)
+        return (f"kubectl cnpg promote {self.store.name} {replica.process.host.name}",)
 
-    def force_master(self, stand_by: Server | None) -> None:
+    def force_master(self, replica: Server | None) -> None:
         """Promote this replica if there is no primary."""
-        if stand_by is not None and not self.store.accepting:
-            self.target = stand_by.process.host.name
+        if replica is not None and not self.store.accepting:
+            self.target = replica.process.host.name
 
     def rebuild(self, server: Server) -> bool:
         """Return True: the instance manager rewinds a server that has diverged."""

@@ -1,4 +1,4 @@
-"""The instance manager of a pod, which gives its server the role in the cluster status.
+"""The instance manager of a pod, which applies the role in the cluster status to its server.
 
 Source: CloudNativePG 1.30, ``management/controller/instance_controller.go``
 (``reconcileOldPrimary``, ``reconcilePrimary``), ``instance/run/lifecycle``, and
@@ -177,7 +177,10 @@ class Instance(Entity):
         return "wait for lease" if holder.renews else "claim"
 
     def _isolated_task(self) -> Task:
-        """Return the task without an API server: a primary checks that it reaches all others."""
+        """Return the next task while no API server is reachable.
+
+        A primary then checks whether it can reach all other instances.
+        """
         server, cluster = self.server, self.cluster
         if self.leaving:
             return "leave"

@@ -20,15 +20,17 @@ from sengu.sim.watch import Watch
 PodStatus = Literal["unseen", "serves", "ended", "does not answer", "silent"]
 
 _PROBE_DELAY: Final = Uniform(0.0, 10.0)
-"""``readinessProbe`` and ``startupProbe``: every 10 s (``specs/pods.go``)."""
+"""The wait for the next ``readinessProbe`` or ``startupProbe``, which run every 10 s
+(``specs/pods.go``).
+"""
 _PROBE_FAILURE_DELAY: Final = Uniform(20.0, 30.0)
-"""Three failures of the readiness probe in a row."""
+"""The time until the readiness probe has failed three times in a row."""
 _EXIT_DELAY: Final = Uniform(0.0, 1.0)
-"""The kubelet lists its containers once a second."""
+"""The delay until the kubelet, which lists its containers once a second, notices an exit."""
 _RENEWAL_NS: Final = from_seconds(10)
 """The interval at which a kubelet renews its node lease."""
 _MONITOR_NS: Final = from_seconds(5)
-"""``--node-monitor-period``."""
+"""The interval between the node controller's checks (``--node-monitor-period``)."""
 
 
 class Pod(Entity):
@@ -44,7 +46,7 @@ class Pod(Entity):
     def __init__(
         self, server: PostgresqlServer, answers: Callable[[str], bool], grace_ns: int
     ) -> None:
-        """Create it; ``answers`` tests whether an API server is reachable from a host."""
+        """Create the pod. ``answers`` returns whether a host can reach an API server."""
         super().__init__(server.kernel, f"{server.address}/pod")
         self.server = server
         self.answers = answers
@@ -61,7 +63,7 @@ class Pod(Entity):
 
     @computed
     def status(self) -> PodStatus:
-        """Its status at the API server; ``unseen`` while none works, so readiness is frozen."""
+        """Its status at the API server. While that is down, it is ``unseen`` and frozen."""
         process, host = self.server.process, self.server.process.host
         if not self.answers(""):
             return "unseen"

@@ -38,7 +38,9 @@ before ``reconcileOldPrimary`` could start a shutdown.
 """
 
 HAS_DATA_DURABILITY: Final = RELEASES.since("1.25.0")
-"""``dataDurability`` exists (``api/v1/cluster_types.go``); before, it is always `required`."""
+"""``dataDurability`` is supported (``api/v1/cluster_types.go``); in earlier versions it is always
+`required`.
+"""
 
 HAS_FAILOVER_QUORUM: Final = RELEASES.since("1.27.0")
 """``failoverQuorum`` exists: as an annotation in 1.27, as a field since 1.28."""
@@ -129,7 +131,7 @@ class CloudNativePgSpec(StrictModel):
 
     @property
     def has_data_durability(self) -> bool:
-        """Whether this version knows ``dataDurability``."""
+        """Whether this version supports ``dataDurability``."""
         return HAS_DATA_DURABILITY.holds(self.version)
 
     def programs(self, name: str, hosts: Iterable[str]) -> Iterator[PlacedProgram]:
@@ -151,7 +153,7 @@ class CloudNativePgSpec(StrictModel):
             )
         if name in design.patroni:
             raise FieldError(
-                place, f"'{name}' is already managed by patroni; leave one of them out"
+                place, f"'{name}' is already managed by patroni; remove one of the two blocks"
             )
         if design.kubernetes is None:
             message = (

@@ -23,7 +23,7 @@ def propose_synchronous_commit(design: DesignSpec, system: System) -> Iterator[P
         path = f"cloudnative-pg.{name}.synchronous"
         if current is not None:
             if current.data_durability == "required" and current.number >= len(servers.replicas):
-                text = f"Write postgresql.synchronous.dataDurability: preferred for {name}"
+                text = f"Set postgresql.synchronous.dataDurability: preferred for {name}"
                 price = "while a replica is unavailable, the last writes can be lost"
                 yield ProposedChange(text, (f"{path}.data-durability=preferred",), price=price)
             continue
@@ -35,7 +35,7 @@ def propose_synchronous_commit(design: DesignSpec, system: System) -> Iterator[P
             durability = "required" if len(waits) > 1 else "preferred"
             manifest = f"{{method: any, number: 1, dataDurability: {durability}}}"
             settings = (f"{path}={{number: 1, data-durability: {durability}}}",)
-            text = f"Write postgresql.synchronous: {manifest} for {name}"
+            text = f"Set postgresql.synchronous: {manifest} for {name}"
             yield ProposedChange(text, settings, "writes_lost", (), min(waits))
 
 
@@ -44,17 +44,15 @@ def propose_shorter_delays(design: DesignSpec, system: System) -> Iterator[Propo
     for name, cluster in design.cloudnative_pg.items():
         path = f"cloudnative-pg.{name}"
         if 0 < cluster.smart_shutdown_timeout < cluster.stop_delay:
-            text = f"Write smartShutdownTimeout: 0 for {name}"
+            text = f"Set smartShutdownTimeout: 0 for {name}"
             price = (
-                "a pod that is deleted breaks its connections at once; the Helm chart drops this "
-                "key, so write stopDelay: 180 there"
+                "deleting a pod breaks its connections immediately; the Helm chart ignores this "
+                "key, so set stopDelay: 180 there"
             )
             settings = (f"{path}.smart-shutdown-timeout=0s",)
             yield ProposedChange(text, settings, "split_brain_s", price=price)
         if cluster.failover_delay:
-            yield ProposedChange(
-                f"Write failoverDelay: 0 for {name}", (f"{path}.failover-delay=0s",)
-            )
+            yield ProposedChange(f"Set failoverDelay: 0 for {name}", (f"{path}.failover-delay=0s",))
 
 
 def propose_switchover_updates(design: DesignSpec, system: System) -> Iterator[ProposedChange]:
@@ -63,7 +61,7 @@ def propose_switchover_updates(design: DesignSpec, system: System) -> Iterator[P
         update = cluster.primary_update_strategy, cluster.primary_update_method
         if update == ("unsupervised", "restart") and design.postgresql[name].replicas:
             yield ProposedChange(
-                f"Write primaryUpdateMethod: switchover for {name}",
+                f"Set primaryUpdateMethod: switchover for {name}",
                 (f"cloudnative-pg.{name}.primary-update-method=switchover",),
                 struck=(name,),
                 price="the image and the parameters can no longer change in one step",
@@ -78,7 +76,7 @@ def propose_second_operator(design: DesignSpec, system: System) -> Iterator[Prop
             others = (host for host in design.postgresql[name].hosts if host != own)
             site = design.hosts[own].site
             for host in sorted(others, key=lambda other: design.hosts[other].site == site)[:1]:
-                text = "Write replicas: 2 in the operator's Deployment, with anti-affinity"
+                text = "Set replicas: 2 in the operator's Deployment, with anti-affinity"
                 yield ProposedChange(text, (f"cloudnative-pg.{name}.operator=[{own}, {host}]",))
 
 
@@ -91,7 +89,7 @@ CLOUDNATIVE_PG: Final = System(
     evidence=Evidence(
         "CloudNativePG",
         Level.SOURCE_ONLY,
-        "The operator was never run; four published times are compared.",
+        "The operator was never run. The model was compared with four published timings.",
     ),
     omits=(
         "Poolers, replica clusters and the operator's own tolerations are left out, and so is the "

@@ -100,7 +100,11 @@ class Endpoints(dict[str, Endpoint]):
                     kernel,
                     name,
                     design.endpoint[name],
-                    partial(_master, manager, _proxy(design.endpoint[name], manager, context)),
+                    partial(
+                        _current_master,
+                        manager,
+                        _create_kube_proxy(design.endpoint[name], manager, context),
+                    ),
                     manager.store.first_master,
                 ),
             )
@@ -136,8 +140,10 @@ class Endpoints(dict[str, Endpoint]):
         return {name: endpoint.host.name for name, endpoint in self.items()}
 
 
-def _proxy(spec: EndpointSpec, manager: Manager, context: BuildContext) -> KubeProxy | None:
-    """Return the kube-proxy for a Service that follows the manager's label, if this is one."""
+def _create_kube_proxy(
+    spec: EndpointSpec, manager: Manager, context: BuildContext
+) -> KubeProxy | None:
+    """Return the kube-proxy of an endpoint that is a Kubernetes Service, or None."""
     if (
         spec.leads_by != "service"
         or manager.labelled is None
@@ -148,7 +154,7 @@ def _proxy(spec: EndpointSpec, manager: Manager, context: BuildContext) -> KubeP
     return KubeProxy(api, store.name, tuple(store.on_hosts), lambda: manager.labelled)
 
 
-def _master(manager: Manager, proxy: KubeProxy | None) -> Server | None:
+def _current_master(manager: Manager, proxy: KubeProxy | None) -> Server | None:
     """Return the current master, if it accepts writes.
 
     A Service routes to the pod in its rules, whatever the state of that pod.

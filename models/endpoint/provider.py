@@ -32,7 +32,7 @@ class Provider(ManagerOf[Store]):
         super().__init__(ground, store)
         self.ground = ground
 
-    def would_promote(self, stand_by: Server, without: str) -> bool:
+    def would_promote(self, replica: Server, without: str) -> bool:
         """Return True: a provider always promotes a replica."""
         return True
 
@@ -67,9 +67,10 @@ class ManagedFailover(Entity):
     def __init__(
         self, ground: Infrastructure, runbook: Runbook, takes: Distribution, *, readable: bool
     ) -> None:
-        """Create it; ``takes`` is the time from the loss of the master until writes resume.
+        """Create the failover manager.
 
-        ``readable`` is whether clients can connect to a replica.
+        ``takes`` is the time from the loss of the master until writes resume. ``readable`` is
+        whether clients can connect to a replica.
         """
         kernel, name = ground.kernel, runbook.store.name
         super().__init__(kernel, f"provider/{name}")
@@ -93,7 +94,7 @@ class ManagedFailover(Entity):
                 kernel,
                 f"{self.path}/stand-bys",
                 lambda: self.promotable_replicas,
-                self._close,
+                self._refuse_logins,
                 empty,
             )
 
@@ -165,7 +166,7 @@ class ManagedFailover(Entity):
         servers = self.runbook.store.servers.values()
         return tuple(server.address for server in servers if not server.is_master)
 
-    def _close(self, promotable_replicas: tuple[str, ...]) -> None:
+    def _refuse_logins(self, promotable_replicas: tuple[str, ...]) -> None:
         """Refuse logins on these servers, and allow them on all others."""
         for address in {*self.closed} ^ {*promotable_replicas}:
             process = self.runbook.store.servers[address].process

@@ -107,7 +107,7 @@ class EndpointSpec(StrictModel):
         """Return a note on the stated failover time; empty if there is none."""
         if self.failover is None:
             return ""
-        origin = f"as {self.provider} documents it" if self.provider else "as the design states it"
+        origin = f"as documented for {self.provider}" if self.provider else "as set in the design"
         duration = distribution_to_text(self.failover)
         return f"a failover of {name} takes {duration}, {origin}; that time is not simulated"
 
@@ -128,7 +128,7 @@ class EndpointSpec(StrictModel):
             return
         watched = {monitor.of for monitor in design.mysqlfailover.values()} | {*design.orchestrator}
         if name in {*design.patroni, *design.cloudnative_pg, *design.sentinel, *watched}:
-            message = f"'{name}' already has a failover manager; leave failover out"
+            message = f"'{name}' already has a failover manager; remove failover"
             raise FieldError(place, message)
         if len(servers) == 1:
             raise FieldError(place, f"'{name}' has no replica that a failover could promote")

@@ -19,6 +19,6 @@ ENDPOINT: Final = System(
     ),
     omits=(
         "The failover time of a managed database is its provider's published figure, and is not "
-        "simulated. The DNS name, the connection pool and the application are."
+        "simulated. The DNS name, the connection pool and the application are simulated."
     ),
 )

@@ -36,7 +36,7 @@ def _strip_prefix(key: str) -> str:
 
 
 ETCD_COMMANDS: Final = (
-    Command("endpoint health", _is_healthy, "`True`; an OSError without a leader"),
+    Command("endpoint health", _is_healthy, "`True`; raises OSError if there is no leader"),
     Command("get <key>", _get, "the value of a key such as `/service/orders/leader`, or `None`"),
     Command("put <key> <value>", _put, '`"OK"`', acts=True),
 )

@@ -35,7 +35,7 @@ class Member(Entity):
         known_leader: the member that it considers the leader, possibly itself.
         stale_items: its keys when it lost the leader; None while it is in sync.
         heard_at_ns: the time of the last heartbeat; valid only after heartbeats have stopped.
-        futile_since_ns: the start of its uncounted elections that cannot succeed, or -1.
+        futile_since_ns: the start of the failed elections not yet added to its term, or -1.
     """
 
     host: Final[str]
@@ -72,22 +72,30 @@ class Member(Entity):
         self.futile_rank = kernel.claim_rank(f"{self.path}/vain-election")
         self.end = Timer(kernel, f"{self.path}/end")
         self.timer = Ticker(
-            kernel, f"{self.path}/timer", self._timeouts(0), self._may_campaign, self._campaign
+            kernel,
+            f"{self.path}/timer",
+            self._election_times(0),
+            self._may_campaign,
+            self._campaign,
         )
         process.program = self
         no_leader: Member | None = None
         Watch(
             kernel,
             f"{self.path}/heard",
-            lambda: self.audible_leader,
-            self._leader_changed,
+            lambda: self.heartbeat_source,
+            self._on_leader_change,
             no_leader,
         )
         Watch(
-            kernel, f"{self.path}/in-vain", self._is_campaign_futile, self._futility_changed, False
+            kernel,
+            f"{self.path}/in-vain",
+            self._is_campaign_futile,
+            self._on_futility_change,
+            False,
         )
-        Watch(kernel, f"{self.path}/quorum", self._lacks_quorum, self._quorum_changed, False)
-        Watch(kernel, f"{self.path}/in-step", lambda: self.in_sync, self._sync_changed, False)
+        Watch(kernel, f"{self.path}/quorum", self._lacks_quorum, self._on_quorum_change, False)
+        Watch(kernel, f"{self.path}/in-step", lambda: self.in_sync, self._on_sync_change, False)
 
     # Current state -----------------------------------------------------------------------------
 
@@ -110,7 +118,7 @@ class Member(Entity):
         return self.process.running and reached + 1 >= self.majority
 
     @computed
-    def audible_leader(self) -> Member | None:
+    def heartbeat_source(self) -> Member | None:
         """The leader whose heartbeats it receives; of two, the one with the higher term."""
         leaders = [peer for peer in self.others if peer.role == "leader" and self.reaches(peer)]
         return max(leaders, key=lambda peer: peer.term, default=None)
@@ -118,7 +126,7 @@ class Member(Entity):
     @computed
     def in_sync(self) -> bool:
         """Whether it receives every change immediately, from a leader that it has accepted."""
-        leader = self if self.role == "leader" else self.audible_leader
+        leader = self if self.role == "leader" else self.heartbeat_source
         return leader is not None and leader is self.known_leader and leader.has_quorum
 
     @property
@@ -137,7 +145,7 @@ class Member(Entity):
         reached = leader is self or self.reaches(leader)
         return reached and (kind == "renew" or leader.has_quorum)
 
-    def _sync_changed(self, in_sync: bool) -> None:
+    def _on_sync_change(self, in_sync: bool) -> None:
         self.stale_items = None if in_sync else self.keys.items
         self.log_end = self.keys.log_end
 
@@ -153,7 +161,7 @@ class Member(Entity):
         phase = self.kernel.stream(self.path, "tick", incarnation).uniform_at(0)
         return round(phase * self.spec.heartbeat_interval)
 
-    def _timeouts(self, since_ns: int) -> Paired:
+    def _election_times(self, since_ns: int) -> Paired:
         """Return the times at which it campaigns after a heartbeat at ``since_ns``.
 
         Each timeout is random: 10 to 19 ticks with the default timers.
@@ -164,11 +172,11 @@ class Member(Entity):
         first_ns = since_ns + self._first_tick_ns + (ticks - 1) * tick_ns
         return Paired(first_ns, low_ns, 2 * low_ns - tick_ns, stream)
 
-    def _leader_changed(self, leader: Member | None) -> None:
+    def _on_leader_change(self, leader: Member | None) -> None:
         self._count_failed_elections()
         if leader is None:
             if self.role != "leader":
-                self._miss_leader(self.spec.heartbeat_interval)
+                self._start_election_timer(self.spec.heartbeat_interval)
         elif leader.term < self.term:
             # It campaigned during a partition, and now responds to the leader with a higher term.
             leader.step_down("newer-term")
@@ -177,22 +185,22 @@ class Member(Entity):
             self.step_down("newer-term")
             self.role, self.term, self.known_leader = "follower", leader.term, leader
 
-    def _miss_leader(self, longest_ago_ns: int) -> None:
+    def _start_election_timer(self, longest_ago_ns: int) -> None:
         """Start the election timer, from a last heartbeat up to ``longest_ago_ns`` ago."""
         # All members received the same last heartbeat.
         age = self.kernel.stream(self.keys.path, "last-heartbeat").uniform_at(self.kernel.now)
         self.heard_at_ns = self.kernel.now - round(age * longest_ago_ns)
-        self.timer.regrid(self._timeouts(self.heard_at_ns))
+        self.timer.regrid(self._election_times(self.heard_at_ns))
 
     def _may_win(self) -> bool:
         voters = [
-            peer for peer in self.others if peer.audible_leader is None and self.reaches(peer)
+            peer for peer in self.others if peer.heartbeat_source is None and self.reaches(peer)
         ]
         return len(voters) + 1 >= self.majority
 
     @property
     def _is_leaderless(self) -> bool:
-        return self.process.running and self.role != "leader" and self.audible_leader is None
+        return self.process.running and self.role != "leader" and self.heartbeat_source is None
 
     def _may_campaign(self) -> bool:
         return self._is_leaderless and self._may_win()
@@ -200,7 +208,7 @@ class Member(Entity):
     def _is_campaign_futile(self) -> bool:
         return self._is_leaderless and not self._may_win()
 
-    def _futility_changed(self, is_futile: bool) -> None:
+    def _on_futility_change(self, is_futile: bool) -> None:
         self._count_failed_elections()
         self.futile_since_ns = self.kernel.now if is_futile else -1
         if is_futile:
@@ -244,7 +252,7 @@ class Member(Entity):
             self.lead()
             return
         for voter in behind:
-            voter.timer.regrid(voter._timeouts(self.kernel.now))
+            voter.timer.regrid(voter._election_times(self.kernel.now))
 
     def _is_up_to_date(self, voter: Member) -> bool:
         return self._end_of_log() >= voter._end_of_log()
@@ -253,7 +261,7 @@ class Member(Entity):
         """Return whether its last heartbeat is so recent that it ignores vote requests."""
         heard_ago_ns = self.kernel.now - self.heard_at_ns - self._first_tick_ns
         lease_ns = self.spec.election_timeout - self.spec.heartbeat_interval
-        return self.audible_leader is not None or (
+        return self.heartbeat_source is not None or (
             self.known_leader is not None and heard_ago_ns < lease_ns
         )
 
@@ -284,15 +292,15 @@ class Member(Entity):
     def _lacks_quorum(self) -> bool:
         return self.role == "leader" and not self.has_quorum
 
-    def _quorum_changed(self, lacks_quorum: bool) -> None:
+    def _on_quorum_change(self, lacks_quorum: bool) -> None:
         self.quorum_check.clear()
         if lacks_quorum:
             # The next check still counts the responses from before the partition.
             interval_ns = self.spec.election_timeout
             next_check_ns = Regular(self.leads_since_ns, interval_ns).after(self.kernel.now)
-            self.quorum_check.set(next_check_ns + interval_ns, self._quorum_missed)
+            self.quorum_check.set(next_check_ns + interval_ns, self._on_quorum_timeout)
 
-    def _quorum_missed(self) -> None:
+    def _on_quorum_timeout(self) -> None:
         # A suspended process notices only when it resumes.
         if self.process.running:
             self.step_down("no-quorum")
@@ -302,14 +310,14 @@ class Member(Entity):
         if self.role == "leader":
             self.role, self.known_leader = "follower", None
             self.process.record("stepped-down", reason=reason)
-            self._miss_leader(0)
+            self._start_election_timer(0)
 
     # Process lifecycle -------------------------------------------------------------------------
 
     def started(self) -> None:
         """Start as a follower, with the term and the log from disk."""
         self.known_leader = None
-        self._miss_leader(0)
+        self._start_election_timer(0)
 
     def terminate(self) -> None:
         """Handle SIGTERM: a leader transfers leadership, and exits one tick later.

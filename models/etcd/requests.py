@@ -100,12 +100,12 @@ class Connection:
             held_ns = 0
         member_incarnation = process.incarnation
 
-        def broken() -> bool:
+        def is_broken() -> bool:
             return self.refused or process.incarnation != member_incarnation
 
-        yield Wait(until_ns, lambda: broken() or (self.answers and process.running))
+        yield Wait(until_ns, lambda: is_broken() or (self.answers and process.running))
         arrived_ns = kernel.now
-        if broken():
+        if is_broken():
             return "refused"
         if arrived_ns >= until_ns:
             return "silent"
@@ -113,38 +113,38 @@ class Connection:
         error_ns = arrived_ns + _REQUEST_TIMEOUT_NS + 2 * election_ns
         limit_ns = min(until_ns, error_ns)
         if kind != "read":
-            has_leader = yield from self._find_leader(kind, limit_ns, broken)
-            if broken():
+            has_leader = yield from self._find_leader(kind, limit_ns, is_broken)
+            if is_broken():
                 return "refused"
             if not has_leader:
                 return "silent" if until_ns <= error_ns else "unavailable"
         done_ns = kernel.now + held_ns + self._latency_ns(kind)
         yield Wait(min(done_ns, limit_ns))
-        if broken():
+        if is_broken():
             return "refused"
         if done_ns > limit_ns:
             return "silent"
         apply()
         return "answered"
 
-    def _find_leader(self, kind: Kind, limit_ns: int, broken: Callable[[], bool]) -> Work[bool]:
+    def _find_leader(self, kind: Kind, limit_ns: int, is_broken: Callable[[], bool]) -> Work[bool]:
         """Wait until the request reaches a leader that can serve it; return False if none does."""
         member = self.member
         kernel, election_ns = self.client.kernel, member.spec.election_timeout
-        while not broken() and kernel.now < limit_ns:
+        while not is_broken() and kernel.now < limit_ns:
             leader = member.known_leader
             if leader is None:
                 if kind == "renew":
-                    yield Wait(min(limit_ns, kernel.now + election_ns), broken)
+                    yield Wait(min(limit_ns, kernel.now + election_ns), is_broken)
                 else:
-                    yield Wait(limit_ns, lambda: broken() or member.known_leader is not None)
+                    yield Wait(limit_ns, lambda: is_broken() or member.known_leader is not None)
             elif member.serves(kind):
                 return True
-            elif kind == "renew" and _leader_refuses(member):
+            elif kind == "renew" and _is_refused_by_leader(member):
                 # The member retries immediately while the leader's host refuses connections.
-                yield Wait(limit_ns, lambda: broken() or not _leader_refuses(member))
+                yield Wait(limit_ns, lambda: is_broken() or not _is_refused_by_leader(member))
             else:
-                yield Wait(limit_ns, broken)
+                yield Wait(limit_ns, is_broken)
         return False
 
     def _latency_ns(self, kind: Kind) -> int:
@@ -164,6 +164,6 @@ class Connection:
         return latency_ns
 
 
-def _leader_refuses(member: Member) -> bool:
+def _is_refused_by_leader(member: Member) -> bool:
     leader = member.known_leader
     return leader is not None and leader is not member and leader.process.refuses

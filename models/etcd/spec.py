@@ -56,10 +56,10 @@ class EtcdSpec(StrictModel):
             minimum = format_duration(5 * self.heartbeat_interval)
             raise FieldError(
                 ("election_timeout",),
-                f"etcd needs at least 5 times heartbeat-interval here, which is {minimum}",
+                f"etcd requires at least 5 times heartbeat-interval, which is {minimum}",
             )
         if self.election_timeout > _MAX_ELECTION_TIMEOUT_NS:
-            raise FieldError(("election_timeout",), "etcd allows at most 50s here")
+            raise FieldError(("election_timeout",), "etcd allows at most 50s")
         return self
 
     def programs(self, name: str, hosts: Iterable[str]) -> Iterator[PlacedProgram]:

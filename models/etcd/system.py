@@ -18,7 +18,7 @@ ETCD: Final = System(
     evidence=Evidence(
         "etcd",
         Level.FITTED,
-        "Elections follow the source; they and the client's timeouts are compared with "
+        "Elections follow the source code. Elections and client timeouts were compared with "
         "measurements.",
     ),
     omits="Learners, snapshots, compaction, quotas and a slow disk are left out.",
@@ -31,11 +31,11 @@ ETCD: Final = System(
     # Its upgrade guides for 3.4 and 3.5; "etcd" and "etcd3" in Patroni's configuration.
     upgrade_note=(
         "To be able to roll back, first run `etcdctl snapshot save FILE`. "
-        "One minor release at a time: from 3.3 to 3.4 on all members, and then to 3.5. Since 3.4 "
-        "etcd serves its old API only with enable-v2: true. A Patroni with `etcd:` in its file, "
-        "and not `etcd3:`, needs that: without it, all writes stop."
+        "Upgrade one minor release at a time: from 3.3 to 3.4 on all members, and then to 3.5. "
+        "Since 3.4, etcd serves its v2 API only with enable-v2: true. A Patroni configured with "
+        "`etcd:` instead of `etcd3:` needs that API; without it, all writes stop."
     ),
-    leaving="`etcdctl member remove` for the old one first, then `member add` for the new one",
+    leaving="run `etcdctl member remove` for the old member, then `member add` for the new one",
     lanes={"etcd": {"leader": "nominal", "members missing": "recovering", "no leader": "failed"}},
     log=ETCD_LOG,
     changes=(propose_voter_move, propose_more_voters, propose_supervisor),

@@ -47,7 +47,7 @@ class HealthCheck(Entity):
     """HAProxy's health check of one server.
 
     Attributes:
-        health: HAProxy's counter. The server is up from ``rise`` upwards, and fully down at 0.
+        health: HAProxy's counter. The server is up at ``rise`` or above, and fully down at 0.
         weight: The fraction of its normal share of new connections (``slowstart``).
         times_down: How often the server has been marked down.
         in_progress: Whether a check is waiting: for the connection, for the reply (``connected``),
@@ -92,7 +92,7 @@ class HealthCheck(Entity):
         self.last_finding = result = self.finding
         self.health = self.full_health if result == "passes" else 0
         phase_ns = kernel.stream(path, "phase").between(0, spec.inter)
-        grid = Regular(phase_ns, self._interval_ns() + self._takes_ns(result))
+        grid = Regular(phase_ns, self._interval_ns() + self._duration_ns(result))
         self.ticker = Ticker(kernel, f"{path}/begin", grid, self._should_check, self._start_check)
         Watch(
             kernel, f"{path}/finding", lambda: self.finding, self._on_result_change, initial=result
@@ -138,7 +138,7 @@ class HealthCheck(Entity):
             return spec.inter
         return (spec.fastinter if self.health else spec.downinter) or spec.inter
 
-    def _takes_ns(self, finding: CheckResult) -> int:
+    def _duration_ns(self, finding: CheckResult) -> int:
         """Return the duration of a check with this result. Replies take no time."""
         if finding not in _TIMEOUTS:
             return 0
@@ -160,7 +160,7 @@ class HealthCheck(Entity):
 
     def _start_check(self) -> None:
         finding = self.finding
-        if self._takes_ns(finding):
+        if self._duration_ns(finding):
             self._wait(self.kernel.now, finding)
         else:
             self._finish(finding)
@@ -170,7 +170,7 @@ class HealthCheck(Entity):
         self.in_progress, self.connected = True, finding != "unreachable"
         self.has_partial_reply = finding == "unfinished"
         self.started_ns = started_ns
-        self.ends_ns = started_ns + self._takes_ns(finding)
+        self.ends_ns = started_ns + self._duration_ns(finding)
         self.waiting.set(self.ends_ns, self._time_out)
 
     def _time_out(self) -> None:
@@ -185,7 +185,11 @@ class HealthCheck(Entity):
             started_ns = grid.until(now)
             # A dead HAProxy checks nothing.
             was_simulated = self.health or not self.process.alive
-            if was_simulated or started_ns is None or now >= started_ns + self._takes_ns(previous):
+            if (
+                was_simulated
+                or started_ns is None
+                or now >= started_ns + self._duration_ns(previous)
+            ):
                 self._schedule(grid.after(now))
                 return
             # A check is in progress that was skipped, because it could only have failed again.
@@ -253,7 +257,7 @@ class HealthCheck(Entity):
 
     def _schedule(self, next_ns: int) -> None:
         """Schedule the next check at ``next_ns``, and later ones as if nothing changed."""
-        self.ticker.regrid(Regular(next_ns, self._interval_ns() + self._takes_ns(self.finding)))
+        self.ticker.regrid(Regular(next_ns, self._interval_ns() + self._duration_ns(self.finding)))
 
     def _clear_pending(self) -> None:
         self.in_progress = False

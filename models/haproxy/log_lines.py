@@ -1,6 +1,7 @@
 """Log message patterns of HAProxy: ``server.c``, ``backend.c`` and ``haproxy.c``, 2.6 and later.
 
-It writes some lines twice: for syslog, and with their level to where systemd takes them.
+It writes some lines twice: once to syslog, and once with their level to the output that systemd
+captures.
 """
 
 from __future__ import annotations
@@ -40,7 +41,7 @@ HAPROXY_LOG: Final = ProgramLog(
         LogLine("DOWN", "Backup Server {backend}/{server} is DOWN", "withdrawn"),
         LogLine("DOWN", "Server {backend}/{server} is going DOWN for maintenance", "withdrawn"),
         LogLine("no-server", "{kind} {backend} has no server available!", at="no-server"),
-        # Of its traffic: a client for whom there was no server.
+        # A traffic log line for a client that no server was available for.
         LogLine("not-served", "{client...}/<NOSRV> "),
         LogLine("refuses-file", "Fatal errors found in configuration", "refused"),
         LogLine(

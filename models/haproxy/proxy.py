@@ -39,7 +39,7 @@ class CheckedServer(Relay):
         address: str,
         port: Port,
     ) -> None:
-        """Create the line for the server at ``address``, whose checks ``port`` answers."""
+        """Create the entry for the server at ``address``. ``port`` answers its health checks."""
         name, retry_ns = f"{section}/{address}", min(_TURN_AROUND_NS, options.timeout_connect)
         # ``show stat`` on the socket in Debian's haproxy.cfg: section, server and state.
         show_stat = "echo show stat | socat - /run/haproxy/admin.sock | cut -d, -f1,2,18"
@@ -63,8 +63,9 @@ class CheckedServer(Relay):
         return self.check.times_down if self.spec.on_marked_down else 0
 
     def silenced_ns(self, refused_ns: int) -> int:
-        """Return how long an attempt takes if the server refuses for ``refused_ns``, then is
-        silent.
+        """Return the duration of a connection attempt to a server that refuses, then goes silent.
+
+        ``refused_ns`` is the time for which the server refuses connections.
         """
         retry_ns = min(_TURN_AROUND_NS, self.options.timeout_connect)
         refused = min(refused_ns // retry_ns, self.options.retries) + 1

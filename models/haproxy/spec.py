@@ -50,13 +50,13 @@ class ListenSpec(StrictModel):
     check: CheckOption = "connect"
     """The type of health check. `connect` only opens a connection, like a bare `check` in
     haproxy.cfg. `redis-check` sends PING. `mysql-check` and `pgsql-check` log in. `tcp-check` asks
-    Redis for its role. `httpchk` requests a page from an application, from Patroni, or from a
+    Redis for its role. `httpchk` requests a URL from an application, from Patroni, or from a
     script next to a database, where `/master` and `/slave` report the role.
     """
     expect: Literal["role:master", "role:slave"] | None = None
     """The string that `tcp-check` expects in the reply to `info replication`."""
     uri: str | None = Field(default=None, pattern=r"^/\S*$")
-    """The page that `httpchk` requests, such as `/primary`."""
+    """The path that `httpchk` requests, such as `/primary`."""
     inter: PositiveDuration = from_seconds(2)
     """The time from the end of one check to the start of the next. It is also the connect timeout
     of a check and, without `timeout-check`, the timeout of the whole check.
@@ -161,7 +161,7 @@ class HaproxySpec(StrictModel):
                 known = listed(hosts_of)
                 raise FieldError(
                     (*section_place, "of"),
-                    f"unknown data store or application '{section.of}'; there is {known}",
+                    f"unknown data store or application '{section.of}'; choose from {known}",
                 )
             block = block_of[section.of]
             supported = _SUPPORTED_BLOCKS.get(section.check, block)

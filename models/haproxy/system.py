@@ -18,9 +18,10 @@ _Time = TypeVar("_Time", int, float)
 
 
 def connects_for(inter: _Time, timeout_connect: _Time, *, timeout_check: object) -> _Time:
-    """Return the connect timeout of a health check; ``timeout_check``: whether that is set.
+    """Return the connect timeout of a health check.
 
-    Source: ``src/check.c``; manual, ``timeout check``.
+    ``timeout_check`` is truthy if ``timeout check`` is set. Source: ``src/check.c``, and ``timeout
+    check`` in the manual.
     """
     return min(inter, timeout_connect) if timeout_check else inter
 
@@ -49,7 +50,7 @@ def propose_clustercheck(design: DesignSpec, system: System) -> Iterator[Propose
             if section.of in design.galera and section.check != "httpchk":
                 path = f"haproxy.{name}.listen.{listen}"
                 settings = (f"{path}.check=httpchk", f"{path}.uri=/")
-                text = f"Let HAProxy {listen} ask clustercheck (option httpchk, port 9200)"
+                text = f"Use clustercheck in HAProxy {listen} (option httpchk, port 9200)"
                 yield ProposedChange(text, settings)
 
 
@@ -60,11 +61,13 @@ HAPROXY: Final = System(
     role="HAProxy, through which applications connect",
     name="haproxy",
     evidence=Evidence(
-        "HAProxy", Level.FITTED, "Timers from the source; health checks are compared with 2.6.12."
+        "HAProxy",
+        Level.FITTED,
+        "Timers follow the source code. Health checks were compared with 2.6.12.",
     ),
     omits=(
         "HTTP, queues, maxconn, stick tables and agent checks are left out: HAProxy "
-        "passes connections on to servers that its health checks find up."
+        "forwards connections to the servers that pass its health checks."
     ),
     process="haproxy",
     selector="haproxy",
@@ -76,8 +79,8 @@ HAPROXY: Final = System(
     upgrade="reload",
     # "Stopping and restarting HAProxy" in its management guide.
     upgrade_note=(
-        "A reload drops no connection: those that are open stay with the old process until they "
-        "end, or until hard-stop-after."
+        "A reload drops no connections: open connections stay with the old process until they "
+        "end, or until hard-stop-after expires."
     ),
     lanes={
         "haproxy": {

@@ -108,8 +108,8 @@ class VrrpInstanceSpec(StrictModel):
         if self.advert_ns != self.advert_int:
             written, effective = format_duration(self.advert_int), format_duration(self.advert_ns)
             warn_once(
-                f"advert-int {written}: VRRP version 2 has whole seconds, so keepalived uses "
-                f"{effective}"
+                f"advert-int {written}: VRRP version 2 supports only whole seconds, so "
+                f"keepalived uses {effective}"
             )
         return self
 

@@ -25,7 +25,7 @@ def propose_track_script(design: DesignSpec, system: System) -> Iterator[Propose
         for proxy, haproxy in design.haproxy.items():
             if not instance.track_script and {*instance.hosts} <= {*haproxy.hosts}:
                 setting = f"keepalived.{name}.track-script={{haproxy: {{of: {proxy}}}}}"
-                yield ProposedChange("Let keepalived track HAProxy (track_script)", (setting,))
+                yield ProposedChange("Add a track_script for HAProxy to keepalived", (setting,))
 
 
 def propose_reannouncement(design: DesignSpec, system: System) -> Iterator[ProposedChange]:
@@ -40,12 +40,12 @@ KEEPALIVED: Final = System(
     singular="keepalived",
     plural="keepaliveds",
     letter="K",
-    role="keepalived, which moves an address between hosts",
+    role="keepalived, which moves a virtual IP between hosts",
     name="keepalived",
     evidence=Evidence(
         "keepalived",
         Level.FITTED,
-        "Timers from the source; compared with moves of an address under 2.2.7.",
+        "Timers follow the source code. Virtual IP failovers were compared with 2.2.7.",
     ),
     omits="Lost advertisements, IPv6, sync groups, unicast peers and notify scripts are left out.",
     process="keepalived",

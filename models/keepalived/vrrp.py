@@ -148,8 +148,8 @@ class VrrpInstance(Entity):
     def _is_master_down(self) -> bool:
         return self.master_down.due and self.role == "BACKUP" and self.process.running
 
-    def _take_over(self, alone: bool) -> None:
-        if not alone:
+    def _take_over(self, is_master_down: bool) -> None:
+        if not is_master_down:
             return
         self.master_down.disarm()
         self.adverts = Regular(self.kernel.now, self.spec.advert_ns)
@@ -248,8 +248,9 @@ class VrrpInstance(Entity):
     def resumed(self, paused_ns: int) -> None:
         """Read the queued advertisements, and send its own if that is overdue.
 
-        Only a stopped process has any queued. After a paused machine, the rival hears the overdue
-        advertisement first and steps down silently, so nobody corrects the clients' ARP entries.
+        Only a stopped process has any queued. When a paused machine resumes, the rival receives the
+        overdue advertisement first and steps down silently, so nothing corrects the clients' ARP
+        entries.
         """
         queued, self.queued = self.queued, frozenset()
         for host in sorted(queued):

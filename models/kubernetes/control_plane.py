@@ -34,7 +34,10 @@ def build_kubernetes(
 
 
 def answers(api: EtcdCluster, host: str) -> bool:
-    """Return whether a working API server is reachable from a host; for '', from anywhere."""
+    """Return whether a working API server is reachable from ``host``.
+
+    If ``host`` is empty, any working API server counts.
+    """
     leader = api.leader
     return leader is not None and any(
         member is leader or leader.reaches(member)

@@ -22,9 +22,10 @@ _FIRST_BACKOFF_NS: Final = from_seconds(0.8)
 _LONGEST_BACKOFF_NS: Final = from_seconds(30)
 _READ_IDLE_NS: Final = from_seconds(30)
 _PING_TIMEOUT_NS: Final = from_seconds(15)
-"""The HTTP/2 health check: ``readIdleTimeoutSeconds`` and ``pingTimeoutSeconds`` of client-go."""
+"""HTTP/2 health check timeouts: ``readIdleTimeoutSeconds`` and ``pingTimeoutSeconds`` of client-go.
+"""
 _DIAL_TIMEOUT_NS: Final = from_seconds(30)
-"""``transport/cache.go`` of client-go."""
+"""The connect timeout (``transport/cache.go`` of client-go)."""
 
 
 class KubeProxy(Entity):
@@ -49,7 +50,10 @@ class KubeProxy(Entity):
         nodes: Collection[str],
         endpoint: Callable[[], str | None],
     ) -> None:
-        """Create it for the pods on ``nodes``; ``endpoint`` returns the pod listed in the API."""
+        """Create the proxy for clients on ``nodes``.
+
+        ``endpoint`` returns the host of the pod that the API lists for the Service.
+        """
         super().__init__(api.kernel, f"kube-proxy/{store}")
         self.api, self.nodes, self.endpoint = api, nodes, endpoint
         self.leads_to = first = endpoint()
@@ -77,22 +81,22 @@ class KubeProxy(Entity):
     def _track_api(self, api_state: str) -> None:
         if api_state == "up":
             self.pause.set(
-                self._relisted_ns() if self.refused else self._redialled_ns(), self._sync
+                self._relist_time_ns() if self.refused else self._reconnect_time_ns(), self._sync
             )
             self.lost_ns, self.refused = 0, False
         else:
             self.lost_ns = self.lost_ns or self.kernel.now
             self.refused |= api_state == "down"
 
-    def _relisted_ns(self) -> int:
+    def _relist_time_ns(self) -> int:
         """Return when it relists: one backoff after a restarted API server rejects its watch."""
         at_ns, backoffs_ns = self.lost_ns, self._backoffs_ns()
         while at_ns < self.kernel.now:
             at_ns += next(backoffs_ns)
         return at_ns + next(backoffs_ns)
 
-    def _redialled_ns(self) -> int:
-        """Return when it reconnects after a silence, which closes the watch on a ping timeout."""
+    def _reconnect_time_ns(self) -> int:
+        """Return when it reconnects after a network outage; a ping timeout closes its watch."""
         now, backoffs_ns = self.kernel.now, self._backoffs_ns()
         ping_ns = self.lost_ns + self.kernel.stream(self.path, "ping").between(0, _READ_IDLE_NS)
         if now <= ping_ns + _PING_TIMEOUT_NS:

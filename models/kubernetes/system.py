@@ -17,14 +17,14 @@ KUBERNETES: Final = System(
     evidence=Evidence(
         "Kubernetes",
         Level.FITTED,
-        "Compared with Patroni on a real API server, and with lost nodes under 1.34.3. Only the "
-        "delay of kube-proxy after a silent API server was predicted.",
+        "Compared with Patroni on a real API server, and with node failures under 1.34.3. Only "
+        "kube-proxy's delay after an unreachable API server was predicted before measurement.",
     ),
-    omits="The scheduler and volumes are left out: a pod with data comes back where it was.",
+    omits="The scheduler and volumes are left out: a stateful pod restarts on the same node.",
     process="kube-apiserver",
     selector="kube-apiserver",
     shows_health="kubectl get --raw '/readyz?verbose'   # readyz check passed",
-    away="the API server of Kubernetes",
+    away="the Kubernetes API server",
     beliefs={"kubernetes": "Kubernetes"},
     upgrade="restart",
     lanes={

@@ -15,7 +15,7 @@ from sengu.sim.state import Entity, state
 
 
 class AsyncExecutor(Entity):
-    """Runs one long action at a time in the background.
+    """An executor that runs one long action at a time in the background.
 
     ``action`` names the current action, and is empty while idle. ``wake_up`` starts a cycle.
     """

@@ -82,11 +82,11 @@ class _ByIdentity:
 
 def read_cluster(items: Items) -> Cluster:
     """Parse the DCS keys. All members see the same ones, so the result is cached."""
-    return _read(_ByIdentity(items))
+    return _parse_cluster(_ByIdentity(items))
 
 
 @lru_cache(maxsize=16)
-def _read(snapshot: _ByIdentity) -> Cluster:
+def _parse_cluster(snapshot: _ByIdentity) -> Cluster:
     items = snapshot.items
     values = {item.key: item.value for item in items}
     leader, sync = values.get("leader", ""), values.get("sync", Sync())

@@ -8,7 +8,7 @@ from sengu.models.base.spec.commands import Command
 from sengu.models.patroni.patroni import Patroni
 
 
-def _get_page(patroni: Patroni, path: str) -> int:
+def _get_endpoint(patroni: Patroni, path: str) -> int:
     code = patroni.api.status_code(path)
     if code is None:
         raise TimeoutError
@@ -21,7 +21,7 @@ def _leader(patroni: Patroni) -> Patroni | None:
 
 def _member(patroni: Patroni, host: str) -> Patroni:
     if host not in patroni.members:
-        raise ValueError(f"no member '{host}'; there are {', '.join(sorted(patroni.members))}")
+        raise ValueError(f"no member '{host}'; members: {', '.join(sorted(patroni.members))}")
     return patroni.members[host]
 
 
@@ -49,7 +49,11 @@ def _reinit(patroni: Patroni, host: str) -> None:
 
 
 PATRONI_COMMANDS: Final = (
-    Command("GET <path>", _get_page, "`200` or `503`, for pages such as `/primary` and `/replica`"),
+    Command(
+        "GET <path>",
+        _get_endpoint,
+        "`200` or `503`, for endpoints such as `/primary` and `/replica`",
+    ),
     Command("patronictl switchover --candidate <host>", _switch_over, "`None`", acts=True),
     Command("patronictl failover --candidate <host>", _fail_over, "`None`", acts=True),
     Command("patronictl restart <host>", _restart, "`None`; its PostgreSQL restarts", acts=True),

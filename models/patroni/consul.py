@@ -92,10 +92,10 @@ class ConsulDcs(Dcs):
 
     def _request_with_retry(self, apply: Callable[[], T], retry: Retry | None = None) -> Work[T]:
         """Retry a request until it succeeds; raise DcsError at the deadline."""
-        limits = retry or self._retry()
+        limits = retry or self._new_retry()
         return (yield from limits.repeat(self.kernel, lambda: self._request(apply)))
 
-    def _retry(self) -> Retry:
+    def _new_retry(self) -> Retry:
         draws = self.kernel.stream(self.path, "retry")
         return Retry(self.kernel.now, self.retry_timeout_ns, draws)
 
@@ -126,7 +126,7 @@ class ConsulDcs(Dcs):
                 raise RetryableError
             return session
 
-        self.session = yield from (retry or self._retry()).repeat(self.kernel, attempt)
+        self.session = yield from (retry or self._new_retry()).repeat(self.kernel, attempt)
         self.refreshed_ns = self.kernel.now
 
     # Keys --------------------------------------------------------------------------------------
@@ -143,7 +143,7 @@ class ConsulDcs(Dcs):
 
     def attempt_to_acquire_leader(self) -> Work[bool]:
         """Acquire the leader key if it is free; raise DcsError if Consul is unreachable."""
-        retry = self._retry()
+        retry = self._new_retry()
         yield from self._refresh(retry)
         if retry.stop_ns - self.kernel.now < NS_PER_S:
             raise DcsError
@@ -157,13 +157,13 @@ class ConsulDcs(Dcs):
 
     def update_leader(self) -> Work[bool]:
         """Renew the session of the leader key; raise DcsError if Consul is unreachable."""
-        retry = self._retry()
+        retry = self._new_retry()
         yield from self._refresh(retry, force=True)
         leader = find(self.seen, LEADER)
         if leader is None or leader.session != self.session:
 
             def take_over() -> bool:
-                if leader is not None and self._unchanged(LEADER, leader.revision):
+                if leader is not None and self._is_unchanged(LEADER, leader.revision):
                     self.keys.delete(LEADER)
                 return self._acquire()
 

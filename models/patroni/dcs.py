@@ -212,7 +212,7 @@ class Dcs(Entity):
         """Write a key without a lease; with ``revision``, as a compare-and-swap."""
 
         def write() -> bool:
-            return self._unchanged(key, revision) and self.keys.put(key, value) is not None
+            return self._is_unchanged(key, revision) and self.keys.put(key, value) is not None
 
         return (yield from self._write(key, write))
 
@@ -220,7 +220,7 @@ class Dcs(Entity):
         """Delete a key; with ``revision``, only if it is unchanged."""
 
         def delete() -> bool:
-            unchanged = self._unchanged(key, revision)
+            unchanged = self._is_unchanged(key, revision)
             if unchanged:
                 self.keys.delete(key)
             return unchanged
@@ -231,6 +231,6 @@ class Dcs(Entity):
         """Apply a change to a key; return False if it is rejected or there is no response."""
         raise NotImplementedError
 
-    def _unchanged(self, key: str, revision: int | None) -> bool:
+    def _is_unchanged(self, key: str, revision: int | None) -> bool:
         item = self.keys.get(key)
         return revision is None or revision == (0 if item is None else item.revision)

@@ -201,7 +201,10 @@ class EtcdClient(Entity):
     # The list of members -----------------------------------------------------------------------
 
     def _reload(self) -> Work[None]:
-        """Refresh the member list after all have failed, or else flag it for the next call."""
+        """Refresh the member list after all members have failed.
+
+        If that fails too, the next call tries again.
+        """
         self.must_reload = True
         with suppress(RequestFailed):
             yield from self._refresh_members(required=True)

@@ -63,7 +63,7 @@ class Ha:
         self.last_healthy = Cluster()
         self.recovery.reset()
 
-    def note_skipped(self, cluster: Cluster) -> None:
+    def record_skipped_state(self, cluster: Cluster) -> None:
         """Record the cluster state that the skipped cycles would have read."""
         if cluster.leader and not self.patroni.busy:
             self.last_healthy = cluster
@@ -71,14 +71,14 @@ class Ha:
     # The cycle ---------------------------------------------------------------------------------
 
     def run_cycle(self) -> Work[None]:
-        """Run one cycle, with the time that it really takes."""
+        """Run one cycle of the HA loop, taking realistic simulated time."""
         patroni = self.patroni
         yield from patroni.executor.acquire()
         try:
             yield from self.load()
-            message = yield from self._decide()
+            message = yield from self._choose_action()
         except DcsError:
-            message = yield from self._without_dcs()
+            message = yield from self._handle_dcs_error()
         else:
             yield from self._touch_member()
         patroni.log_outcome(message)
@@ -136,7 +136,7 @@ class Ha:
             yield from patroni.dcs.put("status", Status(server.position(), server.timeline))
         return True
 
-    def _decide(self) -> Work[str]:
+    def _choose_action(self) -> Work[str]:
         patroni = self.patroni
         if patroni.paused:
             patroni.watchdog.disable()
@@ -144,7 +144,7 @@ class Ha:
             yield from self._touch_member()
         if patroni.executor.action:
             return (yield from self.recovery.handle_long_action())
-        if patroni.control.still_starting() and self.has_lock and not patroni.paused:
+        if patroni.control.check_for_startup() and self.has_lock and not patroni.paused:
             return (yield from self.recovery.wait_for_start())
         if self.recovery.under_way:
             message = yield from self.recovery.check_start_result()
@@ -152,15 +152,15 @@ class Ha:
                 return message
         if not patroni.server.process.alive:
             if patroni.paused and (self.has_lock or not patroni.rewind.starts_server):
-                return (yield from self._leave_down())
+                return (yield from self._leave_server_stopped())
             return (yield from self.recovery.recover())
         yield from patroni.control.query()
         if not self.cluster.leader:
-            return (yield from self._without_leader())
-        return (yield from self._with_leader())
+            return (yield from self._process_unhealthy_cluster())
+        return (yield from self._process_healthy_cluster())
 
-    def _leave_down(self) -> Work[str]:
-        """Leave a stopped or crashed server down in maintenance mode, and release the lock."""
+    def _leave_server_stopped(self) -> Work[str]:
+        """Leave a stopped server down in maintenance mode, and release the lock."""
         self.patroni.control.enter("stopped")
         if not self.has_lock:
             return "postgres is not running"
@@ -169,7 +169,7 @@ class Ha:
 
     # With a leader -----------------------------------------------------------------------------
 
-    def _with_leader(self) -> Work[str]:
+    def _process_healthy_cluster(self) -> Work[str]:
         patroni = self.patroni
         if not self.has_lock:
             return (yield from self._follow("no action. I am a secondary"))
@@ -224,8 +224,8 @@ class Ha:
         """Start a requested switchover; return an empty message if it is not possible."""
         patroni = self.patroni
         if request.leader in ("", patroni.name) and request.candidate != patroni.name:
-            to_anybody = not request.candidate and patroni.paused
-            if not to_anybody and (yield from self.race.failover_possible()):
+            lacks_candidate = not request.candidate and patroni.paused
+            if not lacks_candidate and (yield from self.race.is_failover_possible()):
                 patroni.executor.try_run("switchover: demote", self.demote("graceful"))
                 return "switchover: demoting myself"
         yield from patroni.dcs.delete("failover")
@@ -233,7 +233,7 @@ class Ha:
 
     # Without a leader --------------------------------------------------------------------------
 
-    def _without_leader(self) -> Work[str]:
+    def _process_unhealthy_cluster(self) -> Work[str]:
         patroni = self.patroni
         known = sorted(set(self.last_healthy.members) | set(self.cluster.members))
         if (yield from self.race.is_winner(self.cluster, known, self.last_healthy.leader)):
@@ -268,7 +268,7 @@ class Ha:
         return awaits or (patroni.tags.barred and not patroni.paused)
 
     def _follow(self, message: str) -> Work[str]:
-        """Follow the leader as a standby, or follow nobody if there is no leader."""
+        """Follow the leader as a standby, or no server if there is no leader."""
         patroni = self.patroni
         yield from self.load()
         if patroni.paused and not (patroni.rewind.starts_server and self.cluster.leader):
@@ -282,19 +282,19 @@ class Ha:
             yield from self.demote("immediate-nolock")
             return "demoting self because I do not have the lock and I was a leader"
         if patroni.control.phase != "starting":
-            action = self.recovery.rewind_or_copy()
+            action = self.recovery.rewind_or_reinitialize()
             if action:
                 return action
         leader = self.leader_server()
         if patroni.server.primary is not leader:
             yield from patroni.control.follow(leader)
             patroni.rewind.schedule_check()
-        elif self._lags_a_timeline(leader):
+        elif self._is_on_older_timeline(leader):
             patroni.rewind.schedule_check()
-            return self.recovery.rewind_or_copy() or message
+            return self.recovery.rewind_or_reinitialize() or message
         return message
 
-    def _lags_a_timeline(self, leader: PostgresqlServer | None) -> bool:
+    def _is_on_older_timeline(self, leader: PostgresqlServer | None) -> bool:
         checks_timeline = RECHECKS_OLD_TIMELINE.holds(self.patroni.spec.version)
         return (
             checks_timeline
@@ -309,13 +309,13 @@ class Ha:
 
     # DCS failure, demotion and shutdown --------------------------------------------------------
 
-    def _without_dcs(self) -> Work[str]:
+    def _handle_dcs_error(self) -> Work[str]:
         """Demote the primary, unless ``failsafe_mode`` is on and all members acknowledge it."""
         patroni = self.patroni
         yield from patroni.control.query()
         if patroni.paused or not patroni.control.is_primary:
             return "DCS is not accessible"
-        if patroni.spec.failsafe_mode and (yield from patroni.failsafe.all_agree()):
+        if patroni.spec.failsafe_mode and (yield from patroni.failsafe.is_acknowledged_by_all()):
             patroni.renew_lock()
             return "continue to run as a leader because failsafe mode is enabled"
         message = "demoting self because DCS is not accessible and I was a leader"
@@ -344,7 +344,7 @@ class Ha:
         if demotion in ("graceful", "immediate"):
             if not released:
                 if demotion == "graceful":
-                    yield from self.race.failover_possible()
+                    yield from self.race.is_failover_possible()
                 yield from self.release_lock()
             yield Wait(patroni.kernel.now + _YIELD_TO_OTHERS_NS)
         leader = None
@@ -375,12 +375,12 @@ class Ha:
             nonlocal released
             if WAITS_FOR_REPLICAS.holds(patroni.spec.version):
                 yield Wait(patroni.kernel.now + NS_PER_S)
-            if (yield from self.race.failover_possible(patroni.server.position())):
+            if (yield from self.race.is_failover_possible(patroni.server.position())):
                 patroni.control.role = "demoted"
                 yield from self.release_lock()
                 released = True
 
-        yield from patroni.control.stop("fast", checkpoint=checkpoint, when_written=hand_over)
+        yield from patroni.control.stop("fast", checkpoint=checkpoint, on_shutdown=hand_over)
         return released
 
     def shut_down(self) -> Work[None]:
@@ -445,7 +445,7 @@ class Recovery:
         if ha.has_lock and (yield from ha.update_lock()):
             deadline_ns = self._crash_recovery_ns + patroni.spec.primary_start_timeout
             timed_out = action == CRASH_RECOVERY and deadline_ns <= patroni.kernel.now
-            if timed_out and (yield from ha.race.failover_possible()):
+            if timed_out and (yield from ha.race.is_failover_possible()):
                 patroni.executor.cancel()
                 yield from ha.demote("immediate")
                 return "terminated crash recovery because of startup timeout"
@@ -463,7 +463,7 @@ class Recovery:
             return "stopped PostgreSQL while starting up because leader key was lost"
         deadline_ns = patroni.control.since_ns + patroni.spec.primary_start_timeout
         if patroni.kernel.now >= deadline_ns:
-            if (yield from ha.race.failover_possible()):
+            if (yield from ha.race.is_failover_possible()):
                 yield from ha.demote("immediate")
                 return "stopped PostgreSQL because of startup timeout"
             return "primary start has timed out, but failover is not possible"
@@ -497,7 +497,7 @@ class Recovery:
         timeout_ns = None
         if ha.has_lock and (yield from ha.update_lock()):
             timeout_ns = spec.primary_start_timeout
-            if not timeout_ns and (yield from ha.race.failover_possible()):
+            if not timeout_ns and (yield from ha.race.is_failover_possible()):
                 yield from ha.demote("immediate")
                 return "stopped PostgreSQL to fail over after a crash"
         was_primary = control.phase == "crashed" and control.role == "primary"
@@ -519,7 +519,7 @@ class Recovery:
         else:
             if not patroni.rewind.executed:
                 patroni.rewind.schedule_check()
-            action = self.rewind_or_copy()
+            action = self.rewind_or_reinitialize()
             if action:
                 return action
             message = "starting as a secondary"
@@ -544,7 +544,7 @@ class Recovery:
 
     # Diverged timelines ------------------------------------------------------------------------
 
-    def rewind_or_copy(self) -> str:
+    def rewind_or_reinitialize(self) -> str:
         """Start a rewind or reinitialisation if the server has diverged; return its message."""
         patroni, ha = self.patroni, self.ha
         leader: PostgresqlServer | None = ha.leader_server()
@@ -594,7 +594,7 @@ class MemberStatus(NamedTuple):
 
 
 class Race:
-    """One Patroni's part in the leader race."""
+    """The leader race, from the point of view of one Patroni."""
 
     def __init__(self, patroni: Patroni) -> None:
         self.patroni = patroni
@@ -621,7 +621,7 @@ class Race:
         yield patroni.control.work(_READ_RESPONSES_NS)
         return [status for status in statuses if status is not None]
 
-    def failover_possible(
+    def is_failover_possible(
         self, position: float | None = None, *, without_candidate: bool = False
     ) -> Work[bool]:
         """Return whether a member could take over; with ``position``, one that has reached it.
@@ -648,12 +648,12 @@ class Race:
         statuses = yield from self.poll(self._promotable(names))
         if position is not None:
             return any(status.position >= position - 0.5 for status in statuses)
-        return any(not self._lags(status.position) for status in statuses)
+        return any(not self._is_lagging(status.position) for status in statuses)
 
     def _promotable(self, names: Iterable[str]) -> list[str]:
         return [name for name in names if not self.patroni.members[name].tags.barred]
 
-    def _lags(self, position: float) -> bool:
+    def _is_lagging(self, position: float) -> bool:
         spec, server = self.patroni.spec, self.patroni.server
         behind = self.patroni.ha.cluster.status.position - position
         return behind * server.bytes_per_write > spec.maximum_lag_on_failover
@@ -671,7 +671,7 @@ class Race:
             return False
         if patroni.control.is_primary:
             checks_timeline = KNOWS_LAST_TIMELINE.holds(patroni.spec.version) and not patroni.paused
-            return not checks_timeline or self._on_last_timeline(cluster)
+            return not checks_timeline or self._is_on_latest_timeline(cluster)
         if patroni.paused or patroni.tags.barred:
             return False
         if cluster.switchover is not None:
@@ -680,12 +680,12 @@ class Race:
             return False
         names = set(known) | set(cluster.members)
         if patroni.spec.synchronous_mode and cluster.sync.leader:
-            if not (self._by_quorum(cluster) or cluster.sync.includes(patroni.name)):
+            if not (self._is_quorum_commit_active(cluster) or cluster.sync.includes(patroni.name)):
                 return False
             names = {name for name in names if cluster.sync.includes(name)}
         return (yield from self._is_healthiest(cluster, names, last_leader))
 
-    def _on_last_timeline(self, cluster: Cluster) -> bool:
+    def _is_on_latest_timeline(self, cluster: Cluster) -> bool:
         return self.patroni.server.timeline >= cluster.status.timeline
 
     def _is_healthiest(
@@ -693,11 +693,11 @@ class Race:
     ) -> Work[bool]:
         patroni = self.patroni
         own_position = int(patroni.server.position())
-        if not any_lag and self._lags(own_position):
+        if not any_lag and self._is_lagging(own_position):
             return False
         statuses = yield from self.poll(self._promotable(sorted(names)))
         in_sync_mode = patroni.spec.synchronous_mode and bool(cluster.sync.leader)
-        by_quorum, sync = self._by_quorum(cluster), cluster.sync
+        by_quorum, sync = self._is_quorum_commit_active(cluster), cluster.sync
         votes = 0 if sync.includes(patroni.name) else -1
         for status in statuses:
             if not status.in_recovery:
@@ -714,7 +714,7 @@ class Race:
                     return False
         return not by_quorum or votes >= sync.quorum or sync.leader == patroni.name
 
-    def _by_quorum(self, cluster: Cluster) -> bool:
+    def _is_quorum_commit_active(self, cluster: Cluster) -> bool:
         """Return whether quorum commit is active (``quorum_commit_mode_is_active``)."""
         return self.patroni.spec.synchronous_mode == "quorum" and bool(cluster.sync.leader)
 
@@ -730,7 +730,7 @@ class Race:
         if request.candidate and (yield from self.poll([request.candidate])):
             return False
         if request.leader == patroni.name:
-            return not (yield from self.failover_possible(without_candidate=True))
+            return not (yield from self.is_failover_possible(without_candidate=True))
         names = [name for name in cluster.members if name != request.leader]
         if patroni.spec.synchronous_mode and cluster.sync.leader:
             names = [name for name in names if cluster.sync.includes(name)]
@@ -774,7 +774,7 @@ class Failsafe:
         self._claimant, self._claimed_ns = leader, self.patroni.kernel.now
         return True
 
-    def all_agree(self) -> Work[bool]:
+    def is_acknowledged_by_all(self) -> Work[bool]:
         """Send ``POST /failsafe`` to all other members; return whether all acknowledge it.
 
         The members come from the ``failsafe`` key, which the leader writes in each cycle. It omits
@@ -784,13 +784,13 @@ class Failsafe:
         known = patroni.ha.last_healthy.members
         others = [patroni.members[name] for name in known if name != patroni.name]
         outcomes = [patroni.call_outcome(other) for other in others]
-        agreed = [
+        acknowledgements = [
             outcome == "answered" and other.failsafe.acknowledge(patroni.name)
             for other, outcome in zip(others, outcomes, strict=True)
         ]
         if "silent" in outcomes or "hung" in outcomes:
             yield Wait(started_ns + _TWO_TRIES_NS)
-        return all(agreed)
+        return all(acknowledgements)
 
 
 # Operator requests through ``patronictl`` ---------------------------------------------------------
@@ -800,7 +800,7 @@ class Failsafe:
 
 
 class Requests:
-    """Handles ``patronictl`` requests to one Patroni."""
+    """The handler of ``patronictl`` requests to one Patroni."""
 
     def __init__(self, patroni: Patroni) -> None:
         self.patroni: Final = patroni

@@ -42,13 +42,13 @@ class PatroniKeys(NamedTuple):
 def patroni_keys(ground: Infrastructure, clusters: Clusters, spec: PatroniSpec) -> PatroniKeys:
     """Return the DCS of a Patroni cluster: etcd, Kubernetes or Consul, in order of preference."""
     if "etcd" in clusters:
-        return _in_etcd(clusters["etcd"], spec)
+        return _etcd_keys(clusters["etcd"], spec)
     if "kubernetes" in clusters:
-        return _in_kubernetes(ground, clusters["kubernetes"], spec)
-    return _in_consul(clusters["consul"], spec)
+        return _kubernetes_keys(ground, clusters["kubernetes"], spec)
+    return _consul_keys(clusters["consul"], spec)
 
 
-def _in_etcd(etcd: EtcdCluster, spec: PatroniSpec) -> PatroniKeys:
+def _etcd_keys(etcd: EtcdCluster, spec: PatroniSpec) -> PatroniKeys:
     timers = spec.timers
 
     def client(process: Process) -> Dcs:
@@ -67,7 +67,7 @@ def _in_etcd(etcd: EtcdCluster, spec: PatroniSpec) -> PatroniKeys:
     return PatroniKeys(etcd.keys, servers, client, "etcd members")
 
 
-def _in_kubernetes(ground: Infrastructure, api: EtcdCluster, spec: PatroniSpec) -> PatroniKeys:
+def _kubernetes_keys(ground: Infrastructure, api: EtcdCluster, spec: PatroniSpec) -> PatroniKeys:
     timers, renewals = spec.timers, Renewals(ground.kernel, "patroni/renewals")
 
     def client(process: Process) -> Dcs:
@@ -87,7 +87,7 @@ def _in_kubernetes(ground: Infrastructure, api: EtcdCluster, spec: PatroniSpec) 
     return PatroniKeys(api.keys, servers, client, "Kubernetes API servers")
 
 
-def _in_consul(consul: ConsulCluster, spec: PatroniSpec) -> PatroniKeys:
+def _consul_keys(consul: ConsulCluster, spec: PatroniSpec) -> PatroniKeys:
     timers, keys = spec.timers, SessionKeys(consul)
 
     def client(process: Process) -> Dcs:

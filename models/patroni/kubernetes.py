@@ -1,4 +1,4 @@
-"""Patroni's Kubernetes backend: annotations, and each member's own lease clock.
+"""Patroni's Kubernetes backend: annotations, and each member's own lease timer.
 
 Source: ``Kubernetes`` and ``ObjectCache`` in ``dcs/kubernetes.py`` of Patroni 4.1.4. Its client has
 the same retries and timeouts as the etcd client, so that model is reused.
@@ -47,7 +47,7 @@ class Renewals(Entity):
         last_ns = None if self.ticks is None else self.ticks.until(self.kernel.now)
         return max(self.last_ns, last_ns or 0)
 
-    def renewed(self) -> None:
+    def record_renewal(self) -> None:
         """Record a renewal now."""
         self.last_ns, self.number = self.kernel.now, self.number + 1
 
@@ -187,7 +187,7 @@ class Kubernetes(Etcd3):
     def _annotate(self) -> bool:
         self.renewals.renew_at(None)
         self.keys.put(LEADER, self.name, self.session)
-        self.renewals.renewed()
+        self.renewals.record_renewal()
         return True
 
     def update_leader(self) -> Work[bool]:

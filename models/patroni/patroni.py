@@ -1,4 +1,4 @@
-"""The Patroni process: skips idle cycles of the HA loop, and runs the others in full.
+"""The Patroni process. Idle cycles of its HA loop are skipped; the others run in full.
 
 Model card: ``docs/models/patroni.md``. In a healthy cluster a cycle only renews the leader key.
 These cycles are skipped ticks, whose times the DCS knows. From the first tick at which something is
@@ -123,7 +123,7 @@ class Patroni(Entity):
             self._on_cluster_change,
             initial=no_leader,
         )
-        Watch(kernel, f"{path}/known", lambda: self.known, self.ha.note_skipped, Cluster())
+        Watch(kernel, f"{path}/known", lambda: self.known, self.ha.record_skipped_state, Cluster())
         process.program = self
 
     # Current state -----------------------------------------------------------------------------
@@ -237,20 +237,20 @@ class Patroni(Entity):
         yield self.control.work(_ADOPT_SERVER_NS)
         self.serves = True
         self.next_run_ns = self.kernel.now
-        yield from self._cycles()
+        yield from self._run_cycles()
 
-    def _cycles(self) -> Work[None]:
+    def _run_cycles(self) -> Work[None]:
         """Run cycles until the next one would be idle."""
         while True:
             self.woken = False
             yield from self.ha.run_cycle()
-            yield from self._wait_for_turn()
+            yield from self._wait_for_next_cycle()
             if self.is_idle:
-                self._sleep()
+                self._start_skipping()
                 return
             yield from self.ha.skip_failures()
 
-    def _wait_for_turn(self) -> Work[None]:
+    def _wait_for_next_cycle(self) -> Work[None]:
         """Wait for the next cycle (``schedule_next_run``)."""
         self.next_run_ns += self.spec.timers.loop_wait_ns
         if self.next_run_ns <= self.kernel.now:
@@ -269,7 +269,7 @@ class Patroni(Entity):
             self.next_run_ns = self.kernel.now
 
     def _next_status_ns(self) -> int | None:
-        """Return when the next status of a leader with skipped cycles arrives, if any."""
+        """Return when the next status update of an idle leader arrives, or None."""
         leader = self.members.get(self.known.leader)
         if leader is None or leader is self or not leader.renews or leader.grid is None:
             return None
@@ -292,7 +292,7 @@ class Patroni(Entity):
 
     # Skipping idle cycles ----------------------------------------------------------------------
 
-    def _sleep(self) -> None:
+    def _start_skipping(self) -> None:
         """Start skipping cycles, beginning with the current one."""
         self.grid = Regular(self.kernel.now, self.spec.timers.loop_wait_ns)
         self.ticker.regrid(self.grid)
@@ -307,7 +307,7 @@ class Patroni(Entity):
     def _leave_grid(self, turn_ns: int) -> None:
         self.busy = True
         self.next_run_ns = turn_ns
-        self.thread.run(self._cycles())
+        self.thread.run(self._run_cycles())
 
     def _set_renewing(self, renews: bool) -> None:
         """Turn implicit renewal on or off; timers then count from the last skipped tick."""

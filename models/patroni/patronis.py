@@ -29,23 +29,23 @@ _STABLE_ROLES: Final = ("primary", "replica")
 
 
 class PatroniCluster(ManagerOf[PostgresqlStore]):
-    """The Patronis by host, and their DCS."""
+    """The Patroni processes of a cluster, keyed by host, and their DCS."""
 
     commands: ClassVar[tuple[Command, ...]] = PATRONI_COMMANDS
     title: ClassVar[str] = "Patroni"
     spec: Final[PatroniSpec]
-    agreed: Final[PatroniKeys]
+    dcs_cluster: Final[PatroniKeys]
     patronis: Final[dict[str, Patroni]]
 
     def __init__(self, ground: Infrastructure, store: PostgresqlStore, clusters: Clusters) -> None:
-        """Start them in the steady state, with the replicas' cycles aligned to the leader's."""
+        """Start the processes in the steady state, with their cycles aligned to the leader's."""
         super().__init__(ground, store)
         self.spec = spec = ground.design.patroni[store.name]
-        self.agreed = agreed = patroni_keys(ground, clusters, spec)
+        self.dcs_cluster = dcs_cluster = patroni_keys(ground, clusters, spec)
         self.patronis = {}
         for host, server in store.on_hosts.items():
             process = ground.table.make("patroni", host, spec.restart)
-            tags, dcs = spec.tags.get(host, TagsSpec()), agreed.client(process)
+            tags, dcs = spec.tags.get(host, TagsSpec()), dcs_cluster.client(process)
             patroni = Patroni(process, spec, tags, server, dcs, ground.network, self.patronis)
             self.patronis[host] = patroni
         stream = ground.kernel.stream(store.path, "cycle")
@@ -62,12 +62,12 @@ class PatroniCluster(ManagerOf[PostgresqlStore]):
 
     # For meters --------------------------------------------------------------------------------
 
-    def would_promote(self, stand_by: Server, without: str) -> bool:
-        """Return whether it could be promoted without that host, by Patroni or by an operator."""
+    def would_promote(self, replica: Server, without: str) -> bool:
+        """Return whether Patroni or an operator could promote ``replica`` without that host."""
         if self.by_hand:
             return True
-        is_eligible = self.of(stand_by).process.running and self.may_promote(stand_by)
-        return is_eligible and self.agreed.survives(without)
+        is_eligible = self.of(replica).process.running and self.may_promote(replica)
+        return is_eligible and self.dcs_cluster.survives(without)
 
     @property
     def stage(self) -> Stage:
@@ -77,9 +77,9 @@ class PatroniCluster(ManagerOf[PostgresqlStore]):
             return "repair"
         if any(patroni.control.role == "promoted" or patroni.executor.action for patroni in alive):
             return "promote"
-        if not self.agreed.keys.can_commit():
+        if not self.dcs_cluster.keys.can_commit():
             return "repair"
-        leader_key = self.agreed.keys.get("leader")
+        leader_key = self.dcs_cluster.keys.get("leader")
         return "elect" if leader_key is None else "detect"
 
     @property
@@ -87,7 +87,7 @@ class PatroniCluster(ManagerOf[PostgresqlStore]):
         """The reason why no failover happens: no Patroni is running, or the DCS has no quorum."""
         if not any(patroni.process.running for patroni in self.patronis.values()):
             return "no Patroni is running"
-        lost = describe_lost_majority(self.agreed.servers.values(), self.agreed.voters)
+        lost = describe_lost_majority(self.dcs_cluster.servers.values(), self.dcs_cluster.voters)
         return f"{lost}, so no Patroni can hold the leader key"
 
     @property
@@ -127,7 +127,7 @@ class PatroniCluster(ManagerOf[PostgresqlStore]):
     @property
     def labelled(self) -> str:
         """The holder of the leader key, which publishes its address with the key."""
-        leader_key = self.agreed.keys.get("leader")
+        leader_key = self.dcs_cluster.keys.get("leader")
         return "" if leader_key is None else str(leader_key.value)
 
     def health_port(self, address: str, check: CheckOption) -> Port:
@@ -140,7 +140,7 @@ class PatroniCluster(ManagerOf[PostgresqlStore]):
 
     @property
     def programs(self) -> tuple[Patroni, ...]:
-        """All Patronis."""
+        """All Patroni processes of the cluster."""
         return tuple(self.patronis.values())
 
     def listens(self, program: Patroni) -> bool:
@@ -173,24 +173,24 @@ class PatroniCluster(ManagerOf[PostgresqlStore]):
         return not waits or all(patroni.known.sync.standbys for patroni in running)
 
     def may_promote(self, server: Server) -> bool:
-        """Return whether its tags allow a promotion."""
+        """Return whether the member's tags allow its promotion."""
         return not self.of(server).tags.barred
 
-    def accepts(self, stand_by: Server) -> bool:
-        """Return whether a switchover to it would be accepted."""
-        return self.of(stand_by).requests.accepted
+    def accepts(self, replica: Server) -> bool:
+        """Return whether a switchover to ``replica`` would be accepted."""
+        return self.of(replica).requests.accepted
 
-    def hand_over(self, stand_by: Server) -> bool:
+    def hand_over(self, replica: Server) -> bool:
         """Run ``patronictl switchover``; return False if there is no leader."""
         leader = next((patroni for patroni in self.patronis.values() if patroni.is_leader), None)
         if leader is None:
             return False
-        leader.requests.switch_over(stand_by.process.host.name)
+        leader.requests.switch_over(replica.process.host.name)
         return True
 
-    def hand_over_commands(self, stand_by: Server) -> tuple[str, ...]:
+    def hand_over_commands(self, replica: Server) -> tuple[str, ...]:
         """Return the switchover command, run on the replica because its host stays up."""
-        host, store = stand_by.process.host.name, self.store.name
+        host, store = replica.process.host.name, self.store.name
         return (f"ssh {host} {PATRONICTL} switchover {store} --candidate {host} --force",)
 
     def pause(self, paused: bool) -> tuple[str, ...]:
@@ -201,16 +201,16 @@ class PatroniCluster(ManagerOf[PostgresqlStore]):
         host, action = self.store.first_master.process.host.name, "pause" if paused else "resume"
         return (f"ssh {host} {PATRONICTL} {action} --wait {self.store.name}",)
 
-    def force_master(self, stand_by: Server | None) -> None:
+    def force_master(self, replica: Server | None) -> None:
         """Run ``patronictl failover`` if there is no leader.
 
         Unlike a switchover, a failover may go to an asynchronous standby (``is_failover_possible``
         in Patroni's ``api.py``).
         """
-        if stand_by is None:
+        if replica is None:
             self._start_manually()
             return
-        patroni = self.of(stand_by)
+        patroni = self.of(replica)
         if patroni.process.running and not patroni.known.leader:
             patroni.requests.fail_over()
 

@@ -68,7 +68,7 @@ class RestApi(Entity):
         return 200 if is_ok else 503
 
     @property
-    def _leads(self) -> bool:
+    def _reports_primary(self) -> bool:
         """Whether ``/primary`` returns 200."""
         patroni = self.patroni
         if patroni.paused and not patroni.reads_dcs:
@@ -84,11 +84,11 @@ class RestApi(Entity):
             return patroni.is_leader or (running and self._is_caught_up(options))
         # As in Patroni, these match on a substring of the path.
         if path == "/" or any(word in path for word in ("leader", "master", "primary", "write")):
-            return self._leads and "standby" not in path
+            return self._reports_primary and "standby" not in path
         if "replica" in path:
             return self._is_replica(options) and self._has_tags(options)
         if "read-only" in path and "sync" not in path and "quorum" not in path:
-            return (self._leads or self._is_replica(options)) and self._has_tags(options)
+            return (self._reports_primary or self._is_replica(options)) and self._has_tags(options)
         if path == "/patroni" or "health" in path:
             return running or path == "/patroni"
         has_role = patroni.reads_dcs and self._has_synchronous_role(path, options)
@@ -105,11 +105,14 @@ class RestApi(Entity):
             return replica and named and by_quorum == (path == "/quorum")
         if path in (*_READ_ONLY_SYNC, "/read-only-quorum"):
             mode_matches = by_quorum == (path == "/read-only-quorum")
-            return self._leads or (replica and named and mode_matches)
+            return self._reports_primary or (replica and named and mode_matches)
         return False
 
     def _is_replica(self, options: dict[str, list[str]]) -> bool:
-        """Return whether it is a standby that may serve clients; with ``lag``, a streaming one."""
+        """Return whether it is a standby that may serve clients.
+
+        If the query has a ``lag`` parameter, the standby must also be streaming.
+        """
         patroni = self.patroni
         running = patroni.control.phase == "running" and patroni.server.ready
         eligible = running and patroni.server.in_recovery and not patroni.tags.noloadbalance

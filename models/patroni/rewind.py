@@ -63,7 +63,7 @@ class Rewind(Entity):
 
     @property
     def starts_server(self) -> bool:
-        """Whether a rewind is pending or has succeeded; even a paused Patroni then starts it."""
+        """Whether a rewind is pending or has succeeded, so Patroni starts the server if paused."""
         return self.is_needed or self.status == "success"
 
     @property

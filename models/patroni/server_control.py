@@ -36,7 +36,7 @@ _PG_CTL_NS: Final = from_seconds(0.08)
 class ServerControl(Entity):
     """Patroni's control of its PostgreSQL server.
 
-    ``role`` and ``phase`` are what Patroni believes, and publishes.
+    ``role`` and ``phase`` are Patroni's view of the server, which it publishes in the DCS.
     """
 
     server: Final[PostgresqlServer]
@@ -60,7 +60,7 @@ class ServerControl(Entity):
         self.waits_for_close = WAITS_FOR_CLOSED_CONNECTION.holds(version)
 
     def enter(self, phase: Phase) -> None:
-        """Enter a phase, and record when."""
+        """Enter a phase, and record the time."""
         self.phase, self.since_ns = phase, self.kernel.now
 
     def adopt(self) -> None:
@@ -108,13 +108,13 @@ class ServerControl(Entity):
         yield self.work(_SPAWN_NS)
         self.server.start(standby=standby, primary=primary)
         yield self.work(_PORT_OPENS_NS)
-        while self.still_starting():
+        while self.check_for_startup():
             if self.kernel.now >= limit_ns:
                 return None if timeout_ns is None else False
             yield Wait(self.kernel.now + NS_PER_S)
         return self.phase == "running"
 
-    def still_starting(self) -> bool:
+    def check_for_startup(self) -> bool:
         """Update the phase, and return whether the start is in progress (``check_for_startup``)."""
         if self.phase != "starting":
             return False
@@ -142,11 +142,11 @@ class ServerControl(Entity):
         mode: StopMode,
         *,
         checkpoint: bool = False,
-        when_written: Callable[[], Work[None]] | None = None,
+        on_shutdown: Callable[[], Work[None]] | None = None,
     ) -> Work[None]:
         """Shut the server down and wait for it to exit; with ``checkpoint``, checkpoint first.
 
-        ``when_written`` runs once the server has written its last record but is still waiting for a
+        ``on_shutdown`` runs once the server has written its last record but is still waiting for a
         standby (``on_shutdown`` of ``_do_stop``). This is polled once a second.
         """
         process = self.server.process
@@ -155,11 +155,11 @@ class ServerControl(Entity):
                 yield self.work(_CHECKPOINT_NS)
             self.enter("stopping")
             self.server.stop(mode)
-            if when_written is not None or self.waits_for_close:
+            if on_shutdown is not None or self.waits_for_close:
                 yield Wait(self.kernel.now + NS_PER_S)
-            while when_written is not None and process.alive:
+            while on_shutdown is not None and process.alive:
                 if self.server.checkpointed:
-                    yield from when_written()
+                    yield from on_shutdown()
                     break
                 yield Wait(self.kernel.now + NS_PER_S)
             yield Wait(None, lambda: not process.alive)

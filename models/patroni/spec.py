@@ -165,7 +165,7 @@ class PatroniSpec(StrictModel):
     postgresql: RewindSpec = RewindSpec()
     """How a diverged old primary rejoins."""
     watchdog: WatchdogSpec = WatchdogSpec()
-    """Fences a primary whose Patroni has died or hangs."""
+    """The watchdog, which fences a primary whose Patroni has died or hangs."""
     start: DistributionField = distribution_from_mapping(_START_4_1)
     """Time from the start of the process to its first cycle. The default is an assumption; on the
     busy machine of `tests/fidelity/data/patroni-real` it was 3 s with 3.0 and 9 s with 4.1.
@@ -196,14 +196,15 @@ class PatroniSpec(StrictModel):
         if self.timers != written:
             ttl, loop_wait, retry_timeout = (format_duration(time_ns) for time_ns in self.timers)
             warn_once(
-                "Patroni needs loop-wait + 2 * retry-timeout <= ttl, and at least 1s, 3s and 20s: "
-                f"it uses loop-wait {loop_wait}, retry-timeout {retry_timeout}, ttl {ttl}"
+                "Patroni requires loop-wait + 2 * retry-timeout <= ttl, with minimums of 1s, 3s "
+                f"and 20s; it uses loop-wait {loop_wait}, retry-timeout {retry_timeout}, ttl {ttl}"
             )
         if self.synchronous_mode == "quorum" and not HAS_QUORUM_COMMIT.holds(self.version):
             raise FieldError(("synchronous_mode",), "quorum requires Patroni 4.0.0; use yes")
         if self.watchdog.mode == "required" and not self.watchdog.device:
             raise FieldError(
-                ("watchdog",), "mode required needs a device: no server could become the primary"
+                ("watchdog",),
+                "mode 'required' needs a device; without one, no server can be promoted",
             )
         return self
 

@@ -27,7 +27,10 @@ _ANY: Final = ("*",)
 
 
 class SynchronousMode:
-    """Synchronous mode in one Patroni. ``opted_out`` is set while it stops, so it is not chosen."""
+    """Synchronous mode in one Patroni.
+
+    ``opted_out`` is set while the member shuts down, so that the leader does not choose it.
+    """
 
     def __init__(self, patroni: Patroni) -> None:
         self.patroni = patroni
@@ -38,7 +41,7 @@ class SynchronousMode:
         if not self.patroni.spec.synchronous_mode:
             return {}
         server, members = self.patroni.server, self.patroni.members
-        picked = self._best(
+        picked = self._select_standbys(
             name
             for name, member in members.items()
             if member.server.primary is server and not member.tags.nosync
@@ -53,10 +56,10 @@ class SynchronousMode:
 
     def _apply(self, sync: Sync) -> None:
         """Configure PostgreSQL to wait for these standbys."""
-        self.patroni.server.set_synchronous_standby_names(self._names(sync.standbys))
+        self.patroni.server.set_synchronous_standby_names(self._standby_names(sync.standbys))
 
     def _is_applied(self, sync: Sync) -> bool:
-        return self.patroni.server.synchronous_standby_names == self._names(sync.standbys)
+        return self.patroni.server.synchronous_standby_names == self._standby_names(sync.standbys)
 
     def pick(self, cluster: Cluster) -> tuple[str, ...]:
         """Choose the synchronous standbys among the streaming members."""
@@ -67,9 +70,11 @@ class SynchronousMode:
             for name, member in cluster.members.items()
             if name in streaming and member.phase == "running" and not member.nosync
         )
-        return self._best(eligible, cluster.sync.standbys)
+        return self._select_standbys(eligible, cluster.sync.standbys)
 
-    def _best(self, eligible: Iterable[str], present: Collection[str] = ()) -> tuple[str, ...]:
+    def _select_standbys(
+        self, eligible: Iterable[str], present: Collection[str] = ()
+    ) -> tuple[str, ...]:
         """Rank the standbys: promotable ones first, then the current ones; return the best.
 
         Source: ``SyncHandler.current_state`` of Patroni 3.0.2 and 4.1.4.
@@ -87,7 +92,7 @@ class SynchronousMode:
         checks_postgresql = CHECKS_STANDBY_NAMES.holds(patroni.spec.version)
         return cluster.sync == wanted and (not checks_postgresql or self._is_applied(wanted))
 
-    def _names(self, picked: tuple[str, ...]) -> tuple[str, ...]:
+    def _standby_names(self, picked: tuple[str, ...]) -> tuple[str, ...]:
         """Return ``synchronous_standby_names`` for these members."""
         if not picked and self.patroni.spec.synchronous_mode_strict:
             return _ANY
@@ -100,14 +105,16 @@ class SynchronousMode:
             return
         picked, revision = self.pick(cluster), cluster.sync_revision
         common = self._sync_key_for(tuple(name for name in cluster.sync.standbys if name in picked))
-        if common != cluster.sync and not (revision := (yield from self._put(common, revision))):
+        if common != cluster.sync and not (
+            revision := (yield from self._write_sync_key(common, revision))
+        ):
             return
         self._apply(self._sync_key_for(picked))
         if picked != common.standbys:
             yield Wait(patroni.kernel.now + _TAKES_EFFECT_NS)
-            yield from self._put(self._sync_key_for(picked), revision)
+            yield from self._write_sync_key(self._sync_key_for(picked), revision)
 
-    def _put(self, sync: Sync, revision: int) -> Work[int]:
+    def _write_sync_key(self, sync: Sync, revision: int) -> Work[int]:
         """Compare and swap the key (``write_sync_state``); return its new revision, or 0."""
         dcs = self.patroni.dcs
         item = dcs.keys.get("sync") if (yield from dcs.put("sync", sync, revision)) else None
@@ -118,9 +125,9 @@ class SynchronousMode:
         patroni = self.patroni
         if not patroni.spec.synchronous_mode:
             return True
-        if not (yield from self._put(Sync(patroni.name), cluster.sync_revision)):
+        if not (yield from self._write_sync_key(Sync(patroni.name), cluster.sync_revision)):
             return False
-        patroni.server.set_synchronous_standby_names(self._names(()))
+        patroni.server.set_synchronous_standby_names(self._standby_names(()))
         return True
 
     def leave(self) -> Work[None]:
@@ -164,21 +171,25 @@ class QuorumCommit(SynchronousMode):
         number = min(self.patroni.spec.synchronous_node_count, len(names))
         return Sync(self.patroni.name, names, len(names) - number)
 
-    def _best(self, eligible: Iterable[str], present: Collection[str] = ()) -> tuple[str, ...]:
+    def _select_standbys(
+        self, eligible: Iterable[str], present: Collection[str] = ()
+    ) -> tuple[str, ...]:
         """Return all promotable standbys, and others only if there are too few."""
         names = sorted(eligible)
         may_lead = tuple(name for name in names if not self.patroni.members[name].tags.barred)
         enough = len(may_lead) >= self.patroni.spec.synchronous_node_count
-        return may_lead if enough else super()._best(names, present)
+        return may_lead if enough else super()._select_standbys(names, present)
 
     def _apply(self, sync: Sync) -> None:
         """Configure PostgreSQL to wait for the required number of voters."""
         number = len(sync.standbys) - sync.quorum
-        self.patroni.server.set_synchronous_standby_names(self._names(sync.standbys), number or 1)
+        self.patroni.server.set_synchronous_standby_names(
+            self._standby_names(sync.standbys), number or 1
+        )
 
     def _is_applied(self, sync: Sync) -> bool:
         server, number = self.patroni.server, len(sync.standbys) - sync.quorum
-        named = server.synchronous_standby_names == self._names(sync.standbys)
+        named = server.synchronous_standby_names == self._standby_names(sync.standbys)
         return named and server.synchronous_number == (number or 1)
 
     def process(self, cluster: Cluster) -> Work[None]:
@@ -190,11 +201,11 @@ class QuorumCommit(SynchronousMode):
         if retained != current:
             if retained.standbys:
                 self._apply(retained)
-            if not (revision := (yield from self._put(retained, revision))):
+            if not (revision := (yield from self._write_sync_key(retained, revision))):
                 return
             self._apply(retained)
         wanted = self._sync_key_for(picked)
-        if wanted != retained and not (yield from self._put(wanted, revision)):
+        if wanted != retained and not (yield from self._write_sync_key(wanted, revision)):
             return
         self._apply(wanted)
 
@@ -205,5 +216,5 @@ class QuorumCommit(SynchronousMode):
             return (yield from super().before_promotion(cluster))
         others = tuple(member for member in (sync.leader, *sync.standbys) if member != name)
         number = len(sync.standbys) - sync.quorum
-        self.patroni.server.set_synchronous_standby_names(self._names(others), number or 1)
+        self.patroni.server.set_synchronous_standby_names(self._standby_names(others), number or 1)
         return True

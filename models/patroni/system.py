@@ -24,7 +24,7 @@ CONFIG_FILE: Final = "/etc/patroni/config.yml"
 """The configuration file of Debian's patroni.service."""
 
 PATRONICTL: Final = f"patronictl -c {CONFIG_FILE}"
-"""patronictl needs the file to find the cluster."""
+"""The ``patronictl`` command, with the configuration file that it needs to find the cluster."""
 
 
 def propose_synchronous_mode(design: DesignSpec, system: System) -> Iterator[ProposedChange]:
@@ -61,7 +61,7 @@ def propose_watchdog(design: DesignSpec, system: System) -> Iterator[ProposedCha
     for name, group in design.patroni.items():
         if not (group.watchdog.usable or design.hosts[design.postgresql[name].primary].pod):
             device = f"patroni.{name}.watchdog={{mode: required, device: /dev/watchdog}}"
-            text = "Give Patroni a watchdog on each database host (mode required)"
+            text = "Enable Patroni's watchdog on each database host (mode: required)"
             hosts = design.postgresql[name].hosts
             # docs/watchdog.rst; Debian's unit has the commands for it, commented out.
             note = "postgres must be able to open the device, or no host becomes the leader"
@@ -86,8 +86,8 @@ PATRONI: Final = System(
     evidence=Evidence(
         "Patroni",
         Level.PREDICTED,
-        "Chains of faults on 4.1.5, simulated before they were measured; also compared with "
-        "failovers of 3.0.2 and 4.1.5.",
+        "Chains of faults on 4.1.5 were simulated first, then measured. Failovers were also "
+        "compared with 3.0.2 and 4.1.5.",
     ),
     omits="Standby clusters, cascading replicas, replication slots and callbacks are left out.",
     process="patroni",

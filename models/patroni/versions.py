@@ -30,10 +30,12 @@ DELETES_KEY_BY_NAME: Final = RELEASES.since("3.2.0")
 """The key is released based on its value in etcd, not on the last read (``_delete_leader``)."""
 
 CORRECTS_TIMERS: Final = RELEASES.since("3.2.0")
-"""``loop_wait + 2 * retry_timeout <= ttl`` (``config.py``, ``_validate_and_adjust_timeouts``)."""
+"""Timers are adjusted so that ``loop_wait + 2 * retry_timeout <= ttl`` (``config.py``,
+``_validate_and_adjust_timeouts``).
+"""
 
 HAS_PRIORITIES: Final = RELEASES.since("3.2.0")
-"""``failover_priority`` (``ha.py``, ``_is_healthiest_node``)."""
+"""``failover_priority`` is supported (``ha.py``, ``_is_healthiest_node``)."""
 
 WAITS_FOR_REPLICAS: Final = RELEASES.since("3.2.1")
 """A server that still waits for a standby releases the key one second later (``ha.py``,
@@ -62,7 +64,7 @@ SHARES_THREAD_POOL: Final = RELEASES.since("3.3.9", "4.0.8", "4.1.1")
 """All races share one thread pool, so members are polled sooner (``fetch_nodes_statuses``)."""
 
 HAS_QUORUM_COMMIT: Final = RELEASES.since("4.0.0")
-"""``synchronous_mode: quorum`` (``quorum.py``)."""
+"""``synchronous_mode: quorum`` is supported (``quorum.py``)."""
 
 READS_ARCHIVE_COMMAND: Final = RELEASES.since("4.1.0")
 """Before stopping a primary, Patroni reads an option from ``postgres`` (``get_archive_command``).

@@ -34,7 +34,7 @@ class Watchdog(Entity):
         self.host = host
         self.record = record
         self.alarm = Alarm(host.kernel, f"{path}/timeout")
-        Watch(self.kernel, f"{path}/fires", self._fires, self._reset_host, initial=False)
+        Watch(self.kernel, f"{path}/fires", self._has_expired, self._reset_host, initial=False)
 
     @property
     def timeout_ns(self) -> int:
@@ -63,7 +63,7 @@ class Watchdog(Entity):
         """Suspend the countdown while skipped cycles send the keepalives implicitly."""
         self.alarm.disarm()
 
-    def _fires(self) -> bool:
+    def _has_expired(self) -> bool:
         return self.active and self.alarm.due
 
     def _reset_host(self, fires: bool) -> None:

@@ -8,21 +8,21 @@ from sengu.models.base.spec.commands import Command, ServerTarget
 from sengu.models.postgresql.runbook import PostgresqlRunbook
 from sengu.models.postgresql.server import PostgresqlServer
 
-PostgresqlCalled: TypeAlias = ServerTarget[PostgresqlServer, PostgresqlRunbook]
+PostgresqlTarget: TypeAlias = ServerTarget[PostgresqlServer, PostgresqlRunbook]
 
 
-def _promote(target: PostgresqlCalled) -> bool:
+def _promote(target: PostgresqlTarget) -> bool:
     if not target.server.in_recovery:
         raise OSError("recovery is not in progress")
     target.server.promote()
     return True
 
 
-def _follow(target: PostgresqlCalled, host: str) -> None:
+def _follow(target: PostgresqlTarget, host: str) -> None:
     target.server.follow(target.other(target.runbook.store.server_on(host), host))
 
 
-def _read_only(target: PostgresqlCalled, setting: str) -> None:
+def _set_read_only(target: PostgresqlTarget, setting: str) -> None:
     target.server.writes_stopped = setting.lower() in ("on", "true", "yes", "1")
 
 
@@ -47,7 +47,7 @@ POSTGRESQL_COMMANDS: Final = (
     ),
     Command(
         "ALTER SYSTEM SET default_transaction_read_only = <on>",
-        _read_only,
+        _set_read_only,
         "`None`; the primary refuses writes while it is `on`",
         acts=True,
     ),

@@ -96,8 +96,11 @@ class PostgresqlRunbook(RunbookOf[PostgresqlStore]):
         for other in self.store.servers.values():
             if other.process.running and not other.in_recovery:
                 ssh = f"ssh {other.process.host.name}"
-                stops, back = f'{ssh} "systemctl stop {STOPS}"', f"{ssh} systemctl start postgresql"
-                self.execute(partial(other.stop, "fast"), stops, undo=back)
+                stop_command, undo_command = (
+                    f'{ssh} "systemctl stop {STOPS}"',
+                    f"{ssh} systemctl start postgresql",
+                )
+                self.execute(partial(other.stop, "fast"), stop_command, undo=undo_command)
         self.successor = self.store.servers[server.address]
 
     @property
@@ -159,7 +162,7 @@ class PostgresqlRunbook(RunbookOf[PostgresqlStore]):
         )
 
     def reconfigure(self) -> None:
-        """Rebuild those servers from the primary, through the manager or manually."""
+        """Rebuild the misconfigured servers from the primary, through the manager or manually."""
         primary = self._surviving_primary()
         if primary is None:
             return

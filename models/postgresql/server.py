@@ -135,13 +135,13 @@ class PostgresqlServer(ReplicatedData):
             and self.phase == "open"
             and not self.read_only
             and not self.process.latent_noticed
-            and self._confirmed
+            and self._has_enough_sync_standbys
         )
 
     @property
     def refusal(self) -> tuple[str, str]:
         """The reason why a running primary acknowledges no writes, and the option responsible."""
-        if not self._confirmed:
+        if not self._has_enough_sync_standbys:
             return "waits for a synchronous standby", "synchronous_mode_strict"
         return super().refusal
 
@@ -168,7 +168,7 @@ class PostgresqlServer(ReplicatedData):
         return source.own_timeline
 
     @computed
-    def _confirmed(self) -> bool:
+    def _has_enough_sync_standbys(self) -> bool:
         """Whether enough synchronous standbys are receiving to confirm a commit."""
         names = self.synchronous_standby_names
         if not names or self.spec.synchronous_commit in ("local", "off"):
@@ -267,9 +267,9 @@ class PostgresqlServer(ReplicatedData):
         """
         self.to_promote = self.phase == "starting"
         if self.in_recovery and self.phase == "open":
-            self._schedule(self.spec.promotion_time, self._promoted)
+            self._schedule(self.spec.promotion_time, self._finish_promotion)
 
-    def _promoted(self) -> None:
+    def _finish_promotion(self) -> None:
         if self.process.disk_full:
             self._crash_on_full_disk()
             return
@@ -322,22 +322,22 @@ class PostgresqlServer(ReplicatedData):
 
     def rewind(self, primary: PostgresqlServer) -> int:
         """Run ``pg_rewind``, which discards what ``primary`` lacks; return its duration in ns."""
-        self._take_data_of(primary)
+        self._copy_data_from(primary)
         return self.takes_ns(self.spec.rewind_time)
 
     def copy(self, primary: PostgresqlServer) -> int:
         """Replace its data with a base backup; return the duration in ns."""
-        self._take_data_of(primary)
+        self._copy_data_from(primary)
         return self.takes_ns(self.spec.copy_time)
 
     def rebuild(self, primary: PostgresqlServer) -> None:
         """Rebuild it manually: stop it, copy the data of ``primary``, and start it as a standby."""
         self.process.exit()
         self.in_recovery, self.primary, self.writes_stopped = True, primary, False
-        self._take_data_of(primary)
+        self._copy_data_from(primary)
         self._schedule(self.spec.copy_time, self.process.start)
 
-    def _take_data_of(self, primary: PostgresqlServer) -> None:
+    def _copy_data_from(self, primary: PostgresqlServer) -> None:
         if self.process.disk_full:
             return
         old_head = self.head_now()
@@ -384,7 +384,7 @@ class PostgresqlServer(ReplicatedData):
         is_loss = self.branches.missing(old_head, survivors) >= 0.5
         return self.branches.discard(old_head, survivors) if is_loss else 0.0
 
-    def lose_unflushed(self) -> None:
+    def discard_unflushed(self) -> None:
         """Lose the last writes, which were acknowledged before they were flushed."""
         uniform = self.kernel.stream(self.path, "unflushed").uniform()
         unflushed = self.write_rate_per_s * _LONGEST_UNFLUSHED_S * uniform
@@ -435,7 +435,7 @@ class PostgresqlServer(ReplicatedData):
         duration = self.spec.start_time if self.clean else self.spec.crash_recovery
         self._schedule(duration, self._open)
 
-    def open_at_once(self) -> None:
+    def skip_startup(self) -> None:
         """Skip the rest of the startup, because a run starts in the steady state."""
         self.change.clear()
         self._open()
@@ -467,7 +467,7 @@ class PostgresqlServer(ReplicatedData):
         self._discard(received)
         self.phase, self.clean = "down", self.checkpointed
         if not self.clean and self.spec.synchronous_commit == "off":
-            self.lose_unflushed()
+            self.discard_unflushed()
 
     def announce_role(self) -> None:
         """Trace its role, and notify its followers."""

@@ -32,7 +32,7 @@ class PostgresqlGroup:
             if server is not primary:
                 server.in_recovery, server.primary = True, primary
             server.process.start()
-            server.open_at_once()
+            server.skip_startup()
         for server in self.servers.values():
             if server is not primary:
                 server.receiver.primary_incarnation = primary.process.incarnation

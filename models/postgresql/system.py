@@ -38,7 +38,7 @@ POSTGRESQL: Final = System(
     evidence=Evidence(
         "PostgreSQL",
         Level.PREDICTED,
-        "Lost writes in chains of faults on 15.18, chosen and simulated before they were measured.",
+        "Lost writes in chains of faults on 15.18 were simulated first, then measured.",
     ),
     omits="WAL archives, logical replication, load and locks are left out.",
     process="postgresql",
@@ -47,8 +47,9 @@ POSTGRESQL: Final = System(
     stops=STOPS,
     # "Upgrading a PostgreSQL Cluster" in its manual; "Major upgrade" in Patroni's.
     upgrade_note=(
-        "This is for a new minor release, such as 15.3 to 15.7. A standby cannot follow a primary "
-        "of another major release: for that all servers stop, and pg_upgrade converts the data."
+        "These steps are for a minor upgrade, such as 15.3 to 15.7. A standby cannot follow a "
+        "primary of another major release, so a major upgrade stops all servers and converts the "
+        "data with pg_upgrade."
     ),
     stores_data=True,
     shows_health=(

@@ -52,9 +52,11 @@ class WalReceiver(Entity):
             self._connect,
         )
         self.stream = WalStream(kernel, self)
-        server.socket.fill_while(lambda: self._arrives)
+        server.socket.fill_while(lambda: self._is_receiving)
         Watch(kernel, f"{self.path}/flows", lambda: self.flows, self._on_flow_change, initial=False)
-        Watch(kernel, f"{self.path}/broken", lambda: self._broken, self._on_broken, initial=False)
+        Watch(
+            kernel, f"{self.path}/broken", lambda: self._is_broken, self._on_broken, initial=False
+        )
 
     def _retry_schedule(self) -> Regular:
         first_ns = self.kernel.now + _HANDSHAKE_NS
@@ -63,10 +65,10 @@ class WalReceiver(Entity):
     @computed
     def flows(self) -> bool:
         """Whether it is reading the primary's WAL."""
-        return self.server.process.running and self._arrives
+        return self.server.process.running and self._is_receiving
 
     @property
-    def _arrives(self) -> bool:
+    def _is_receiving(self) -> bool:
         """Whether the primary's WAL reaches its socket."""
         primary = self.server.primary
         return (
@@ -83,7 +85,7 @@ class WalReceiver(Entity):
         return self.server.network.route(local, remote).answers
 
     @property
-    def _broken(self) -> bool:
+    def _is_broken(self) -> bool:
         """Whether it has detected the end of the connection."""
         primary = self.server.primary
         if self.primary_incarnation == 0:

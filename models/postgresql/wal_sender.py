@@ -42,10 +42,16 @@ class WalSender(Entity):
         self.answered = Alarm(kernel, f"{self.path}/answered")
         self.answered.arm(0)
         Watch(
-            kernel, f"{self.path}/path", lambda: self._reached, self._on_path_change, initial=True
+            kernel,
+            f"{self.path}/path",
+            lambda: self._is_standby_reachable,
+            self._on_path_change,
+            initial=True,
         )
         Watch(kernel, f"{self.path}/flows", lambda: self.flows, self._on_flow_change, initial=False)
-        Watch(kernel, f"{self.path}/closed", lambda: self._closed, self._on_closed, initial=False)
+        Watch(
+            kernel, f"{self.path}/closed", lambda: self._is_closed, self._on_closed, initial=False
+        )
 
     @computed
     def flows(self) -> bool:
@@ -55,7 +61,7 @@ class WalSender(Entity):
         return replies and self.standby.primary is self.primary
 
     @property
-    def _closed(self) -> bool:
+    def _is_closed(self) -> bool:
         """Whether the primary has detected the end of the connection."""
         if not self.connected or self.flows:
             return False
@@ -68,10 +74,10 @@ class WalSender(Entity):
             and standby.receiver.primary_incarnation
         )
         # At the instant when the standby's host loses power, the alarm is not yet disarmed.
-        return self.answered.due and self._reached and not is_open
+        return self.answered.due and self._is_standby_reachable and not is_open
 
     @property
-    def _reached(self) -> bool:
+    def _is_standby_reachable(self) -> bool:
         """Whether packets reach the standby's host, and its responses come back."""
         local, remote = self.primary.process.host, self.standby.process.host
         return self.primary.network.route(local.name, remote.name).open and remote.running

@@ -75,7 +75,7 @@ class WalStream(Entity):
             return now + from_seconds(self._uniform("write") / offered_per_s)
         if (
             self._uniform("in-flight")
-            < primary.accepted_since_per_s(now) * self._confirmed_after_s()
+            < primary.accepted_since_per_s(now) * self._commit_round_trip_s()
         ):
             return now
         if primary.accepted_since_per_s(now - _SNAPSHOT_NS):
@@ -85,8 +85,8 @@ class WalStream(Entity):
         )
         return now + primary.spec.wal_sender_timeout // 2 - round(answered_ago_ns)
 
-    def _confirmed_after_s(self) -> float:
-        """Return a write's round trip: to the standby, to its disk, and back."""
+    def _commit_round_trip_s(self) -> float:
+        """Return a write's round-trip time in seconds, including the standby's disk flush."""
         server, route = self.receiver.server, self._route()
         round_trip_ns = 0 if route is None else route.forward.delay_ns + route.back.delay_ns
         return to_seconds(server.process.host.fsync_ns + round_trip_ns)

@@ -1,4 +1,4 @@
-"""Build the virtual IP addresses that vip-manager keeps on Patroni's leader."""
+"""Build the virtual IP addresses that vip-manager assigns to Patroni's leader."""
 
 from __future__ import annotations
 
@@ -91,7 +91,7 @@ def _build_checker(
         )
         return EtcdChecker(spec, members, etcd.spec.election_timeout, process)
     consul: ConsulCluster = context.clusters["consul"]
-    agent, keys = consul.http(host), cluster.agreed.keys
+    agent, keys = consul.http(host), cluster.dcs_cluster.keys
 
     def read() -> Items | None:
         return keys.items if agent.works else None

@@ -68,7 +68,7 @@ class Checker(Protocol):
         """Whether it is blocked on a request, and so sees no changes. Observable."""
 
     def started(self) -> None:
-        """Start again, with new connections."""
+        """Restart the checker with new connections."""
 
     @property
     def reading(self) -> Reading:
@@ -127,11 +127,17 @@ class EtcdPoller(Entity):
         self.round_ns = len(members) * interval_ns
         self.unblock = Alarm(kernel, f"{path}/over")
         none_silent: tuple[str, ...] = ()
-        Watch(kernel, f"{path}/silent", lambda: self._silent, self._changed, initial=none_silent)
-        Watch(kernel, f"{path}/ends", lambda: self.unblock.due, self._end, initial=False)
+        Watch(
+            kernel,
+            f"{path}/silent",
+            lambda: self._silent_members,
+            self._on_silent_members_change,
+            initial=none_silent,
+        )
+        Watch(kernel, f"{path}/ends", lambda: self.unblock.due, self._on_unblock_due, initial=False)
 
     @property
-    def _silent(self) -> tuple[str, ...]:
+    def _silent_members(self) -> tuple[str, ...]:
         """The members that neither respond nor refuse connections."""
         return tuple(
             member.process.host.name
@@ -139,7 +145,7 @@ class EtcdPoller(Entity):
             if not (member.refused or (member.answers and member.process.running))
         )
 
-    def _changed(self, silent: tuple[str, ...]) -> None:
+    def _on_silent_members_change(self, silent: tuple[str, ...]) -> None:
         now = self.kernel.now
         self.lost &= frozenset(silent)
         if not self.is_blocked and set(silent) - self.lost:
@@ -157,18 +163,18 @@ class EtcdPoller(Entity):
         else:
             self.unblock.arm(max(now, self.blocked_since_ns + TCP_TIMEOUT_NS))
 
-    def _end(self, unblock: bool) -> None:
+    def _on_unblock_due(self, unblock: bool) -> None:
         if unblock:
             self.started()
 
     def started(self) -> None:
         """Resume polling the responsive members, over new connections."""
         self.unblock.disarm()
-        self.lost, self.is_blocked = frozenset(self._silent), False
+        self.lost, self.is_blocked = frozenset(self._silent_members), False
 
 
 class EtcdChecker:
-    """Checks the leader key in etcd. ``election_ns`` is etcd's election timeout."""
+    """A checker of the leader key in etcd. ``election_ns`` is etcd's election timeout."""
 
     def __init__(
         self,
@@ -193,7 +199,7 @@ class EtcdChecker:
         return self.poller is not None and self.poller.is_blocked
 
     def started(self) -> None:
-        """Start again, with new connections."""
+        """Restart the checker with new connections."""
         if self.poller is not None:
             self.poller.started()
 
@@ -229,7 +235,7 @@ class EtcdChecker:
 
 
 class ConsulChecker(PollingChecker):
-    """Checks the leader key through the local Consul agent; ``read`` returns its response."""
+    """A checker that reads the leader key through the local Consul agent, using ``read``."""
 
     def __init__(self, spec: VipManagerSpec, read: Callable[[], Items | None]) -> None:
         self.spec = spec
@@ -247,7 +253,7 @@ class ConsulChecker(PollingChecker):
 
 
 class PatroniChecker(PollingChecker):
-    """Checks an endpoint of the local Patroni's REST API."""
+    """A checker that polls an endpoint of the local Patroni's REST API."""
 
     backs_off = False
 

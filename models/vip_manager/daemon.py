@@ -55,7 +55,7 @@ class VipManager(Entity):
         announce: Callable[[VipManager], object],
         peers: list[VipManager],
     ) -> None:
-        """Create it; ``value`` is the trigger value for which it takes the address."""
+        """Create the daemon. It takes the address while its check returns ``value``."""
         kernel, path = process.kernel, f"{process.path}/{name}"
         super().__init__(kernel, path)
         self.process, self.value, self.checker, self.announce = process, value, checker, announce
@@ -104,7 +104,7 @@ class VipManager(Entity):
         self.read_deadline_ns = None if timeout_ns is None else self.kernel.now + timeout_ns
 
     def _is_missed(self, reading: Reading) -> bool:
-        """Return whether the key is unchanged since the read of it timed out."""
+        """Return whether the key has not changed since the attempt to read it timed out."""
         if self.read_deadline_ns is not None:
             self.missed = reading.revision if self.kernel.now > self.read_deadline_ns else None
             self.read_deadline_ns = None
@@ -122,9 +122,9 @@ class VipManager(Entity):
         self.watch_ended = self.last_reading.answer is None
         if self.watch_ended:
             self.read_deadline_ns = self.missed = None
-        self._set(self.last_reading.answer == self.value)
+        self._set_address(self.last_reading.answer == self.value)
 
-    def _set(self, holds: bool) -> None:
+    def _set_address(self, holds: bool) -> None:
         if holds == self.holds:
             return
         self.holds = holds
@@ -143,7 +143,7 @@ class VipManager(Entity):
         self.missed, self.read_deadline_ns, self.watch_ended = None, None, False
         if not self.last_reading.connected:
             self._start_read()
-        self._set(self.last_reading.answer == self.value)
+        self._set_address(self.last_reading.answer == self.value)
 
     def stopped(self) -> None:
         """Leave the address on the interface, unless the host is down too."""

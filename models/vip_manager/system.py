@@ -22,10 +22,12 @@ VIP_MANAGER: Final = System(
     singular="vip-manager",
     plural="vip-managers",
     letter="V",
-    role="vip-manager, which keeps an address with Patroni's leader",
+    role="vip-manager, which assigns a virtual IP to Patroni's leader",
     name="vip_manager",
     evidence=Evidence(
-        "vip-manager", Level.FITTED, "Timers from the source; compared with failovers under 5.0.0."
+        "vip-manager",
+        Level.FITTED,
+        "Timers follow the source code. Failovers were compared with 5.0.0.",
     ),
     omits="Hetzner's API, IPv6 and Windows are left out.",
     process="vip-manager",

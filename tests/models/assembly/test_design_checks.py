@@ -149,7 +149,7 @@ ERRORS: Final[tuple[tuple[str, tuple[str, ...]], ...]] = (
         "'ops01' already runs the HAProxy 'ops'",
         ("haproxy.b={hosts: [ops01], timeout-connect: 1s, timeout-server: 1s, listen: [shop-db]}",),
     ),
-    ("unknown data store or application 'x'; there is", (f"{LISTEN}.x={{of: x}}",)),
+    ("unknown data store or application 'x'; choose from", (f"{LISTEN}.x={{of: x}}",)),
     (
         "needs redis, but 'shop-db' is in the block mysql",
         (f"{LISTEN}.shop-db-writes={{of: shop-db, check: redis-check}}",),
