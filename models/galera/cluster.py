@@ -34,9 +34,10 @@ _CONNECT_DELAY: Final[Distribution] = Uniform(0.1, 1.0)
 class Link(Entity):
     """The connection between two members, and its recovery after a partition.
 
-    ``carries``: messages arrive. ``stalls``: sent data awaits retransmission. Source:
-    ``GMCast::check_liveness`` and ``reconnect`` in ``gmcast.cpp``. A silent connection is closed
-    after ``gmcast.peer_timeout``. From then on, members that reach both ends relay the messages.
+    ``carries`` is whether messages arrive, and ``stalls`` whether sent data awaits retransmission.
+    Source: ``GMCast::check_liveness`` and ``reconnect`` in ``gmcast.cpp``. A silent connection is
+    closed after ``gmcast.peer_timeout``. From then on, members that reach both ends relay the
+    messages.
     """
 
     cluster: Final[Cluster]
@@ -51,14 +52,14 @@ class Link(Entity):
         super().__init__(cluster.kernel, path)
         self.cluster, self.ends = cluster, (first, second)
         self.step = Timer(cluster.kernel, f"{path}/step")
-        Watch(cluster.kernel, f"{path}/cut", self._cut, self._changed, initial=False)
+        Watch(cluster.kernel, f"{path}/cut", self._is_cut, self._on_cut_change, initial=False)
 
-    def _cut(self) -> bool:
+    def _is_cut(self) -> bool:
         first, second = (end.process for end in self.ends)
         open_ = self.cluster.network.route(first.host.name, second.host.name).open
         return not (first.running and second.running and open_)
 
-    def _changed(self, cut: bool) -> None:
+    def _on_cut_change(self, cut: bool) -> None:
         now, timeout_ns = self.kernel.now, self.cluster.spec.gmcast_peer_timeout
         if cut:
             if self.carries:
@@ -100,8 +101,9 @@ def _has_data(members: Iterable[Member]) -> bool:
 class Cluster(Entity):
     """A Galera cluster and its membership protocol.
 
-    ``members``: all voters, in the order of the design. ``number``: that of the last view.
-    ``primary_view_ns``: when the primary component last changed its view, or plans to.
+    ``members`` has all voters, in the order of the design. ``number`` is the number of the last
+    view. ``primary_view_ns`` is when the primary component last changed its view, or is scheduled
+    to.
     """
 
     spec: Final[GaleraSpec]
@@ -139,7 +141,7 @@ class Cluster(Entity):
     # Reachability ------------------------------------------------------------------------------
 
     def component_of(self, member: Member) -> tuple[str, ...]:
-        """Return the members that a member hears, directly or by relay, including itself."""
+        """Return the members that ``member`` reaches, directly or by relay, including itself."""
         if member.view is None or not member.process.running:
             return ()
         component = [member]
@@ -148,15 +150,18 @@ class Cluster(Entity):
         return tuple(address for address, peer in self.members.items() if peer in component)
 
     def _neighbours(self, member: Member) -> Iterator[Member]:
-        """Yield the peers whose messages it accepts; not if only one of the two lists the other."""
+        """Yield the connected peers whose messages ``member`` accepts.
+
+        A peer is ignored if only one of the two has the other in its view.
+        """
         for address, peer in self.members.items():
             if peer is member or peer.view is None or member.view is None:
                 continue
             listed = address in member.view.members, member.address in peer.view.members
-            if listed[0] == listed[1] and self._connected(member, peer):
+            if listed[0] == listed[1] and self._are_connected(member, peer):
                 yield peer
 
-    def _connected(self, member: Member, peer: Member) -> bool:
+    def _are_connected(self, member: Member, peer: Member) -> bool:
         link = self.links[frozenset((member.address, peer.address))]
         return link.carries and not (member.time_wait.active or peer.time_wait.active)
 
@@ -165,7 +170,7 @@ class Cluster(Entity):
         return self.members[address].view or _NO_VIEW
 
     def stalls(self, view: View) -> bool:
-        """Whether data between two members of a view awaits retransmission."""
+        """Return whether data between any two members of a view awaits retransmission."""
         pairs = map(frozenset, combinations(view.members, 2))
         return any(self.links[pair].stalls for pair in pairs)
 
@@ -203,7 +208,7 @@ class Cluster(Entity):
         self.primary_view_ns = self.kernel.now
         for peer in self.members.values():
             is_new = peer not in members and peer.view is not None and not peer.view.number
-            if is_new and peer.last_primary and self._connected(members[0], peer):
+            if is_new and peer.last_primary and self._are_connected(members[0], peer):
                 peer.time_wait.begin(self.kernel.now)
 
     def _becomes_primary(self, members: list[Member], primaries: list[View]) -> bool:
@@ -216,7 +221,7 @@ class Cluster(Entity):
     def has_quorum(
         self, view: View, remaining: Iterable[str], departed: Iterable[str] = ()
     ) -> bool:
-        """Return whether ``remaining`` has quorum; graceful leavers (``departed``) count half."""
+        """Return whether ``remaining`` has a quorum. Members that left gracefully count half."""
         votes = {address: self._votes(address) for address in view.members}
         present = 2 * sum(votes.get(peer, 0) for peer in remaining) + sum(
             votes[peer] for peer in departed

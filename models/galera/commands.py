@@ -8,10 +8,10 @@ from sengu.models.base.spec.commands import Command, ServerTarget
 from sengu.models.galera.node import GaleraNode
 from sengu.models.galera.runbook import GaleraRunbook
 
-NodeCalled: TypeAlias = ServerTarget[GaleraNode, GaleraRunbook]
+NodeTarget: TypeAlias = ServerTarget[GaleraNode, GaleraRunbook]
 
 
-def _status(target: NodeCalled) -> dict[str, object]:
+def _status(target: NodeTarget) -> dict[str, object]:
     node, view = target.server, target.server.member.view
     primary = view is not None and view.primary
     return {
@@ -22,7 +22,7 @@ def _status(target: NodeCalled) -> dict[str, object]:
     }
 
 
-def _desync(target: NodeCalled, setting: str) -> None:
+def _set_desync(target: NodeTarget, setting: str) -> None:
     target.server.desynced = setting.lower() in ("on", "1")
 
 
@@ -34,5 +34,5 @@ GALERA_COMMANDS: Final = (
         "a dict with `wsrep_cluster_size`, `wsrep_cluster_status`, `wsrep_local_state_comment` and "
         "`wsrep_ready`",
     ),
-    Command("SET GLOBAL wsrep_desync = <on>", _desync, "`None`", acts=True),
+    Command("SET GLOBAL wsrep_desync = <on>", _set_desync, "`None`", acts=True),
 )

@@ -1,7 +1,7 @@
-"""Log message patterns of MariaDB with Galera: ``evs_proto.cpp``, ``gmcast.cpp``,
-``gcs_group.cpp``.
+"""Log message patterns of MariaDB with Galera.
 
-They match the logs of the measured clusters (``tests/fidelity/data/galera``).
+Source: ``evs_proto.cpp``, ``gmcast.cpp`` and ``gcs_group.cpp``. The patterns match the logs of the
+measured clusters (``tests/fidelity/data/galera``).
 """
 
 from __future__ import annotations
@@ -48,7 +48,7 @@ def _notices(node: GaleraNode | Arbitrator) -> Iterator[Notice]:
     if member.view.number:
         primary = "yes" if member.view.primary else "no"
         yield Notice(f"component primary={primary} members={len(member.view.members)}")
-    for peer in member.outlook.missing:
+    for peer in member.cluster_state.missing:
         if member.cluster.members[peer].process.refuses:
             yield Notice(f"nonlive member={peer}", ends="all-reachable")
             yield Notice(f"peer-refuses member={peer}", 1.0)

@@ -42,8 +42,8 @@ class View(NamedTuple):
     primary: bool
 
 
-class Outlook(NamedTuple):
-    """A member's picture of the cluster: reachable members, their views, and missing members."""
+class ClusterState(NamedTuple):
+    """A member's view of the cluster: reachable members, their views, and missing members."""
 
     reachable_members: tuple[str, ...] = ()
     views: tuple[View, ...] = ()
@@ -88,21 +88,27 @@ class Member(Entity):
 
     def watch(self) -> None:
         """Start monitoring the other members, once all of them are built."""
-        Watch(self.kernel, f"{self.path}/outlook", lambda: self.outlook, self._plan, Outlook())
+        Watch(
+            self.kernel,
+            f"{self.path}/outlook",
+            lambda: self.cluster_state,
+            self._plan_view_change,
+            ClusterState(),
+        )
 
     # Reachability ------------------------------------------------------------------------------
 
     @computed
     def reachable_members(self) -> tuple[str, ...]:
-        """The members that it hears, directly or by relay, including itself."""
+        """The members that it reaches, directly or by relay, including itself."""
         return self.cluster.component_of(self)
 
     @computed
-    def outlook(self) -> Outlook:
-        """The input of its next view change."""
+    def cluster_state(self) -> ClusterState:
+        """The cluster state from which its next view change is planned."""
         views = tuple(map(self.cluster.view_of, self.reachable_members))
         missing = {peer for view in views for peer in view.members} - {*self.reachable_members}
-        return Outlook(self.reachable_members, views, tuple(sorted(missing)))
+        return ClusterState(self.reachable_members, views, tuple(sorted(missing)))
 
     @computed
     def is_operational(self) -> bool:
@@ -114,25 +120,30 @@ class Member(Entity):
 
     # View changes ------------------------------------------------------------------------------
 
-    def _plan(self, outlook: Outlook) -> None:
+    def _plan_view_change(self, cluster_state: ClusterState) -> None:
         """Plan the next view, if this member is the one to propose it (``is_representative``)."""
         now, known = self.kernel.now, dict(self.silent_since)
         since_ns = self.heard_until_ns or now
-        self.silent_since = tuple((peer, known.get(peer, since_ns)) for peer in outlook.missing)
+        self.silent_since = tuple(
+            (peer, known.get(peer, since_ns)) for peer in cluster_state.missing
+        )
         self.heard_until_ns, self.suspects, self.merging = 0, (), False
         self.step.clear()
-        if not outlook.reachable_members or outlook.reachable_members[0] != self.address:
+        if (
+            not cluster_state.reachable_members
+            or cluster_state.reachable_members[0] != self.address
+        ):
             return
-        if outlook.missing:
-            self.step.set(self._suspicion_ns(outlook), self._suspect)
-        elif len({*outlook.views}) > 1:
-            self._plan_merge(outlook)
+        if cluster_state.missing:
+            self.step.set(self._suspicion_ns(cluster_state), self._suspect_silent_members)
+        elif len({*cluster_state.views}) > 1:
+            self._plan_merge(cluster_state)
 
-    def _suspicion_ns(self, outlook: Outlook) -> int:
+    def _suspicion_ns(self, cluster_state: ClusterState) -> int:
         """Return when each silent member has been noticed by at least one of the others."""
         spec = self.cluster.spec
         timeout_ns = min(spec.evs_suspect_timeout, spec.evs_inactive_timeout)
-        members = [self.cluster.members[peer] for peer in outlook.reachable_members]
+        members = [self.cluster.members[peer] for peer in cluster_state.reachable_members]
         due_ns = 0
         for peer, own_ns in self.silent_since:
             silent_ns = min(dict(other.silent_since).get(peer, own_ns) for other in members)
@@ -140,34 +151,34 @@ class Member(Entity):
             due_ns = max(due_ns, min(other.checks.after(late_ns) for other in members))
         return due_ns
 
-    def _suspect(self) -> None:
+    def _suspect_silent_members(self) -> None:
         """Declare the silent members inactive, and wait for the next join messages."""
         self.suspects = tuple(peer for peer, _ in self.silent_since)
         for peer in self.suspects:
             self.process.record("suspects", member=peer)
         period_ns = self.cluster.spec.evs_join_retrans_period
-        self.step.set(self.kernel.now + period_ns, self._propose)
+        self.step.set(self.kernel.now + period_ns, self._install_view)
 
-    def _plan_merge(self, outlook: Outlook) -> None:
-        """Merge components, or admit new processes. Writes wait for that."""
+    def _plan_merge(self, cluster_state: ClusterState) -> None:
+        """Schedule a merge of components or the admission of new processes; writes wait for it."""
         spec, draws = self.cluster.spec, self.kernel.stream(self.path, "rounds")
         soonest_ns = self.kernel.now + _MERGE_NS
-        if len({view for view in outlook.views if view.number}) > 1:
+        if len({view for view in cluster_state.views if view.number}) > 1:
             rounds = int(draws.uniform() * (_MAX_ROUNDS + 1))
-            peers = (self.cluster.members[peer] for peer in outlook.reachable_members)
+            peers = (self.cluster.members[peer] for peer in cluster_state.reachable_members)
             deadlocks_ns = (peer.time_wait.deadlock_end_ns for peer in peers)
             due_ns = max(soonest_ns + rounds * spec.evs_join_retrans_period, *deadlocks_ns)
         else:
             delay_ns = (draws.uniform() < _P_JOIN_ROUND) * spec.evs_join_retrans_period
             delay_ns += (draws.uniform() < _P_KEEPALIVE) * spec.evs_keepalive_period
-            view_ns = soonest_ns + (delay_ns if len(outlook.views) > 2 else 0)
-            if any(view.primary for view in outlook.views):
+            view_ns = soonest_ns + (delay_ns if len(cluster_state.views) > 2 else 0)
+            if any(view.primary for view in cluster_state.views):
                 self.cluster.primary_view_ns = view_ns
             due_ns = view_ns + CONNECT_LOOP_NS
         self.merging = due_ns > soonest_ns
-        self.step.set(due_ns, self._propose)
+        self.step.set(due_ns, self._install_view)
 
-    def _propose(self) -> None:
+    def _install_view(self) -> None:
         self.cluster.install(self.reachable_members)
 
     def adopt(self, view: View) -> None:
@@ -192,7 +203,7 @@ class Member(Entity):
             self.cluster.remove_member(self, view)
 
     def stopped(self) -> None:
-        """Reset: the process has ended."""
+        """Reset the protocol state after the process has ended."""
         self.view = None
         self.step.clear()
         self.time_wait.clear()
@@ -222,7 +233,7 @@ class Arbitrator:
         self.member.process.finished()
 
     def stopped(self) -> None:
-        """Reset: the process has ended."""
+        """Reset the protocol state after the process has ended."""
         self.member.stopped()
 
     def resumed(self, paused_ns: int) -> None:

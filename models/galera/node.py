@@ -1,7 +1,7 @@
 """A MariaDB server with Galera: its answers to clients, and state transfer.
 
-Model card: ``docs/models/galera.md``. Source: ``replicator_smm.cpp`` (who needs a state transfer),
-MariaDB's ``wsrep_mysqld.cc`` (error 1047 while it is not ready).
+Model card: ``docs/models/galera.md``. Source: ``replicator_smm.cpp`` (when a state transfer is
+needed), MariaDB's ``wsrep_mysqld.cc`` (error 1047 while it is not ready).
 """
 
 from __future__ import annotations
@@ -51,12 +51,12 @@ class GaleraNode(ConsensusData):
 
     @property
     def answers_reads(self) -> bool:
-        """Whether it answers a read: error 1047 outside the primary component."""
+        """Whether it answers reads. Outside the primary component they fail with error 1047."""
         return self.listening and self.synced
 
     @property
     def read_only(self) -> bool:
-        """Never: it refuses writes with error 1047 instead."""
+        """Always False, because a Galera node rejects writes with error 1047 instead."""
         return False
 
     @property
@@ -89,12 +89,12 @@ class GaleraNode(ConsensusData):
         if not self.synced:
             return "has no majority (error 1047)", ""
         if not self.member.is_operational:
-            return "waits for a silent node", "evs_suspect_timeout"
+            return "waits for an unresponsive node", "evs_suspect_timeout"
         return super().refusal
 
     @property
     def may_lead(self) -> bool:
-        """Whether clients can connect: all nodes take writes."""
+        """Whether clients can connect to it, since any node can accept writes."""
         return self.listening
 
     def answer(self, question: str) -> bool | None:
@@ -116,7 +116,7 @@ class GaleraNode(ConsensusData):
     def _handle_view(self, view: View) -> None:
         """Handle a new view: continue, refuse all queries, or request a state transfer."""
         if not view.primary:
-            self._refuse()
+            self._become_unready()
         elif not self.synced and self.phase in ("joining", "open"):
             donor = self.store.donor(view) if self.store is not None else None
             was_serving = donor is not None and donor.synced and donor.synced_in != view.number
@@ -128,7 +128,7 @@ class GaleraNode(ConsensusData):
             else:
                 self._sync()
 
-    def _refuse(self) -> None:
+    def _become_unready(self) -> None:
         self.change.clear()
         if self.synced:
             self.synced = False
@@ -178,7 +178,7 @@ class GaleraNode(ConsensusData):
         self.later(_EXIT_DELAY, self.process.finished)
 
     def stopped(self) -> None:
-        """Reset: the process has ended. Committed transactions are on disk."""
+        """Reset the state after the process has ended. Committed transactions are on disk."""
         self.change.clear()
         self.receive(None)
         self.phase, self.synced, self.desynced = "down", False, False

@@ -19,9 +19,9 @@ class GaleraManager(ManagerOf[GaleraStore]):
 
     # For meters --------------------------------------------------------------------------------
 
-    def would_promote(self, stand_by: Server, without: str) -> bool:
+    def would_promote(self, replica: Server, without: str) -> bool:
         """Return whether the other nodes keep a quorum if that host crashes now."""
-        node = self.store.servers[stand_by.address]
+        node = self.store.servers[replica.address]
         view, members = node.member.view, self.store.cluster.members
         if view is None or node.process.host.name == without:
             return False
@@ -74,16 +74,16 @@ class GaleraManager(ManagerOf[GaleraStore]):
 
     # For operators --------------------------------------------------------------------------------
 
-    def hand_over(self, stand_by: Server) -> bool:
+    def hand_over(self, replica: Server) -> bool:
         """Desync the other writers, so that clustercheck and ProxySQL route around them.
 
         A desynced node still accepts writes, and is synced again after its next start.
         """
         for node in self.store.accepting:
-            node.desynced = node.address != stand_by.address
+            node.desynced = node.address != replica.address
         return True
 
-    def hand_over_commands(self, stand_by: Server) -> tuple[str, ...]:
+    def hand_over_commands(self, replica: Server) -> tuple[str, ...]:
         """Return the commands that desync the current writers."""
         sql = "SET GLOBAL wsrep_desync = ON"
         return tuple(

@@ -38,7 +38,9 @@ class GaleraRunbook(RunbookOf[GaleraStore]):
     def drop_clients(self, old: Server) -> None:
         """KILL its client connections, which a proxy would leave open."""
         cli, node = f"mysql -h {old.process.host.name}", self.store.servers[old.address]
-        self.execute(partial(_kill, node), f'{cli} --force <<< "$({cli} -Ne "{CLIENTS}")"')
+        self.execute(
+            partial(_kill_connections, node), f'{cli} --force <<< "$({cli} -Ne "{CLIENTS}")"'
+        )
 
     def restore_service(self) -> None:
         """Bootstrap a primary component from the remaining nodes, if there is none."""
@@ -72,7 +74,7 @@ class GaleraRunbook(RunbookOf[GaleraStore]):
         """Do nothing: a running node rejoins by itself."""
 
 
-def _kill(node: GaleraNode) -> None:
+def _kill_connections(node: GaleraNode) -> None:
     node.disconnections += 1
 
 

@@ -116,10 +116,10 @@ class GaleraSpec(StrictModel):
     def _validate_periods(self) -> GaleraSpec:
         """Apply ``check_range`` of ``evs_proto.cpp`` to both periods."""
         if self.evs_inactive_check_period > self.evs_suspect_timeout // 2 + 1:
-            problem = "more than half of evs-suspect-timeout: Galera does not start"
+            problem = "Galera does not start if this exceeds half of evs-suspect-timeout"
             raise FieldError(("evs_inactive_check_period",), problem)
         if self.evs_keepalive_period > self.evs_suspect_timeout // 3 + 1:
-            message = "more than a third of evs-suspect-timeout: Galera does not start"
+            message = "Galera does not start if this exceeds a third of evs-suspect-timeout"
             raise FieldError(("evs_keepalive_period",), message)
         return self
 

@@ -62,11 +62,11 @@ class GaleraStore(BranchingStore[GaleraNode]):
         no_source: GaleraNode | None = None
         for node in nodes.values():
             path = f"{node.path}/receives"
-            Watch(ground.kernel, path, self._source_of(node), node.receive, no_source)
+            Watch(ground.kernel, path, self._source_finder(node), node.receive, no_source)
 
     # Writers -----------------------------------------------------------------------------------
 
-    def _in_order(self) -> Iterator[GaleraNode]:
+    def _nodes_in_design_order(self) -> Iterator[GaleraNode]:
         return (self.on_hosts[host] for host in self.spec.members)
 
     @computed
@@ -83,7 +83,9 @@ class GaleraStore(BranchingStore[GaleraNode]):
         """Return all writable nodes in the same component as this one."""
         view = self.servers[master.address].member.view
         return tuple(
-            node for node in self._in_order() if node.member.view == view and node.accepts_writes
+            node
+            for node in self._nodes_in_design_order()
+            if node.member.view == view and node.accepts_writes
         )
 
     def in_sync(self, master: Server) -> list[GaleraNode]:
@@ -101,17 +103,19 @@ class GaleraStore(BranchingStore[GaleraNode]):
 
         After a restart of all nodes, this is the one with the latest write.
         """
-        nodes = [node for node in self._in_order() if node.address in view.members]
+        nodes = [node for node in self._nodes_in_design_order() if node.address in view.members]
         synced = next((node for node in nodes if node.synced), None)
         return synced or max(nodes, key=lambda node: node.head_now().offset, default=None)
 
-    def _source_of(self, node: GaleraNode) -> Callable[[], GaleraNode | None]:
+    def _source_finder(self, node: GaleraNode) -> Callable[[], GaleraNode | None]:
         def find() -> GaleraNode | None:
             view = node.member.view
             if view is None or not node.synced:
                 return None
             first = next(
-                peer for peer in self._in_order() if peer.synced and peer.member.view == view
+                peer
+                for peer in self._nodes_in_design_order()
+                if peer.synced and peer.member.view == view
             )
             return None if first is node else first
 
@@ -120,7 +124,7 @@ class GaleraStore(BranchingStore[GaleraNode]):
     def meter_writes(self, offered_per_s: Callable[[Server], float]) -> None:
         """Count the writes of a whole component at the node that represents it."""
         for node in self.servers.values():
-            source = self._source_of(node)
+            source = self._source_finder(node)
 
             def offered(
                 node: GaleraNode = node, source: Callable[[], GaleraNode | None] = source

@@ -47,8 +47,8 @@ GALERA: Final = System(
     evidence=Evidence(
         "Galera",
         Level.PREDICTED,
-        "The write outage of a crash and restart on 26.4.23, in 11 of 12 trials with new timeouts. "
-        "The lengths of merges and state transfers are fitted.",
+        "The write outage after a crash and restart on 26.4.23 was predicted in 11 of 12 trials "
+        "with new timeouts. Merge and state transfer times are fitted.",
     ),
     omits=(
         "Conflicts between writes of several nodes, flow control, full state transfers (SST), load "
@@ -90,7 +90,7 @@ GARBD: Final = System(
     letter="G",
     role="garbd, the arbitrator of a Galera cluster",
     name="galera",
-    omits="It has the options of the nodes.",
+    omits="garbd is assumed to use the same options as the nodes.",
     process="garbd",
     unit="garb",
     package="galera-arbitrator-4",

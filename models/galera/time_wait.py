@@ -1,8 +1,8 @@
-"""Time wait: a new process that connects during a view change is disconnected, and merges later.
+"""``gmcast.time_wait``: the temporary exclusion of a process that connects during a view change.
 
 At each primary view the members forget every connected process that is not in the view, and refuse
 it for half of ``gmcast.time_wait`` (``handle_stable_view`` in ``gmcast.cpp``, Galera 26.4.18). That
-hits a node that restarts before its old process is removed, because they drop its messages until
+affects a node that restarts before its old process is removed, because they drop its messages until
 then (``handle_foreign`` in ``evs_proto.cpp``), and the second of two nodes that start together.
 """
 
@@ -58,11 +58,11 @@ class TimeWait(Entity):
             self.begin(view_ns)
 
     def begin(self, view_ns: int) -> None:
-        """Exclude the process because of the primary view of that time.
+        """Exclude the process because a primary view was installed at ``view_ns``.
 
-        Unanswered, it installs a view of its own after ``evs.join_retrans_period``. If it is still
-        connected then, it starts to gather with peers that ignore it. When it reconnects, their
-        join messages contradict each other for ``evs.suspect_timeout``, after which
+        If it gets no answer, it installs a view of its own after ``evs.join_retrans_period``. If it
+        is still connected then, it starts to gather with peers that ignore it. When it reconnects,
+        their join messages contradict each other for ``evs.suspect_timeout``, after which
         ``asymmetry_elimination`` drops it, and a new attempt can succeed.
         """
         spec, draws = self.member.cluster.spec, self.kernel.stream(self.path, "reconnect")
@@ -78,6 +78,6 @@ class TimeWait(Entity):
         self.member.cluster.install([self.member.address], primary=False)
 
     def clear(self) -> None:
-        """Cancel: the process has ended."""
+        """Cancel the exclusion after the process has ended."""
         self.active = False
         self.expiry.clear()

@@ -8,10 +8,10 @@ from sengu.models.base.spec.commands import Command, ServerTarget
 from sengu.models.group_replication.member import GroupMember
 from sengu.models.group_replication.runbook import GroupRunbook
 
-MemberCalled: TypeAlias = ServerTarget[GroupMember, GroupRunbook]
+MemberTarget: TypeAlias = ServerTarget[GroupMember, GroupRunbook]
 
 
-def _members(target: MemberCalled) -> list[dict[str, str]]:
+def _members(target: MemberTarget) -> list[dict[str, str]]:
     """Return the members in this server's view; only itself if it is in no group."""
     server, group = target.server, target.runbook.store.group
     listed = server.view.members if server.view is not None else (server.address,)
@@ -19,18 +19,18 @@ def _members(target: MemberCalled) -> list[dict[str, str]]:
     return [
         {
             "MEMBER_HOST": group.members[address].process.host.name,
-            "MEMBER_STATE": _state(server, group.members[address]),
+            "MEMBER_STATE": _member_state(server, group.members[address]),
             "MEMBER_ROLE": "PRIMARY" if address == primary else "SECONDARY",
         }
         for address in listed
     ]
 
 
-def _state(server: GroupMember, other: GroupMember) -> str:
+def _member_state(server: GroupMember, other: GroupMember) -> str:
     return "UNREACHABLE" if other.address in server.suspects else other.member_state
 
 
-def _read_only(target: MemberCalled, setting: str) -> None:
+def _set_read_only(target: MemberTarget, setting: str) -> None:
     target.server.super_read_only = setting.lower() in ("on", "1")
 
 
@@ -46,5 +46,5 @@ GROUP_COMMANDS: Final = (
         _members,
         "a list of dicts with `MEMBER_HOST`, `MEMBER_STATE` and `MEMBER_ROLE`",
     ),
-    Command("SET GLOBAL super_read_only = <on>", _read_only, "`None`", acts=True),
+    Command("SET GLOBAL super_read_only = <on>", _set_read_only, "`None`", acts=True),
 )

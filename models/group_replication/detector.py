@@ -74,7 +74,8 @@ class Detector(Entity):
         return tuple(
             peer
             for peer in member.view.members
-            if peer != member.address and not self.group.hears(member, self.group.members[peer])
+            if peer != member.address
+            and not self.group.receives_heartbeats(member, self.group.members[peer])
         )
 
     def _track_silence(self, silent: tuple[str, ...]) -> None:
@@ -113,10 +114,10 @@ class Detector(Entity):
     # Expulsion ---------------------------------------------------------------------------------
 
     def _check_suspects(self) -> None:
-        """Expel the suspects if their timeout has expired, and if that is up to this member.
+        """Expel the suspects if their timeout has expired and this member is responsible.
 
-        It is up to the first reachable member (``is_killer_node``). A view is delivered only when
-        none of its members is suspected any more (``xcom_receive_global_view``).
+        The first reachable member is responsible (``is_killer_node``). A view is delivered only
+        when none of its members is suspected any more (``xcom_receive_global_view``).
         """
         member, now = self.member, self.kernel.now
         self.checked_ns = now
@@ -128,11 +129,11 @@ class Detector(Entity):
         first = next(peer for peer in member.view.members if peer not in member.suspects)
         if expired and first == member.address:
             suspects = tuple(peer for peer, _ in self.suspected_at)
-            self.removing.set(now + DETECTOR_NS, partial(self._announce, suspects))
+            self.removing.set(now + DETECTOR_NS, partial(self._announce_expulsion, suspects))
         else:
             self.checking.set(now + EXPEL_PERIOD_NS, self._check_suspects)
 
-    def _announce(self, expelled: tuple[str, ...]) -> None:
+    def _announce_expulsion(self, expelled: tuple[str, ...]) -> None:
         """Send the new view at the detector tick after the expulsion.
 
         A restarted suspect whose request was accepted in between is in that view again, and not
@@ -177,7 +178,7 @@ class Detector(Entity):
         self.member.record("no-majority")
         if limit_ns:
             steps = -(-limit_ns // _PARTITION_STEP_NS)
-            leave = partial(self._drop_out, "unreachable-majority-timeout")
+            leave = partial(self._leave_group, "unreachable-majority-timeout")
             self.leaving.set(self.kernel.now + steps * _PARTITION_STEP_NS, leave)
 
     def _resume_checks(self) -> None:
@@ -189,12 +190,14 @@ class Detector(Entity):
     # Views from other members ------------------------------------------------------------------
 
     def _newer_view(self) -> View | None:
-        """Return the agreed view, if this member lacks it and hears a peer that has it."""
+        """Return the agreed view if this member lacks it and reaches a peer that has it."""
         member, agreed = self.member, self.group.agreed
         if member.view is None or member.view == agreed or not member.process.running:
             return None
         peers = (peer for peer in self.group.members.values() if peer.view == agreed)
-        return agreed if any(self.group.hears(member, peer) for peer in peers) else None
+        return (
+            agreed if any(self.group.receives_heartbeats(member, peer) for peer in peers) else None
+        )
 
     def _receive_view(self, view: View | None) -> None:
         if view is None:
@@ -202,17 +205,17 @@ class Detector(Entity):
         elif self.member.address in view.members:
             self.member.adopt(view)
         elif not self.terminating.pending:
-            leave = partial(self._drop_out, "was-expelled")
+            leave = partial(self._leave_group, "was-expelled")
             self.terminating.set(self.kernel.now + TERMINATE_DELAY_NS, leave)
 
-    def _drop_out(self, event: str) -> None:
+    def _leave_group(self, event: str) -> None:
         self.member.record(event)
         self.group.disconnect(self.member)
         self.member.enter_error_state()
         self.group.joining[self.member.address].rejoin()
 
-    def forget(self) -> None:
-        """Reset: the process has ended."""
+    def reset(self) -> None:
+        """Reset the detector after the process has ended."""
         self.silent_since = self.suspected_at = ()
         timers = self.suspecting, self.checking, self.removing, self.terminating, self.leaving
         for timer in timers:

@@ -60,19 +60,19 @@ class Dialling(Entity):
             self._on_filling_change,
             initial=False,
         )
-        Watch(kernel, f"{path}/over", self._is_over, self._stop, initial=False)
+        Watch(kernel, f"{path}/over", self._should_stop, self._stop, initial=False)
 
-    def _silent(self, addresses: Iterable[str]) -> bool:
+    def _is_any_silent(self, addresses: Iterable[str]) -> bool:
         members = self.group.members
         return any(self.group.is_silent(self.member, members[address]) for address in addresses)
 
     def _is_buffer_filling(self) -> bool:
         """Return whether writes continue while another member's host is unresponsive."""
         group, member = self.group, self.member
-        if not group.has_quorum(member) or not self._silent(group.agreed.members):
+        if not group.has_quorum(member) or not self._is_any_silent(group.agreed.members):
             return False
         primary = group.members.get(group.agreed.primary)
-        return primary is not None and group.hears(member, primary)
+        return primary is not None and group.receives_heartbeats(member, primary)
 
     def _on_filling_change(self, is_filling: bool) -> None:
         if is_filling and not self.stuck:
@@ -86,9 +86,11 @@ class Dialling(Entity):
         self.stuck, self.attempts = True, 0
         self.step.set(self.kernel.now + IDLE_TIMEOUT_NS, self._dial)
 
-    def _is_over(self) -> bool:
+    def _should_stop(self) -> bool:
         """Return whether all hosts respond again, or this member has died."""
-        return self.stuck and not (self.member.process.alive and self._silent(self.group.members))
+        return self.stuck and not (
+            self.member.process.alive and self._is_any_silent(self.group.members)
+        )
 
     def _stop(self, is_over: bool) -> None:
         if is_over:
@@ -97,9 +99,9 @@ class Dialling(Entity):
 
     def _dial(self) -> None:
         self.busy = True
-        self.step.set(self.kernel.now + _CONNECT_TIMEOUT_NS, self._fail)
+        self.step.set(self.kernel.now + _CONNECT_TIMEOUT_NS, self._on_connect_timeout)
 
-    def _fail(self) -> None:
+    def _on_connect_timeout(self) -> None:
         self.busy = False
         wait_ns = _FIRST_WAIT_NS + self.attempts * _WAIT_INCREASE_NS
         self.attempts += 1

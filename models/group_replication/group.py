@@ -37,8 +37,8 @@ XCom replies on another connection, so delayed ACKs inflate it; ``ss`` showed 20
 class Group(Entity):
     """A replication group and its agreed membership.
 
-    ``agreed``: the newest view. ``links``: the connections between its members, by pair.
-    ``ticks``: the failure detector's schedule; the first member's detector informs the others.
+    ``agreed`` is the newest view. ``links`` has the connections between its members, by pair.
+    ``ticks`` is the failure detector's schedule; the first member's detector informs the others.
     """
 
     members: Final[Mapping[str, GroupMember]]
@@ -117,17 +117,20 @@ class Group(Entity):
     # Reachability ------------------------------------------------------------------------------
 
     def is_connected(self, member: GroupMember, peer: GroupMember) -> bool:
-        """Whether both servers run, and the connection between them carries messages."""
+        """Return whether both servers run, and the connection between them carries messages."""
         if not (member.process.running and peer.process.running):
             return False
         return member is peer or self.links[frozenset((member.address, peer.address))].carries
 
-    def hears(self, member: GroupMember, peer: GroupMember) -> bool:
-        """Whether heartbeats arrive from a peer, which sends them as a member of any view."""
+    def receives_heartbeats(self, member: GroupMember, peer: GroupMember) -> bool:
+        """Return whether ``member`` receives heartbeats from ``peer``.
+
+        A peer sends heartbeats as long as it is in any view.
+        """
         return peer.view is not None and self.is_connected(member, peer)
 
     def is_silent(self, member: GroupMember, peer: GroupMember) -> bool:
-        """Whether an attempt to connect to another member's host times out."""
+        """Return whether an attempt to connect to another member's host times out."""
         local, remote = member.process.host, peer.process.host
         if member is peer or self.network.refuses(local.name, remote.name):
             return False
@@ -136,31 +139,37 @@ class Group(Entity):
     def reached(self, member: GroupMember) -> int:
         """Return how many members of its view a member reaches, including itself."""
         view = member.view
-        return 0 if view is None else sum(self.hears(member, self.members[a]) for a in view.members)
+        return (
+            0
+            if view is None
+            else sum(self.receives_heartbeats(member, self.members[a]) for a in view.members)
+        )
 
     def has_quorum(self, member: GroupMember) -> bool:
-        """Whether a member has the newest view, and reaches a majority of it."""
+        """Return whether a member has the newest view, and reaches a majority of it."""
         agreed = self.agreed
         return member.view == agreed and 2 * self.reached(member) > len(agreed.members)
 
-    def confirms(self, primary: GroupMember) -> bool:
-        """Whether that primary's writes reach a majority; all members, with consistency AFTER."""
+    def reaches_consensus(self, primary: GroupMember) -> bool:
+        """Return whether the primary's writes reach a majority, or all members with ``AFTER``."""
         if not self.has_quorum(primary) or self.dialling[primary.address].busy:
             return False
         members = self.agreed.members
-        reachable = [peer for peer in members if self.hears(primary, self.members[peer])]
+        reachable = [
+            peer for peer in members if self.receives_heartbeats(primary, self.members[peer])
+        ]
         if primary.spec.waits_for_all and len(reachable) < len(members):
             return False
         return 2 * sum(not self.dialling[peer].busy for peer in reachable) > len(members)
 
     def find_quorum_peer(self, member: GroupMember) -> GroupMember | None:
-        """Return a member with quorum that a server reaches; another one if possible."""
+        """Return a member with a quorum that ``member`` reaches, preferring one of its peers."""
         peers = sorted(self.members.values(), key=lambda peer: peer is member)
         return next(
             filter(partial(self.is_connected, member), filter(self.has_quorum, peers)), None
         )
 
-    def admits(self, member: GroupMember) -> bool:
+    def can_admit(self, member: GroupMember) -> bool:
         """Return whether a server may join now.
 
         It may not while the group still lists it, or while it cannot reach the first member, which
@@ -201,28 +210,32 @@ class Group(Entity):
         eligible = [peer for peer in eligible if peer.member_state == "ONLINE"]
         return min(eligible, key=lambda peer: (-peer.weight, peer.uuid)).address if eligible else ""
 
-    def fill_primary(self, member: GroupMember) -> None:
+    def elect_primary_if_missing(self, member: GroupMember) -> None:
         """Elect a primary if the group has none because no member was ONLINE."""
         if not self.agreed.primary and self.has_quorum(member):
             self.install(member, self.agreed.members)
 
-    def forget(self, member: GroupMember) -> None:
+    def reset(self, member: GroupMember) -> None:
         """Reset a member whose process has ended; the others still list it."""
         for part in (self.joining, self.leaving, self.detectors):
-            part[member.address].forget()
+            part[member.address].reset()
 
     # Operator actions --------------------------------------------------------------------------
 
     def force(self, member: GroupMember) -> None:
-        """``group_replication_force_members``: continue with the members that this one reaches."""
+        """Force a view of the reachable members (``group_replication_force_members``)."""
         view = member.view
         if view is not None:
-            reachable = [peer for peer in view.members if self.hears(member, self.members[peer])]
+            reachable = [
+                peer
+                for peer in view.members
+                if self.receives_heartbeats(member, self.members[peer])
+            ]
             self.install(member, reachable)
 
     def bootstrap(self, member: GroupMember) -> None:
-        """``group_replication_bootstrap_group``: begin a new group with this server's data."""
-        self.joining[member.address].forget()
+        """Start a new group with this server's data (``group_replication_bootstrap_group``)."""
+        self.joining[member.address].reset()
         for joining in self.joining.values():
             joining.restart_backoff(self.kernel.now)
         if not member.source:
@@ -238,4 +251,4 @@ class Group(Entity):
         primary = self.members.get(self.agreed.primary)
         if primary is None or primary is member or member.view != self.agreed:
             return None
-        return primary if self.hears(member, primary) else None
+        return primary if self.receives_heartbeats(member, primary) else None

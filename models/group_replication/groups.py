@@ -25,7 +25,9 @@ class GroupManager(ManagerOf[GroupStore]):
     """The members of a group; ``chosen`` is the target of an operator's switchover."""
 
     hands_over_to_newer: ClassVar[bool] = False
-    """Measured from 8.0.33 to 8.4.2: error 3910, "not the lowest version in the group"."""
+    """A switchover from 8.0.33 to 8.4.2 fails with error 3910, "not the lowest version in the
+    group" (measured).
+    """
     title: ClassVar[str] = "the group"
     needs_bootstrap: ClassVar[bool] = True
     group: Final[Group]
@@ -39,9 +41,9 @@ class GroupManager(ManagerOf[GroupStore]):
 
     # For meters --------------------------------------------------------------------------------
 
-    def would_promote(self, stand_by: Server, without: str) -> bool:
+    def would_promote(self, replica: Server, without: str) -> bool:
         """Return whether a majority of the members runs on other hosts."""
-        if stand_by.process.host.name == without:
+        if replica.process.host.name == without:
             return False
         members = [self.store.servers[address] for address in self.group.agreed.members]
         remaining = [
@@ -99,21 +101,21 @@ class GroupManager(ManagerOf[GroupStore]):
 
     # For operators --------------------------------------------------------------------------------
 
-    def accepts(self, stand_by: Server) -> bool:
+    def accepts(self, replica: Server) -> bool:
         """Return whether this member can become the primary."""
-        return self.store.servers[stand_by.address].member_state == "ONLINE"
+        return self.store.servers[replica.address].member_state == "ONLINE"
 
     @property
     def at_work(self) -> bool:
         """Whether a switchover is in progress."""
         return self.switching.pending
 
-    def hand_over(self, stand_by: Server) -> bool:
+    def hand_over(self, replica: Server) -> bool:
         """Run ``group_replication_set_as_primary()``, which makes the old primary read-only.
 
         It fails while a member is unreachable or recovering (``udf_single_primary.cc``).
         """
-        member, servers = self.store.servers[stand_by.address], self.store.servers.values()
+        member, servers = self.store.servers[replica.address], self.store.servers.values()
         recovers = any(server.member_state == "RECOVERING" for server in servers)
         if member.suspects or recovers or not self.group.has_quorum(member):
             return True
@@ -130,8 +132,8 @@ class GroupManager(ManagerOf[GroupStore]):
         if member is not None and self.group.has_quorum(member):
             self.group.install(member, self.group.agreed.members, member.address)
 
-    def hand_over_commands(self, stand_by: Server) -> tuple[str, ...]:
+    def hand_over_commands(self, replica: Server) -> tuple[str, ...]:
         """Return the switchover command, which any member accepts."""
-        host = stand_by.process.host.name
+        host = replica.process.host.name
         uuid = f"$(mysql -h {host} -Ne 'SELECT @@server_uuid')"
         return (f"mysql -h {host} -e \"SELECT group_replication_set_as_primary('{uuid}')\"",)

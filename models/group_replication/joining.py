@@ -27,31 +27,35 @@ if TYPE_CHECKING:
     from sengu.models.group_replication.group import Group
 
 _VIEW_TIMEOUT_NS: Final = 60 * NS_PER_S
-"""``VIEW_MODIFICATION_TIMEOUT``."""
+"""The timeout of a join attempt (``VIEW_MODIFICATION_TIMEOUT``)."""
 _AUTOREJOIN_PERIOD_NS: Final = 300 * NS_PER_S
 _XCOM_START_NS: Final = from_seconds(1.2)
-"""Measured: from the start of an attempt to its request."""
+"""The measured time from the start of an attempt to its join request."""
 _RETRY_PERIOD_NS: Final = 5 * NS_PER_S + _XCOM_START_NS
-"""``join_sleep_time`` in ``plugin.cc`` follows each refused request."""
+"""The interval between refused requests (``join_sleep_time`` in ``plugin.cc``)."""
 _REQUESTING_NS: Final = from_seconds(0.5)
-"""Measured: how long one attempt repeats a refused request."""
+"""The measured time for which one attempt repeats a refused request."""
 _POLLS_NS: Final = tuple(accumulate(from_seconds(0.1 + step) for step in range(10)))
 _LONGEST_POLL_NS: Final = 10 * NS_PER_S
-"""``INITIAL_CONNECT_WAIT``, ``CONNECT_WAIT_INCREASE`` and ``MAX_CONNECT_WAIT``."""
+"""The polling backoff (``INITIAL_CONNECT_WAIT``, ``CONNECT_WAIT_INCREASE`` and
+``MAX_CONNECT_WAIT``).
+"""
 _P_MISSED_POLL: Final = 0.75
-"""Fitted. After a crash, ``sender_task`` redials on the same schedule as the polls, but usually a
-few milliseconds later, so only the following poll finds the connection.
+"""The fitted probability of a missed poll. After a crash, ``sender_task`` redials on the same
+schedule as the polls, but usually a few milliseconds later, so only the following poll finds the
+connection.
 """
 
 
 class Joining(Entity):
     """START GROUP_REPLICATION and auto-rejoin of one member.
 
-    ``tries_left``: remaining auto-rejoin attempts; -1 for a plain start. ``requesting``: an attempt
-    is under way. ``automatic``: the member is still trying to join without an operator.
-
-    ``closed_ns``: when the peers' connections to it closed. ``redialled``: they still listed it
-    then, and have been dialling it since.
+    Attributes:
+        tries_left: the remaining auto-rejoin attempts, or -1 for a normal start.
+        requesting: whether an attempt is in progress.
+        automatic: whether the member is still trying to join without an operator.
+        closed_ns: when the peers' connections to it closed.
+        redialled: whether the peers still listed it then, and have been redialling it since.
     """
 
     member: Final[GroupMember]
@@ -104,7 +108,7 @@ class Joining(Entity):
         self.requesting = False
         if self.tries_left < 0:
             self.automatic = False
-            self.member.stand_alone()
+            self.member.run_standalone()
         elif self.tries_left:
             self.step.set(self.kernel.now + _AUTOREJOIN_PERIOD_NS, self._attempt_rejoin)
         else:
@@ -114,8 +118,8 @@ class Joining(Entity):
         self.automatic = False
         self.member.run_exit_action()
 
-    def forget(self) -> None:
-        """Abort: the process has ended, or an operator runs STOP GROUP_REPLICATION."""
+    def reset(self) -> None:
+        """Abort the attempt, because the process has ended or replication was stopped."""
         self.requesting = self.automatic = False
         self.step.clear()
         self.timeout.clear()
@@ -123,7 +127,7 @@ class Joining(Entity):
     # Admission ---------------------------------------------------------------------------------
 
     def restart_backoff(self, closed_ns: int, *, redialled: bool = False) -> None:
-        """Note that the peers' connections to this member closed at that time."""
+        """Record that the peers' connections to this member closed at ``closed_ns``."""
         self.closed_ns, self.redialled = closed_ns, redialled
 
     def admission_ns(self, allowed_ns: int) -> int:
@@ -140,13 +144,13 @@ class Joining(Entity):
         return _next_poll_ns(closed_ns, poll_ns) if missed else poll_ns
 
     def requests_between(self, from_ns: int, to_ns: int) -> bool:
-        """Whether the member sends a join request in that interval."""
+        """Return whether the member sends a join request in this interval."""
         requests = Regular(self.first_request_ns, _RETRY_PERIOD_NS)
         return self.requesting and requests.after(from_ns - _REQUESTING_NS) <= to_ns
 
     def is_admissible(self) -> bool:
-        """Whether the member wants to join, and the group would accept its request."""
-        return self.requesting and self.member.process.running and self.group.admits(self.member)
+        """Return whether the member wants to join, and the group would accept its request."""
+        return self.requesting and self.member.process.running and self.group.can_admit(self.member)
 
     def _plan_join(self, admissible: bool) -> None:
         join_time = self.member.spec.join_time
@@ -156,14 +160,14 @@ class Joining(Entity):
         elif join_time is None:
             self.step.set(self.admission_ns(self.kernel.now), self.join)
         else:
-            self._after(join_time, self.join)
+            self._call_after(join_time, self.join)
 
     def join(self) -> None:
         """Enter the view, and start distributed recovery."""
         donor = self.group.find_quorum_peer(self.member)
         if donor is None:
             return
-        self.forget()
+        self.reset()
         if self.member.branches.has_extra_records(self.member.head_now(), donor.head_now()):
             # "This member has more executed transactions than those present in the group."
             self.member.record("refused", reason="has transactions that the group lacks")
@@ -172,14 +176,14 @@ class Joining(Entity):
         self.member.member_state = "RECOVERING"
         self.group.install(donor, [*self.group.agreed.members, self.member.address])
         self.member.adopt(self.group.agreed)
-        self._after(self.member.spec.recovery_time, self._finish_recovery)
+        self._call_after(self.member.spec.recovery_time, self._finish_recovery)
 
     def _finish_recovery(self) -> None:
         if self.member.view is not None:
             self.member.go_online()
-            self.group.fill_primary(self.member)
+            self.group.elect_primary_if_missing(self.member)
 
-    def _after(self, delay: Distribution, call: Callable[[], object]) -> None:
+    def _call_after(self, delay: Distribution, call: Callable[[], object]) -> None:
         drawn_ns = delay.sample_ns(self.kernel.stream(self.path, "takes"))
         wait_ns = round(drawn_ns * self.member.process.host.slow_factor)
         self.step.set(self.kernel.now + wait_ns, call)

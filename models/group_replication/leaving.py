@@ -26,7 +26,7 @@ _EXIT_DELAY: Final = Uniform(0.9, 2.0)
 
 
 class Leaving(Entity):
-    """The shutdown of one member; ``busy``: clients were writing when it began."""
+    """The shutdown of one member. ``busy`` is whether clients were writing when it began."""
 
     member: Final[GroupMember]
     group: Final[Group]
@@ -75,7 +75,7 @@ class Leaving(Entity):
         drawn_ns = _EXIT_DELAY.sample_ns(self.kernel.stream(self.path, "ends"))
         self.step.set(self.kernel.now + drawn_ns, self.member.process.finished)
 
-    def forget(self) -> None:
-        """Cancel the remaining steps: the process has ended."""
+    def reset(self) -> None:
+        """Cancel the remaining steps after the process has ended."""
         self.step.clear()
         self.removal.clear()

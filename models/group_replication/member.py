@@ -24,9 +24,10 @@ _DEFAULT_WEIGHT: Final = 50
 
 
 class View(NamedTuple):
-    """A membership view that a majority has agreed; ``members`` by address, in joining order.
+    """A membership view that a majority has agreed on.
 
-    ``primary``: the member that accepts writes; empty while none is ONLINE.
+    ``members`` has their addresses in joining order. ``primary`` is the member that accepts writes,
+    and is empty while no member is ONLINE.
     """
 
     number: int
@@ -69,12 +70,12 @@ class GroupMember(ConsensusData):
 
     @property
     def answers_reads(self) -> bool:
-        """Whether it answers a read: secondaries do, too."""
+        """Whether it answers reads, as both primary and secondaries do."""
         return self.listening and not self.offline_mode
 
     @property
     def refuses_logins(self) -> bool:
-        """Whether it rejects clients: in ``offline_mode``, error 3032."""
+        """Whether it rejects clients, as it does with error 3032 in ``offline_mode``."""
         return self.offline_mode or super().refuses_logins
 
     @property
@@ -96,7 +97,7 @@ class GroupMember(ConsensusData):
 
     @property
     def is_leaving(self) -> bool:
-        """Whether it is shutting down and still a member: new connections hang until it is out."""
+        """Whether it is shutting down but still a member, so that new connections hang."""
         return self.phase == "stopping" and self.view is not None
 
     @property
@@ -107,7 +108,7 @@ class GroupMember(ConsensusData):
     @computed
     def confirmed(self) -> bool:
         """Whether its writes reach consensus; a server outside any group needs none."""
-        return self.view is None or (self.group is not None and self.group.confirms(self))
+        return self.view is None or (self.group is not None and self.group.reaches_consensus(self))
 
     @property
     def accepts_writes(self) -> bool:
@@ -167,7 +168,7 @@ class GroupMember(ConsensusData):
     # Membership --------------------------------------------------------------------------------
 
     def adopt(self, view: View) -> None:
-        """Install a new view: "Group membership changed to"."""
+        """Install a new view, which the log reports as "Group membership changed"."""
         was_primary = self.is_master
         self.view = view
         self.suspects &= frozenset(view.members)
@@ -175,11 +176,11 @@ class GroupMember(ConsensusData):
             self.super_read_only = True
             self.change.clear()
         elif self.super_read_only:
-            self.later(self.spec.applier_lag, self._take_writes)
+            self.later(self.spec.applier_lag, self._enable_writes)
         if was_primary != self.is_master:
             self.announce_role()
 
-    def _take_writes(self) -> None:
+    def _enable_writes(self) -> None:
         """Switch ``super_read_only`` off, now that all earlier transactions are applied."""
         self.super_read_only = False
         self.process.reveal_latent_faults()
@@ -187,7 +188,7 @@ class GroupMember(ConsensusData):
         self.announce_role()
 
     def go_online(self) -> None:
-        """Finish distributed recovery: "declared online"."""
+        """Finish distributed recovery, and enter the state ONLINE."""
         self.member_state = "ONLINE"
         self.record("online")
 
@@ -208,7 +209,7 @@ class GroupMember(ConsensusData):
             self.offline_mode = True
             self.disconnections += 1
 
-    def stand_alone(self) -> None:
+    def run_standalone(self) -> None:
         """Run outside any group, with ``super_read_only`` as configured.
 
         ``leave_group_and_terminate_plugin_modules`` in ``plugin.cc``: a start that finds no
@@ -226,7 +227,7 @@ class GroupMember(ConsensusData):
     # Process lifecycle -------------------------------------------------------------------------
 
     def started(self) -> None:
-        """Recover if need be, and open the port."""
+        """Run crash recovery if necessary, and open the port."""
         self.phase, self.super_read_only, self.offline_mode = "starting", True, False
         if self.group is not None:
             self.group.renew_links(self)
@@ -238,7 +239,7 @@ class GroupMember(ConsensusData):
         if self.spec.group_replication_start_on_boot and self.group is not None:
             self.group.joining[self.address].begin()
         else:
-            self.stand_alone()
+            self.run_standalone()
 
     def settle(self, view: View) -> None:
         """Begin in the steady state, as a member."""
@@ -257,7 +258,7 @@ class GroupMember(ConsensusData):
             self.group.leaving[self.address].begin()
 
     def stopped(self) -> None:
-        """Reset: the process has ended. Committed transactions are on disk."""
+        """Reset the state after the process has ended. Committed transactions are on disk."""
         self.change.clear()
         self.receive(None)
         if self.group is not None and self.view is not None:
@@ -266,5 +267,5 @@ class GroupMember(ConsensusData):
         self.phase, self.member_state = "down", "OFFLINE"
         self.view, self.suspects, self.super_read_only = None, frozenset(), True
         if self.group is not None:
-            self.group.forget(self)
+            self.group.reset(self)
         self.announce_role()

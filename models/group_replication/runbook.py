@@ -74,7 +74,9 @@ class GroupRunbook(RunbookOf[GroupStore]):
     def _force(self, first: GroupMember) -> None:
         """Force a view of the members that this one reaches."""
         reached = (
-            server for server in self.store.servers.values() if self.group.hears(first, server)
+            server
+            for server in self.store.servers.values()
+            if self.group.receives_heartbeats(first, server)
         )
         query = "-NBe 'SELECT @@group_replication_local_address'"
         listed = ",".join(f"$({_cli(member)} {query})" for member in reached)
@@ -98,7 +100,7 @@ class GroupRunbook(RunbookOf[GroupStore]):
         )
 
     def reconfigure(self) -> None:
-        """Rejoin those servers, after bootstrapping a group if there is none."""
+        """Rejoin the servers outside the group, after bootstrapping a group if there is none."""
         if self.group.is_alive:
             self._rejoin_servers()
         else:

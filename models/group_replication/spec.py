@@ -61,7 +61,7 @@ class GroupReplicationSpec(StrictModel):
         "servers": "members",
         "hosts": "members",
         "primary": "list it first in members",
-        "group-replication-single-primary-mode": "it is always on here; leave it out",
+        "group-replication-single-primary-mode": "single-primary mode is always assumed; remove it",
         "group-replication-member-weight": "use member-weights, such as {a: 80}",
         "member-expel-timeout": "group-replication-member-expel-timeout",
     }
@@ -83,8 +83,8 @@ class GroupReplicationSpec(StrictModel):
     operator must restart its replication.
     """
     group_replication_exit_state_action: ExitAction | None = None
-    """What a server does once it has left the group for good: refuse writes, refuse clients too, or
-    shut down. Default: `OFFLINE_MODE`, in 8.0 `READ_ONLY`
+    """What a server does once it has left the group permanently: refuse writes, refuse clients too,
+    or shut down. Default: `OFFLINE_MODE`, in 8.0 `READ_ONLY`
     """
     group_replication_consistency: Consistency | None = None
     """The consistency level of transactions. With `AFTER` and `BEFORE_AND_AFTER`, each write waits

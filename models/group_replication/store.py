@@ -37,7 +37,7 @@ class GroupStore(BranchingStore[GroupMember]):
     def in_sync(self, master: Server) -> list[GroupMember]:
         """Return the members that receive this primary's writes."""
         primary = self.servers[master.address]
-        return [member for member in self.spares if self.group.hears(primary, member)]
+        return [member for member in self.spares if self.group.receives_heartbeats(primary, member)]
 
     def promoted(self, address: str) -> bool:
         """Return whether this server was elected in the newest view, even if still read-only."""

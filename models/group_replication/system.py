@@ -20,7 +20,7 @@ def propose_immediate_expulsion(design: DesignSpec, system: System) -> Iterator[
     key = "group-replication-member-expel-timeout"
     for name, group in design.group_replication.items():
         if group.group_replication_member_expel_timeout:
-            text = f"Expel a silent member of {name} at once"
+            text = f"Expel unresponsive members of {name} immediately"
             price = "a pause of more than 5 s replaces the primary"
             yield ProposedChange(text, (f"group-replication.{name}.{key}=0s",), price=price)
 
@@ -30,7 +30,7 @@ def propose_autorejoin(design: DesignSpec, system: System) -> Iterator[ProposedC
     for name, group in design.group_replication.items():
         if not group.group_replication_autorejoin_tries:
             path = f"group-replication.{name}.group-replication-autorejoin-tries=3"
-            yield ProposedChange(f"Let members of {name} rejoin by themselves", (path,))
+            yield ProposedChange(f"Enable auto-rejoin for the members of {name}", (path,))
 
 
 def propose_super_read_only(design: DesignSpec, system: System) -> Iterator[ProposedChange]:
@@ -42,7 +42,7 @@ def propose_super_read_only(design: DesignSpec, system: System) -> Iterator[Prop
             yield ProposedChange(text, settings, "split_brain_s")
 
 
-def _mark_member(event: str, fields: Fields) -> str:
+def _label_member_event(event: str, fields: Fields) -> str:
     """Label a mark on the lane of the member that acts, as in "expels a"."""
     verb = "expels" if event == "expelled" else "elects"
     return f"{verb} {str(fields['member']).partition('@')[2]}"
@@ -57,8 +57,9 @@ GROUP_REPLICATION: Final = System(
     evidence=Evidence(
         "Group Replication",
         Level.PREDICTED,
-        "Election and expulsion after hangs on 8.4.2, within 0.5 s. The return after a crash was "
-        "often later than predicted. Start-up, recovery and TCP's backoff are fitted.",
+        "Elections and expulsions after hangs on 8.4.2 were predicted within 0.5 s. Rejoining "
+        "after a crash was often later than predicted. Start-up, recovery and TCP backoff are "
+        "fitted.",
     ),
     omits=(
         "Multi-primary mode, flow control, the message cache, load and locks are left out; a "
@@ -77,7 +78,7 @@ GROUP_REPLICATION: Final = System(
     upgrade="stop",
     upgrade_note=(
         "The primary is stopped last, and the group chooses another one by itself. "
-        f"MySQL Router comes before the servers. {MAJOR_UPGRADE_WARNING}"
+        f"Upgrade MySQL Router before the servers. {MAJOR_UPGRADE_WARNING}"
     ),
     lanes={
         "group-replication": {
@@ -94,8 +95,8 @@ GROUP_REPLICATION: Final = System(
         }
     },
     marks={
-        "expelled": _mark_member,
-        "primary-elected": _mark_member,
+        "expelled": _label_member_event,
+        "primary-elected": _label_member_event,
     },
     milestones={"expelled": "expelled", "elected": "primary-elected"},
     log=GROUP_LOG,

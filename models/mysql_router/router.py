@@ -149,7 +149,7 @@ class Router(RoutingProxy):
 
     @property
     def leads_to(self) -> tuple[str, ...]:
-        """The primary as it knows it."""
+        """The primary that it currently routes to, if any."""
         return (self.routed_to,) if self.routed_to else ()
 
     @property

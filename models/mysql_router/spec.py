@@ -49,7 +49,7 @@ class MySqlRouterSpec(StrictModel):
     def programs(self, name: str, hosts: Iterable[str]) -> Iterator[PlacedProgram]:
         """Yield its programs, each with its host."""
         for number, host in enumerate(self.hosts):
-            text = f"MySQL Router, leads to {name}"
+            text = f"MySQL Router, routes to {name}"
             yield PlacedProgram(MYSQL_ROUTER, ("hosts", number), "mysqlrouter", host, text)
 
     def check_references(self, design: DesignSpec, place: Place) -> None:

@@ -17,7 +17,7 @@ MYSQL_ROUTER: Final = System(
     evidence=Evidence(
         "MySQL Router",
         Level.SOURCE_ONLY,
-        "Never run; the trials of groups had a client that imitates it.",
+        "Router was never run; the group trials used a client that imitates it.",
     ),
     omits="Read-only ports and ClusterSet are left out.",
     process="mysqlrouter",

@@ -34,7 +34,7 @@ class Choice(NamedTuple):
             same_site_only and self._is_cross_site(server, self.dead)
         )
 
-    def furthest(self, replicas: Sequence[MySqlServer]) -> MySqlServer | None:
+    def most_advanced(self, replicas: Sequence[MySqlServer]) -> MySqlServer | None:
         """Return the most up-to-date replica; ties go to the same site, then the best rule."""
 
         def rank(replica: MySqlServer) -> tuple[int, bool, int]:
@@ -52,7 +52,10 @@ class Choice(NamedTuple):
         )
 
     def replacement_for(self, furthest: MySqlServer, others: Sequence[MySqlServer]) -> MySqlServer:
-        """Return the replica to promote once it has caught up with ``furthest``, or that one."""
+        """Return the preferred replica, which must first catch up with ``furthest``.
+
+        Return ``furthest`` itself if no other replica is preferred.
+        """
         for rule in ("prefer", "neutral"):
             if rule == "neutral" and self.allows(furthest) and self.rule(furthest) != "prefer_not":
                 break

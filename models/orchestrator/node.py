@@ -26,9 +26,12 @@ if TYPE_CHECKING:
     from sengu.models.orchestrator.nodes import Orchestrators
 
 _GRACE_NS: Final = from_seconds(5)
-"""``emergencyOperationGracefulPeriodMap``: no failover this soon after a replication restart."""
+"""The time after a replication restart in which no failover starts
+(``emergencyOperationGracefulPeriodMap``).
+"""
 _RESTART_INTERVAL_NS: Final = from_seconds(30)
-"""``emergencyRestartReplicaTopologyInstanceMap``."""
+"""The minimum time between replication restarts (``emergencyRestartReplicaTopologyInstanceMap``).
+"""
 _MAX_TAKEOVER_LAG_NS: Final = from_seconds(20)
 """``ReasonableMaintenanceReplicationLagSeconds``: the maximum lag for a takeover."""
 _TAKEOVER_ATTEMPTS: Final = 5
@@ -102,7 +105,7 @@ class Orchestrator(Entity):
         return not self.probes[self.cluster.source].last_reading.valid
 
     @property
-    def _urgent(self) -> list[Probe]:
+    def _urgent_probes(self) -> list[Probe]:
         """The servers that it probes again before the next poll."""
         source, replicas = self.probes[self.cluster.source], self._replicas
         probes = []
@@ -116,7 +119,7 @@ class Orchestrator(Entity):
         """Return its action for this second, if any."""
         if not (self.process.running and self.warmed_up.due) or self.operation:
             return None
-        if self._urgent:
+        if self._urgent_probes:
             return self._probe_urgently
         if not self.cluster.leads(self):
             return None
@@ -129,19 +132,19 @@ class Orchestrator(Entity):
                 return self.recover
         elif analysis == "NoWriteableMasterStructureWarning" and self._should_make_writable:
             return self._make_writable
-        return self._log_analysis if self._verdict != self.logged else None
+        return self._log_analysis if self._analysis_with_blocker != self.logged else None
 
     def _step(self) -> None:
         if step := self._next_step():
             step()
 
     @property
-    def _verdict(self) -> str:
+    def _analysis_with_blocker(self) -> str:
         blocker = self.cluster.blocker if self.analysis in DEAD else ""
         return f"{self.analysis} {blocker}".strip()
 
     def _log_analysis(self) -> None:
-        self.logged = self._verdict
+        self.logged = self._analysis_with_blocker
         analysis, _, blocker = self.logged.partition(" ")
         source = self.cluster.source.address
         if analysis.startswith(("Dead", "Unreachable")):
@@ -150,7 +153,7 @@ class Orchestrator(Entity):
             self.process.record(blocker, server=source)
 
     def _probe_urgently(self) -> None:
-        for probe in self._urgent:
+        for probe in self._urgent_probes:
             probe.read()
 
     def _restart_replication(self) -> None:
@@ -180,12 +183,15 @@ class Orchestrator(Entity):
     # A failover --------------------------------------------------------------------------------
 
     def recover(self, *, ordered: bool = False) -> None:
-        """Start a failover. If ``ordered``, an operator also does what the settings leave out."""
+        """Start a failover. ``ordered`` is true if an operator requested it.
+
+        The operator then completes the promotion, even if the settings would prevent it.
+        """
         if self.logged != self.analysis:
             self._log_analysis()
-        self._begin("recovers", self._recovery(self.cluster.source, ordered))
+        self._start_operation("recovers", self._recovery(self.cluster.source, ordered))
 
-    def _begin(self, operation: str, steps: Work[None]) -> None:
+    def _start_operation(self, operation: str, steps: Work[None]) -> None:
         def work() -> Work[None]:
             yield from steps
             self.probe_all()
@@ -246,7 +252,7 @@ class Orchestrator(Entity):
     def _regroup(self, dead: MySqlServer, replicas: list[MySqlServer]) -> Work[MySqlServer | None]:
         """Repoint the replicas to the candidate, except for any that has more transactions."""
         choice = self.cluster.choice(dead)
-        furthest = choice.furthest(replicas)
+        furthest = choice.most_advanced(replicas)
         if furthest is None:
             return None
         others = [
@@ -293,7 +299,7 @@ class Orchestrator(Entity):
 
     def take_over(self, chosen: MySqlServer) -> None:
         """Run ``graceful-master-takeover-auto``."""
-        self._begin("takes over", self._takeover(self.cluster.source, chosen))
+        self._start_operation("takes over", self._takeover(self.cluster.source, chosen))
 
     def _takeover(self, old: MySqlServer, chosen: MySqlServer) -> Work[None]:
         for _ in range(_TAKEOVER_ATTEMPTS):

@@ -71,13 +71,13 @@ class Orchestrators(ManagerOf[MySqlStore]):
     runbook: Runbook | None = state(None)
 
     def __init__(self, ground: Infrastructure, store: MySqlStore, clusters: Clusters) -> None:
-        """Start them in the steady state, in which the source has been made writable."""
+        """Start the nodes in the steady state, in which the source has been made writable."""
         super().__init__(ground, store)
         kernel, self.spec = ground.kernel, ground.design.orchestrator[store.name]
         self.network, self.consul = ground.network, clusters.get("consul")
         self.sites = {name: host.site for name, host in ground.design.hosts.items()}
         store.first_master.read_only = False
-        self.lags = {server: self._lag_of(server) for server in store.servers.values()}
+        self.lags = {server: self._create_lag_alarm(server) for server in store.servers.values()}
         self.unblocked = Alarm(kernel, f"{self.path}/active-period")
         self.unblocked.arm(0)
         self.election = Timer(kernel, f"{self.path}/election")
@@ -90,21 +90,21 @@ class Orchestrators(ManagerOf[MySqlStore]):
             node.process.start()
             node.settle()
         Watch(kernel, f"{self.path}/leaderless", self._is_leaderless, self._call_election, False)
-        Watch(kernel, f"{self.path}/back", self._is_back, self._end_downtime, False)
+        Watch(kernel, f"{self.path}/back", self._has_downtime_ended, self._end_downtime, False)
 
-    def _lag_of(self, server: MySqlServer) -> Alarm:
+    def _create_lag_alarm(self, server: MySqlServer) -> Alarm:
         alarm = Alarm(self.kernel, f"{self.path}/lag/{server.address}")
 
         def is_stalled() -> bool:
             return server.master is not None and not (server.io_thread.flows and server.sql_running)
 
-        def changed(stalled: bool) -> None:
+        def on_stall_change(stalled: bool) -> None:
             alarm.disarm()
             if stalled:
                 alarm.arm(self.kernel.now + self.spec.reasonable_replication_lag_seconds)
 
         if self.spec.replication_lag_query:
-            Watch(self.kernel, f"{alarm.path}/grows", is_stalled, changed, False)
+            Watch(self.kernel, f"{alarm.path}/grows", is_stalled, on_stall_change, False)
         return alarm
 
     # Leader election ---------------------------------------------------------------------------
@@ -177,7 +177,7 @@ class Orchestrators(ManagerOf[MySqlStore]):
         """Start the active period of a recovery, which blocks further automatic ones."""
         self.unblocked.arm(started_ns + self.spec.recovery_period_block_seconds)
 
-    def _is_back(self) -> bool:
+    def _has_downtime_ended(self) -> bool:
         server = self.downtimed
         return server is not None and (server is not self.source or server.accepts_writes)
 
@@ -198,13 +198,13 @@ class Orchestrators(ManagerOf[MySqlStore]):
         """Return whether its promotion rule allows a promotion."""
         return self.spec.promotion_rules.get(server.process.host.name) != "must_not"
 
-    def would_promote(self, stand_by: Server, without: str) -> bool:
+    def would_promote(self, replica: Server, without: str) -> bool:
         """Return whether enough Orchestrators run on other hosts, and nothing blocks a recovery."""
         remaining = sum(
             node.process.running and node.process.host.name != without for node in self.programs
         )
         enough = 2 * remaining > len(self.programs) if self.spec.raft_enabled else remaining > 0
-        allowed = self.choice(self.source).allows(self.store.servers[stand_by.address])
+        allowed = self.choice(self.source).allows(self.store.servers[replica.address])
         applies = self.spec.apply_mysql_promotion_after_master_failover
         return self.by_hand or (enough and allowed and applies and not self.blocker)
 
@@ -254,11 +254,11 @@ class Orchestrators(ManagerOf[MySqlStore]):
     def lanes(self) -> tuple[Lane, ...]:
         """One timeline lane for each Orchestrator."""
         return tuple(
-            Lane.of(node.process, "orchestrator", partial(self._shown_as, node))
+            Lane.of(node.process, "orchestrator", partial(self._lane_state, node))
             for node in self.programs
         )
 
-    def _shown_as(self, node: Orchestrator) -> str:
+    def _lane_state(self, node: Orchestrator) -> str:
         if node.operation:
             return node.operation
         if node.analysis in DEAD:
@@ -278,19 +278,19 @@ class Orchestrators(ManagerOf[MySqlStore]):
         """Whether a takeover or failover is in progress."""
         return bool(self.leader.operation)
 
-    def accepts(self, stand_by: Server) -> bool:
+    def accepts(self, replica: Server) -> bool:
         """Return whether there is a leader, and it may promote this replica."""
-        return self._leader_works and self.may_promote(stand_by)
+        return self._leader_works and self.may_promote(replica)
 
-    def hand_over(self, stand_by: Server) -> bool:
+    def hand_over(self, replica: Server) -> bool:
         """Request a takeover, and acknowledge it so that it does not block the next failover."""
-        if self.accepts(stand_by) and not self.at_work:
-            self.leader.take_over(self.store.servers[stand_by.address])
+        if self.accepts(replica) and not self.at_work:
+            self.leader.take_over(self.store.servers[replica.address])
         return True
 
-    def hand_over_commands(self, stand_by: Server) -> tuple[str, ...]:
+    def hand_over_commands(self, replica: Server) -> tuple[str, ...]:
         """Return the takeover commands; ``-auto`` makes the old source a replica afterwards."""
-        old, new = self.source.process.host.name, stand_by.process.host.name
+        old, new = self.source.process.host.name, replica.process.host.name
         return (
             f"orchestrator-client -c graceful-master-takeover-auto -i {old}:3306 -d {new}:3306",
             f"orchestrator-client -c ack-cluster-recoveries -i {new}:3306 -r planned",

@@ -21,7 +21,9 @@ from sengu.sim.timer import Timer
 _LATE_NS: Final = NS_PER_S
 """``lastAttemptedCheckTimer``: the time after which an unresponsive source counts as failed."""
 TCP_TIMEOUT_NS: Final = 10 * NS_PER_S
-"""``MySQLDiscoveryReadTimeoutSeconds``: the same for a replica (``count_valid_replicas``)."""
+"""``MySQLDiscoveryReadTimeoutSeconds``: the time after which an unresponsive replica counts as
+failed (``count_valid_replicas``).
+"""
 
 Analysis = Literal[
     "NoProblem",

@@ -30,7 +30,7 @@ if TYPE_CHECKING:
     from sengu.models.assembly.design.design import DesignSpec
 
 PromotionRule = Literal["prefer", "neutral", "prefer_not", "must_not"]
-"""In order of preference."""
+"""The promotion rules, in order of preference."""
 
 
 class OrchestratorSpec(StrictModel):
@@ -132,7 +132,7 @@ class OrchestratorSpec(StrictModel):
             )
         if any(monitor.of == name for monitor in design.mysqlfailover.values()):
             raise FieldError(
-                place, f"'{name}' is already managed by mysqlfailover; leave one of them out"
+                place, f"'{name}' is already managed by mysqlfailover; remove one of the two blocks"
             )
         if not design.mysql[name].gtid_mode:
             raise FieldError(place, f"Orchestrator needs gtid-mode: yes in mysql '{name}'")

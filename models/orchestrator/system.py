@@ -21,7 +21,7 @@ def propose_advised_settings(design: DesignSpec, system: System) -> Iterator[Pro
     for name, spec in design.orchestrator.items():
         servers, own = design.mysql[name], f"orchestrator.{name}"
         if not spec.recover_master_cluster_filters:
-            text = f"Let Orchestrator fail {name} over by itself"
+            text = f"Enable automatic failover of {name} in Orchestrator"
             yield ProposedChange(text, (f"{own}.recover-master-cluster-filters=yes",))
         if servers.net_timeout_ns > from_seconds(10):
             quick = tuple(f"mysql.{name}.{option}" for option in FAST_DETECTION)
@@ -42,7 +42,7 @@ ORCHESTRATOR: Final = System(
     singular="Orchestrator",
     plural="Orchestrators",
     letter="O",
-    role="Orchestrator, which watches MySQL and promotes a replica",
+    role="Orchestrator, which monitors MySQL and promotes a replica",
     name="orchestrator",
     evidence=Evidence(
         "Orchestrator",
@@ -50,7 +50,7 @@ ORCHESTRATOR: Final = System(
         "Step times are fitted to failovers under 3.2.6; six blocked recoveries were predicted.",
     ),
     omits=(
-        "The effects of hooks, chained replicas and the backend database are left out. Of its "
+        "The effects of hooks, chained replicas and the backend database are left out. For "
         "Raft, only the majority and the election time are simulated."
     ),
     process="orchestrator",

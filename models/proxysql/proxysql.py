@@ -60,7 +60,7 @@ class Monitor(NamedTuple):
 
 
 def _is_writer(server: Server) -> bool:
-    """Whether a server that answers reports itself as writable."""
+    """Return whether a responsive server reports itself as writable."""
     if isinstance(server, GaleraNode):
         return server.synced and not server.desynced
     if isinstance(server, GroupMember):
@@ -112,7 +112,7 @@ class ProxySql(RoutingProxy):
         return "unfit" if outcome == "refused" and self.monitor.max_writers else "silent"
 
     def _would_check_matter(self) -> bool:
-        """Whether a check would change anything."""
+        """Return whether a check would change anything."""
         if not self.process.running:
             return False
         offline, timeouts = self.offline, dict(self.unanswered)
@@ -172,7 +172,7 @@ class ProxySql(RoutingProxy):
     # Process lifecycle -------------------------------------------------------------------------
 
     def started(self) -> None:
-        """Assume that Galera nodes are online until the first check; read others' state now."""
+        """Assume that Galera nodes are online until the first check; check other servers now."""
         others = (
             server for server in self.store.servers.values() if not isinstance(server, GaleraNode)
         )

@@ -93,7 +93,7 @@ class ProxySqlSpec(StrictModel):
     def programs(self, name: str, hosts: Iterable[str]) -> Iterator[PlacedProgram]:
         """Yield its programs, each with its host."""
         for number, host in enumerate(self.hosts):
-            text = f"ProxySQL, leads to {name}"
+            text = f"ProxySQL, routes to {name}"
             yield PlacedProgram(PROXYSQL, ("hosts", number), "proxysql", host, text)
 
     def writer_order(self, members: Iterable[str]) -> list[str]:

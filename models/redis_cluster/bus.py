@@ -37,18 +37,24 @@ _SHARD_WITHOUT_SPARE: Final = 2
 """The size of a shard that has no spare replica."""
 
 
-def _has_only_losses(contacts: Contacts, known: Contacts) -> bool:
-    """Return whether contacts were only lost, and none is new or restored."""
-    pairs = (zip(now, before, strict=True) for now, before in zip(contacts, known, strict=True))
+def _has_only_losses(contacts: Contacts, previous: Contacts) -> bool:
+    """Return whether contacts were only lost, with none added or restored."""
+    pairs = (zip(now, before, strict=True) for now, before in zip(contacts, previous, strict=True))
     return all(not now or now == before for pair in pairs for now, before in pair)
 
 
 class Bus(Entity):
     """The cluster bus, over which nodes gossip and vote.
 
-    ``is_active`` is set while a node's view is outdated, or an election is possible. ``silence`` is
-    scheduled for when a node that went silent at ``silent_ns`` can first be suspected, and
-    ``remaining`` has the contacts since then.
+    A *contact* is a pair of responsive nodes that can reach each other. A lost contact has no
+    effect until ``cluster-node-timeout`` has passed, so the bus stays idle until then.
+
+    Attributes:
+        is_active: whether a node's view is outdated, or an election is possible.
+        applied_contacts: the contacts that the nodes' views reflect.
+        pending_contacts: the contacts since a loss that has not been applied yet.
+        silent_ns: the time of that loss.
+        suspicion_call: the call that applies the loss, once a node can first be suspected.
     """
 
     nodes: Final[tuple[Node, ...]]
@@ -60,12 +66,12 @@ class Bus(Entity):
     orphaned_ns: Final[int]
     pings_only_linked: Final[bool]
     is_active: bool = hidden(False)
-    known: Contacts = hidden(((), ()))
+    applied_contacts: Contacts = hidden(((), ()))
     idle_since_ns: int = hidden(-TICK_NS)
     silent_ns: int = hidden(0)
     last_command_ns: int = hidden(-_COMMAND_GAP_NS)
-    remaining: Contacts = hidden(((), ()))
-    silence: ScheduledCall | None = hidden(None)
+    pending_contacts: Contacts = hidden(((), ()))
+    suspicion_call: ScheduledCall | None = hidden(None)
     rank: Final[int]
 
     def __init__(
@@ -98,26 +104,26 @@ class Bus(Entity):
         )
         links = tuple(node.link for node in self.nodes)
         for node in self.nodes:
-            node.meet(self.nodes, owners)
+            node.meet_nodes(self.nodes, owners)
             node.link.links = links
             count_good_replicas(node.server, links)
             node.server.covered = True
             node.server.reads_when_down = spec.cluster_allow_reads_when_down
-        self.known = self.contacts
+        self.applied_contacts = self.contacts
         self.cron_rank = kernel.claim_rank(f"{self.path}/cron")
         Watch(
             kernel,
             f"{self.path}/contacts",
             lambda: self.contacts,
             self._on_contacts_change,
-            self.known,
+            self.applied_contacts,
         )
 
     @computed
     def contacts(self) -> Contacts:
         """The nodes that can reach each other now."""
         nodes = self.nodes
-        starts = tuple(
+        incarnations = tuple(
             node.server.process.incarnation if node.is_responsive else 0 for node in nodes
         )
         hosts = [node.server.process.host.name for node in nodes]
@@ -125,7 +131,7 @@ class Bus(Entity):
         links = tuple(
             route(host, other).tcp for index, host in enumerate(hosts) for other in hosts[:index]
         )
-        return starts, links
+        return incarnations, links
 
     def _on_contacts_change(self, contacts: Contacts) -> None:
         """Handle a node that has gone silent or come back.
@@ -133,16 +139,16 @@ class Bus(Entity):
         No node is suspected until a PING has waited for ``cluster-node-timeout``. A silence has no
         effect before that, and most end sooner.
         """
-        if self.silence is not None:
-            self.silence.cancel()
-            self.silence = None
-            if contacts == self.known:
+        if self.suspicion_call is not None:
+            self.suspicion_call.cancel()
+            self.suspicion_call = None
+            if contacts == self.applied_contacts:
                 return
-            self._wake()
-        elif not self.is_active and _has_only_losses(contacts, self.known):
-            self.silent_ns, self.remaining = self.kernel.now, contacts
+            self._apply_pending_loss()
+        elif not self.is_active and _has_only_losses(contacts, self.applied_contacts):
+            self.silent_ns, self.pending_contacts = self.kernel.now, contacts
             due_ns = self.kernel.now + self.spec.cluster_node_timeout
-            self.silence = self.kernel.call_at(due_ns, self.rank, self._wake)
+            self.suspicion_call = self.kernel.call_at(due_ns, self.rank, self._apply_pending_loss)
             return
         if not self.is_active:
             self._catch_up(self.kernel.now)
@@ -150,42 +156,48 @@ class Bus(Entity):
 
     def wake(self) -> None:
         """Bring the nodes up to date before a command is sent to one."""
-        if self.silence is not None:
-            self.silence.cancel()
-            self._wake()
+        if self.suspicion_call is not None:
+            self.suspicion_call.cancel()
+            self._apply_pending_loss()
 
     def hand_over(self, node: Node) -> None:
         """Send CLUSTER FAILOVER to a replica; an operator's commands run one after another."""
         self.last_command_ns = max(self.kernel.now, self.last_command_ns + _COMMAND_GAP_NS)
-        if node.owners[node.place].node.server.accepts_writes:  # only accepted writes can be paused
-            self.shards[node.place].paused_ns = self.last_command_ns
+        if node.owners[
+            node.shard_index
+        ].node.server.accepts_writes:  # only accepted writes can be paused
+            self.shards[node.shard_index].paused_ns = self.last_command_ns
         failover = partial(node.ask_for_votes, forced=True)
         self.kernel.call_at(self.last_command_ns, self.rank, failover)
 
-    def _wake(self) -> None:
-        """Replay the PINGs before and during a silence that now matters."""
-        self.silence = None
+    def _apply_pending_loss(self) -> None:
+        """Replay the PINGs from before and during a loss of contact, and apply the loss."""
+        self.suspicion_call = None
         self._catch_up(self.silent_ns)
-        self._apply_contacts(self.remaining, self.silent_ns)
+        self._apply_contacts(self.pending_contacts, self.silent_ns)
         self._replay_ticks(self.silent_ns // TICK_NS + 1, self.kernel.now // TICK_NS)
 
     def _apply_contacts(self, contacts: Contacts, at_ns: int) -> None:
         """Update which nodes can reach each other from ``at_ns`` on."""
-        self.known = starts, links = contacts
-        for node, start in zip(self.nodes, starts, strict=True):
-            if start:
-                node.begin(start)
+        self.applied_contacts = incarnations, links = contacts
+        for node, incarnation in zip(self.nodes, incarnations, strict=True):
+            if incarnation:
+                node.handle_restart(incarnation)
         pair = iter(links)
         for index, first in enumerate(self.nodes):
             for number, other in enumerate(self.nodes[:index]):
-                in_touch = next(pair) and starts[index] > 0 and starts[number] > 0
-                first.views[other].link(in_touch, at_ns, pings=in_touch or self._refuses(other))
-                other.views[first].link(in_touch, at_ns, pings=in_touch or self._refuses(first))
+                is_reachable = next(pair) and incarnations[index] > 0 and incarnations[number] > 0
+                first.views[other].link(
+                    is_reachable, at_ns, pings=is_reachable or self._is_refusing(other)
+                )
+                other.views[first].link(
+                    is_reachable, at_ns, pings=is_reachable or self._is_refusing(first)
+                )
         if not self.is_active:
             self.is_active = True
-            self._tick_again()
+            self._schedule_tick()
 
-    def _refuses(self, node: Node) -> bool:
+    def _is_refusing(self, node: Node) -> bool:
         """Return whether a dead node's host refuses connections, which counts as a sent PING."""
         process = node.server.process
         return not self.pings_only_linked and process.host.running and not process.alive
@@ -197,39 +209,43 @@ class Bus(Entity):
         first = max(idle_tick + 1, last - length)
         if first > idle_tick + 1:
             for node in self._responsive_nodes:
-                node.forget_pongs(first * TICK_NS)
+                node.randomise_pongs(first * TICK_NS)
         self._replay_ticks(first, last)
         for node in self._responsive_nodes:
             node.skip_idle_time(until_ns)
 
     def _replay_ticks(self, first: int, last: int) -> None:
-        """Send the PINGs of these ticks, in which nobody is suspected."""
+        """Send the PINGs of these ticks, in which no node is suspected."""
         responsive = self._responsive_nodes
         for tick in range(first, last + 1):
             for node in responsive:
-                node.watch(tick * TICK_NS)
+                node.run_cron(tick * TICK_NS)
 
     @property
     def _responsive_nodes(self) -> list[Node]:
-        return [node for node, start in zip(self.nodes, self.known[0], strict=True) if start]
+        return [
+            node
+            for node, incarnation in zip(self.nodes, self.applied_contacts[0], strict=True)
+            if incarnation
+        ]
 
     def _migrate(self, node: Node, now: int) -> bool:
         """Migrate a replica to an orphaned master after the delay; return whether one is due."""
-        place = node.orphan
-        if place is None:
+        shard_index = node.orphan
+        if shard_index is None:
             node.orphan_seen_ns = -1
             return False
         if node.orphan_seen_ns < 0:
             node.orphan_seen_ns = now
         elif now - node.orphan_seen_ns > self.orphaned_ns:
             node.orphan_seen_ns = -1
-            master = node.owners[place].node.server
+            master = node.owners[shard_index].node.server
             node.server.record("migrating", master=master.address)
-            self.shards[place].take(node.name, self.shards[node.place], master)
-            node.place = place
+            self.shards[shard_index].adopt_replica(node.name, self.shards[node.shard_index], master)
+            node.shard_index = shard_index
         return True
 
-    def _tick_again(self) -> None:
+    def _schedule_tick(self) -> None:
         next_ns = (self.kernel.now // TICK_NS + 1) * TICK_NS
         self.kernel.call_at(next_ns, self.cron_rank, self._tick)
 
@@ -238,7 +254,7 @@ class Bus(Entity):
         now = self.kernel.now
         responsive = [node for node in self.nodes if node.is_responsive]
         for node in responsive:
-            node.watch(now)
+            node.run_cron(now)
         for node in responsive:
             node.update_state(now)
             node.handle_failover(now)
@@ -246,4 +262,4 @@ class Bus(Entity):
         if not moving and all(node.is_settled for node in responsive):
             self.is_active, self.idle_since_ns = False, now
         else:
-            self._tick_again()
+            self._schedule_tick()

@@ -52,7 +52,7 @@ class Owner(NamedTuple):
     node: Node
 
 
-def _id(node: Node) -> int:
+def _node_id(node: Node) -> int:
     """Return a stand-in for the node ID, which is random in Redis."""
     return node.won_rank
 
@@ -86,7 +86,7 @@ class View:
         "failed_ns",
         "flag",
         "heard_ns",
-        "in_touch",
+        "is_reachable",
         "node",
         "ping_ns",
         "pong_ns",
@@ -99,13 +99,13 @@ class View:
         self.ping_ns = -1
         self.pong_ns = self.heard_ns = self.failed_ns = _LONG_AGO_NS
         self.reports: dict[Node, int] = {}
-        self.in_touch = True
+        self.is_reachable = True
 
-    def link(self, in_touch: bool, now: int, *, pings: bool = True) -> None:
+    def link(self, is_reachable: bool, now: int, *, pings: bool = True) -> None:
         """Update the connectivity; with ``pings``, a change sends a PING."""
-        if pings and in_touch != self.in_touch and self.ping_ns < 0:
+        if pings and is_reachable != self.is_reachable and self.ping_ns < 0:
             self.ping_ns = now
-        self.in_touch = in_touch
+        self.is_reachable = is_reachable
 
 
 class Node(Entity):
@@ -132,7 +132,7 @@ class Node(Entity):
     draws: Final[Stream]
     opinion: Literal["ok", "a node may fail", "a node fails"] = state("ok")
     is_candidate: bool = state(False)
-    place: int = hidden(0)
+    shard_index: int = hidden(0)
     orphan_seen_ns: int = hidden(-1)
     views: Mapping[Node, View] = hidden({})
     others: tuple[View, ...] = hidden(())
@@ -140,7 +140,7 @@ class Node(Entity):
     epoch: int = hidden(0)
     voted_epoch: int = hidden(0)
     voted_ns: dict[Node, int] = hidden({})
-    start: int = hidden(0)
+    incarnation: int = hidden(0)
     started_ns: int = hidden(_LONG_AGO_NS)
     minority_ns: int = hidden(_LONG_AGO_NS)
     election_ns: int = hidden(_LONG_AGO_NS)
@@ -153,7 +153,12 @@ class Node(Entity):
     gossips_all_suspects: Final[bool]
 
     def __init__(
-        self, kernel: Kernel, shard: str, place: int, link: Replication, spec: RedisClusterSpec
+        self,
+        kernel: Kernel,
+        shard: str,
+        shard_index: int,
+        link: Replication,
+        spec: RedisClusterSpec,
     ) -> None:
         server = link.server
         assert isinstance(server, ClusterServer)
@@ -161,7 +166,7 @@ class Node(Entity):
         self.server = server
         self.link = link
         self.shard = shard
-        self.place = place
+        self.shard_index = shard_index
         self.name = server.address
         self.spec = spec
         self.won_rank = kernel.claim_rank(f"{self.path}/won")
@@ -170,14 +175,14 @@ class Node(Entity):
         self.phase_ns = kernel.stream(self.path, "phase").between(0, TICK_NS)
         self.gossips_all_suspects = GOSSIPS_ALL_SUSPECTS.holds(spec.version)
 
-    def meet(self, nodes: tuple[Node, ...], owners: tuple[Owner, ...]) -> None:
+    def meet_nodes(self, nodes: tuple[Node, ...], owners: tuple[Owner, ...]) -> None:
         """Start in the steady state, knowing all other nodes."""
         self.views = {node: View(node) for node in nodes if node is not self}
         self.others = tuple(self.views.values())
         self.owners = owners
         self.epoch = max(owner.epoch for owner in owners)
         self.voted_ns = {}
-        self.start = self.server.process.incarnation
+        self.incarnation = self.server.process.incarnation
 
     # Role and state ----------------------------------------------------------------------------
 
@@ -189,7 +194,7 @@ class Node(Entity):
     @property
     def has_slots(self) -> bool:
         """Whether it is a master with slots, as far as it knows."""
-        return self.server.is_master and self.owners[self.place].node is self
+        return self.server.is_master and self.owners[self.shard_index].node is self
 
     @property
     def majority(self) -> int:
@@ -202,12 +207,12 @@ class Node(Entity):
 
     # Restarts and idle periods -----------------------------------------------------------------
 
-    def begin(self, start: int) -> None:
+    def handle_restart(self, incarnation: int) -> None:
         """After a restart, reset everything that ``nodes.conf`` does not store."""
-        if start == self.start:
+        if incarnation == self.incarnation:
             return
         now = self.kernel.now
-        self.start = start
+        self.incarnation = incarnation
         self.started_ns = now
         self.minority_ns = self.election_ns = _LONG_AGO_NS
         self.voted_ns = {}
@@ -221,86 +226,88 @@ class Node(Entity):
         """Whether nothing will change as long as the other nodes stay as they are."""
         return (
             all(self._has_settled(view) for view in self.others)
-            and all(self.state_as_seen()) == self.server.covered
+            and all(self.coverage_and_quorum()) == self.server.covered
             and not (self.may_campaign and self._could_win)
         )
 
     def _has_settled(self, view: View) -> bool:
-        place = view.node.place
-        if view.in_touch:
-            agreed = view.node.owners[place].epoch == self.owners[place].epoch
+        shard_index = view.node.shard_index
+        if view.is_reachable:
+            agreed = view.node.owners[shard_index].epoch == self.owners[shard_index].epoch
             return agreed and view.flag == "ok"
         if view.flag == "pfail":
-            reports = sum(master.node.flag_of(view.node) != "ok" for master in self._masters)
+            reports = sum(
+                master.node.flag_of(view.node) != "ok" for master in self._reachable_masters
+            )
             # Reports are counted only when one arrives from another master.
             return not reports or reports + self.server.is_master < self.majority
         return view.flag == "fail"
 
     @property
-    def _masters(self) -> Iterator[View]:
+    def _reachable_masters(self) -> Iterator[View]:
         """The masters that it can reach."""
-        return (view for view in self.others if view.in_touch and view.node.has_slots)
+        return (view for view in self.others if view.is_reachable and view.node.has_slots)
 
     @property
     def _could_win(self) -> bool:
-        owner = self.owners[self.place].node
-        voters = sum(master.node.flag_of(owner) == "fail" for master in self._masters)
+        owner = self.owners[self.shard_index].node
+        voters = sum(master.node.flag_of(owner) == "fail" for master in self._reachable_masters)
         return voters >= self.majority
 
-    def forget_pongs(self, now: int) -> None:
+    def randomise_pongs(self, now: int) -> None:
         """Randomise the ages of the last PONGs; the replayed PINGs then make them realistic."""
         for view in self.others:
-            if view.in_touch:
+            if view.is_reachable:
                 ago = self.kernel.stream(self.path, "pong").uniform()
                 view.ping_ns = -1
                 view.pong_ns = now - int(ago * self.spec.cluster_node_timeout / 2)
 
     def skip_idle_time(self, now: int) -> None:
         """Apply the effects of an idle period: state updates, and elections that cannot succeed."""
-        if self.server.process.incarnation != self.start:
+        if self.server.process.incarnation != self.incarnation:
             return  # it has died since, and its state is gone
         self.update_state(now)
-        turn_ns = 2 * self.election_lasts_ns + _ELECTION_DELAY_NS * 3 // 2
+        turn_ns = 2 * self.election_timeout_ns + _ELECTION_DELAY_NS * 3 // 2
         if self.may_campaign and now - self.election_ns > turn_ns > 0 and self.election_ns > 0:
             self.election_ns += (now - self.election_ns) // turn_ns * turn_ns
 
     # PING and PONG -----------------------------------------------------------------------------
 
-    def watch(self, now: int) -> None:
+    def run_cron(self, now: int) -> None:
         """Send one tick's PINGs, and suspect nodes that do not respond (``clusterCron``)."""
         timeout_ns = self.spec.cluster_node_timeout
-        if now // TICK_NS % _TICKS_PER_PING == self.rank_in_second:
-            self._ping_one(now)
+        if now // TICK_NS % _TICKS_PER_PING == self.random_ping_tick:
+            self._ping_random_node(now)
         for view in self.others:
             if view.ping_ns < 0:
                 if now - view.pong_ns > timeout_ns // 2:
                     self._ping(view, now)
-            elif view.in_touch:
+            elif view.is_reachable:
                 self._exchange_ping(view, now)
             elif view.flag == "ok" and now - max(view.ping_ns, view.heard_ns) > timeout_ns:
                 view.flag = "pfail"
                 self.server.record("possibly-failing", node=view.node.name)
 
     @property
-    def rank_in_second(self) -> int:
+    def random_ping_tick(self) -> int:
         """The tick of each second at which it pings a random node."""
         return self.won_rank % _TICKS_PER_PING
 
-    def _ping_one(self, now: int) -> None:
+    def _ping_random_node(self, now: int) -> None:
         """Sample five nodes, and ping the one with the oldest PONG."""
-        drawn = (self._draw() for _ in range(_SAMPLED))
+        drawn = (self._random_view() for _ in range(_SAMPLED))
         free = [view for view in drawn if view is not None and view.ping_ns < 0]
         if free:
             self._ping(min(free, key=lambda view: view.pong_ns), now)
 
-    def _draw(self) -> View | None:
+    def _random_view(self) -> View | None:
         """Sample a known node; None means itself."""
         index = int(self.draws.uniform() * (len(self.others) + 1))
         return self.others[index] if index < len(self.others) else None
 
     def _ping(self, view: View, now: int) -> None:
         view.ping_ns = now
-        if view.in_touch:
+        if view.is_reachable:
             self._exchange_ping(view, now)
 
     def _exchange_ping(self, view: View, now: int) -> None:
@@ -313,7 +320,7 @@ class Node(Entity):
 
     def _should_clear_fail(self, view: View, now: int) -> bool:
         """Return whether to clear FAIL; slot owners must wait (``clearNodeFailureIfNeeded``)."""
-        if self.owners[view.node.place].node is not view.node:
+        if self.owners[view.node.shard_index].node is not view.node:
             return True
         return now - view.failed_ns > 2 * self.spec.cluster_node_timeout
 
@@ -321,11 +328,11 @@ class Node(Entity):
         """Process a message from another node (``clusterProcessPacket``)."""
         self.views[sender].heard_ns = now
         self.epoch = max(self.epoch, sender.epoch)
-        claimed, known = sender.owners[sender.place], self.owners[sender.place]
+        claimed, known = sender.owners[sender.shard_index], self.owners[sender.shard_index]
         if claimed.epoch > known.epoch and claimed.node is sender:
-            self.accept(sender.place, claimed)
+            self.accept(sender.shard_index, claimed)
         elif claimed.epoch < known.epoch:
-            sender.accept(sender.place, known)
+            sender.accept(sender.shard_index, known)
         for entry in sender.gossip():
             if entry.node is not self:
                 self._process_gossip(entry, sender, now)
@@ -335,7 +342,7 @@ class Node(Entity):
         count = min(max(3, (len(self.others) + 1) // 10), len(self.others) - 1)
         entries: list[View] = []
         for remaining in reversed(range(3 * count)):
-            view = self._draw()
+            view = self._random_view()
             if view is None or view in entries:
                 continue
             # Before 4.0 the first draws accept only failing nodes, and no others are appended.
@@ -387,7 +394,7 @@ class Node(Entity):
         if not self.server.is_master and not REPLICAS_BROADCAST_FAIL.holds(self.spec.version):
             return
         for other in self.others:
-            if other.in_touch and other.node is not view.node:
+            if other.is_reachable and other.node is not view.node:
                 other.node.receive_fail(view.node, now)
 
     def receive_fail(self, node: Node, now: int) -> None:
@@ -399,7 +406,7 @@ class Node(Entity):
 
     # The state of the cluster ------------------------------------------------------------------
 
-    def state_as_seen(self) -> tuple[bool, bool]:
+    def coverage_and_quorum(self) -> tuple[bool, bool]:
         """Return whether the required slots are covered, and whether most masters are reachable."""
         flags = [self.flag_of(owner.node) for owner in self.owners]
         covered = "fail" not in flags or not self.spec.cluster_require_full_coverage
@@ -414,7 +421,7 @@ class Node(Entity):
         )
         if server.is_master and not server.covered and now - self.started_ns < _WRITABLE_DELAY_NS:
             return
-        covered, in_majority = self.state_as_seen()
+        covered, in_majority = self.coverage_and_quorum()
         if not in_majority:
             self.minority_ns = now
         is_ok = covered and in_majority
@@ -436,15 +443,15 @@ class Node(Entity):
         Source: ``clusterHandleSlaveMigration``. Among the shards with the most replicas, the
         replica with the lowest ID migrates.
         """
-        master = self.owners[self.place].node
+        master = self.owners[self.shard_index].node
         if self.server.is_master or not self.server.covered or self.flag_of(master) == "fail":
             return None
-        shards = [self._replicas_of(place) for place in range(len(self.owners))]
+        shards = [self._replicas_of(shard_index) for shard_index in range(len(self.owners))]
         fails = [self.flag_of(owner.node) == "fail" for owner in self.owners]
         max_replicas = max(
             len(replicas) for replicas, lost in zip(shards, fails, strict=True) if not lost
         )
-        siblings = shards[self.place]
+        siblings = shards[self.shard_index]
         healthy = sum(self.flag_of(replica) == "ok" for replica in siblings)
         if (
             len(siblings) < max(max_replicas, _MIN_REPLICAS_TO_MIGRATE)
@@ -459,50 +466,54 @@ class Node(Entity):
                     if len(replicas) == max_replicas
                     for replica in replicas
                 ),
-                key=_id,
+                key=_node_id,
             )
             is not self
         ):
             return None
-        orphans = (place for place, lost in enumerate(fails) if not lost and not shards[place])
+        orphans = (
+            shard_index
+            for shard_index, lost in enumerate(fails)
+            if not lost and not shards[shard_index]
+        )
         return next(filter(self._is_migration_target, orphans), None)
 
-    def _is_migration_target(self, place: int) -> bool:
+    def _is_migration_target(self, shard_index: int) -> bool:
         """Return whether an orphaned master gets a replica; not if it never had any."""
         if MOVES_TO_PROMOTED.holds(self.spec.version):
-            return len(self.spec.shards[place]) > 1
-        master = self.owners[place].node.server
+            return len(self.spec.shards[shard_index]) > 1
+        master = self.owners[shard_index].node.server
         return any(view.node.server.master is master for view in self.others)
 
-    def _replicas_of(self, place: int) -> list[Node]:
+    def _replicas_of(self, shard_index: int) -> list[Node]:
         """Return the replicas of a shard that have not failed."""
-        owner = self.owners[place].node
+        owner = self.owners[shard_index].node
         nodes = (self, *(view.node for view in self.others))
-        replicas = (node for node in nodes if node.place == place and node is not owner)
+        replicas = (node for node in nodes if node.shard_index == shard_index and node is not owner)
         return [node for node in replicas if self.flag_of(node) != "fail"]
 
     # Elections ---------------------------------------------------------------------------------
 
-    def accept(self, place: int, owner: Owner) -> None:
+    def accept(self, shard_index: int, owner: Owner) -> None:
         """Record a new owner of a shard's slots (``clusterUpdateSlotsConfigWith``)."""
-        if owner.epoch <= self.owners[place].epoch:
+        if owner.epoch <= self.owners[shard_index].epoch:
             return
-        self.owners = (*self.owners[:place], owner, *self.owners[place + 1 :])
-        if place == self.place and owner.node is not self:
+        self.owners = (*self.owners[:shard_index], owner, *self.owners[shard_index + 1 :])
+        if shard_index == self.shard_index and owner.node is not self:
             self.server.replicaof(owner.node.server)
             if FORGETS_OLD_ELECTION.holds(self.spec.version):
                 self.election_ns = _LONG_AGO_NS
         self.update_state(self.kernel.now)
 
     @property
-    def election_lasts_ns(self) -> int:
+    def election_timeout_ns(self) -> int:
         """The election timeout; the next attempt starts after twice this time."""
         return max(2 * self.spec.cluster_node_timeout, _MIN_ELECTION_NS)
 
     @property
     def may_campaign(self) -> bool:
-        """Whether it is the replica of a failed master, and its data are fresh enough."""
-        owner = self.owners[self.place].node
+        """Whether it is the replica of a failed master, and its data is fresh enough."""
+        owner = self.owners[self.shard_index].node
         if self.server.is_master or self.spec.cluster_replica_no_failover:
             return False
         return self.flag_of(owner) == "fail" and self._is_fresh
@@ -532,9 +543,9 @@ class Node(Entity):
         if not self.may_campaign:
             self.is_candidate = False
             return
-        if self.views[self.owners[self.place].node].failed_ns == now:
+        if self.views[self.owners[self.shard_index].node].failed_ns == now:
             return  # it learned of the failure after its last tick
-        if now - self.election_ns > 2 * self.election_lasts_ns:
+        if now - self.election_ns > 2 * self.election_timeout_ns:
             self.rank, self.asked, self.is_candidate = self._compute_rank(), False, True
             random_ns = int(
                 self.kernel.stream(self.path, "election").uniform() * _ELECTION_DELAY_NS
@@ -549,10 +560,10 @@ class Node(Entity):
             self.rank = rank
         if now < self.election_ns or self.asked:
             self.is_candidate = (
-                self.is_candidate and now - self.election_ns <= self.election_lasts_ns
+                self.is_candidate and now - self.election_ns <= self.election_timeout_ns
             )
             return
-        if now - self.election_ns <= self.election_lasts_ns:
+        if now - self.election_ns <= self.election_timeout_ns:
             self.asked = True
             at_ns = now + self.phase_ns
             self.kernel.call_at(at_ns, self.bus_rank, lambda: self.ask_for_votes(forced=False))
@@ -564,11 +575,11 @@ class Node(Entity):
         rivals = (
             view.node
             for view in self.others
-            if view.node.place == self.place and view.flag != "fail"
+            if view.node.shard_index == self.shard_index and view.flag != "fail"
         )
         return sum(
             (offset := rival.server.head_now().offset) > own_offset
-            or (by_id and offset == own_offset and _id(rival) < _id(self))
+            or (by_id and offset == own_offset and _node_id(rival) < _node_id(self))
             for rival in rivals
             if rival.server.master is master
         )
@@ -585,11 +596,11 @@ class Node(Entity):
         self.epoch += 1
         self.asked, self.asked_epoch, self.votes = True, self.epoch, 0
         self.server.record("election-started", epoch=self.epoch)
-        request = Request(self, self.epoch, self.owners[self.place].epoch, forced)
+        request = Request(self, self.epoch, self.owners[self.shard_index].epoch, forced)
         host, path = self.server.process.host, self.server.network.path
         by_delay: dict[tuple[int, int], list[Node]] = {}
         for view in self.others:
-            if view.in_touch:
+            if view.is_reachable:
                 remote = view.node.server.process.host
                 back_ns = remote.fsync_ns + path(remote.name, host.name).delay_ns
                 delays_ns = path(host.name, remote.name).delay_ns, back_ns
@@ -602,31 +613,31 @@ class Node(Entity):
         """Deliver a request to these nodes at ``at_ns``, and count their votes on arrival."""
 
         def deliver() -> None:
-            votes = sum([node.is_responsive and node.grants(request, at_ns) for node in nodes])
+            votes = sum([node.is_responsive and node.grant_vote(request, at_ns) for node in nodes])
             if votes:
                 self.kernel.call_at(
-                    at_ns + back_ns, self.won_rank, lambda: self._count(request, votes)
+                    at_ns + back_ns, self.won_rank, lambda: self._count_votes(request, votes)
                 )
 
         self.kernel.call_at(at_ns, self.bus_rank, deliver)
 
-    def _count(self, request: Request, votes: int) -> None:
+    def _count_votes(self, request: Request, votes: int) -> None:
         """Count votes, and become the master with a majority."""
         if request.epoch != self.asked_epoch:
             return
         before, self.votes = self.votes, self.votes + votes
         if before < self.majority <= self.votes:
-            self._win(Owner(request.epoch, self))
+            self._become_master(Owner(request.epoch, self))
 
     def take_over(self) -> None:
         """Become the master without a vote (CLUSTER FAILOVER TAKEOVER)."""
         self.epoch += 1
-        self._win(Owner(self.epoch, self))
+        self._become_master(Owner(self.epoch, self))
 
-    def grants(self, request: Request, now: int) -> bool:
+    def grant_vote(self, request: Request, now: int) -> bool:
         """Adopt the request's epoch, and decide on a vote (``clusterSendFailoverAuthIfNeeded``)."""
         self.epoch = max(self.epoch, request.epoch)
-        owner = self.owners[request.candidate.place]
+        owner = self.owners[request.candidate.shard_index]
         if not self.has_slots or request.epoch < self.epoch or self.voted_epoch == self.epoch:
             return False
         if not request.forced and self.flag_of(owner.node) != "fail":
@@ -639,7 +650,7 @@ class Node(Entity):
         self.voted_ns[owner.node] = now
         return True
 
-    def _win(self, owner: Owner) -> None:
+    def _become_master(self, owner: Owner) -> None:
         """Take the slots, and broadcast that (``clusterFailoverReplaceYourMaster``)."""
         if not self.is_responsive or self.server.is_master:
             return
@@ -649,7 +660,7 @@ class Node(Entity):
         self.server.replicaof_no_one()
         # If it becomes a replica again, ``repl_down_since`` restarts at 0.
         self.link.was_linked = False
-        self.accept(self.place, owner)
+        self.accept(self.shard_index, owner)
         for view in self.others:
-            if view.in_touch:
-                view.node.accept(self.place, owner)
+            if view.is_reachable:
+                view.node.accept(self.shard_index, owner)

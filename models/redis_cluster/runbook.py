@@ -12,9 +12,10 @@ from sengu.models.redis_cluster.shards import ShardManager
 
 
 class ShardRunbook(RedisRunbook):
-    """Separates masters that share a host after a failover, since its loss would take both.
+    """The runbook of a shard, which separates masters that share a host after a failover.
 
-    The operator who restores redundancy sends CLUSTER FAILOVER to the original master.
+    Losing that host would take down both masters. The operator who restores redundancy sends
+    CLUSTER FAILOVER to the original master.
     """
 
     nodes: Final[ShardManager]

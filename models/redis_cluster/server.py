@@ -21,9 +21,9 @@ from sengu.sim.state import hidden, state
 class ClusterServer(RedisServer):
     """A Redis server in cluster mode.
 
-    ``covered`` is ``cluster_state:ok``. Without it the server rejects all commands, except for
-    reads if ``reads_when_down`` is set. On a role change it keeps its clients, and redirects them
-    with MOVED.
+    ``covered`` is whether INFO shows ``cluster_state:ok``. Otherwise the server rejects all
+    commands, except for reads if ``reads_when_down`` is set. On a role change it keeps its clients,
+    and redirects them with MOVED.
     """
 
     drops_clients: ClassVar[bool] = False
@@ -43,14 +43,14 @@ class ClusterServer(RedisServer):
     @property
     def refusal(self) -> tuple[str, str]:
         """The reason why a running master acknowledges no writes, and the option responsible."""
-        return super().refusal if self.covered else ("says CLUSTERDOWN", "")
+        return super().refusal if self.covered else ("replies with CLUSTERDOWN", "")
 
     def started(self) -> None:
         """Start with the cluster state down, until it has seen the other nodes."""
         self.covered = False
         super().started()
 
-    def forget(self, history: History) -> None:
+    def discard_data(self, history: History) -> None:
         """Drop all data, before replicating another shard with this history."""
         self.freeze()
         self.discard(EMPTY)
@@ -89,11 +89,11 @@ class Shard(RedisStore):
     def track_good_replicas(self, server: RedisServer, links: tuple[Replication, ...]) -> None:
         """Do nothing: the bus counts the replicas, because it knows all shards."""
 
-    def take(self, address: str, other: Shard, master: RedisServer) -> None:
+    def adopt_replica(self, address: str, other: Shard, master: RedisServer) -> None:
         """Move a replica from another shard to a master of this one."""
         server, link = other.servers[address], other.links[address]
         assert isinstance(server, ClusterServer)
-        server.forget(self.history)
+        server.discard_data(self.history)
         other._set_links({key: link for key, link in other.links.items() if key != address})
         self._set_links({**self.links, address: link})
         server.replicaof(master)

@@ -23,23 +23,23 @@ class ShardManager(ManagerOf[Shard]):
 
     title: ClassVar[str] = "the cluster"
     bus: Final[Bus]
-    place: Final[int]
+    shard_index: Final[int]
 
     def __init__(self, ground: Infrastructure, store: Shard, bus: Bus) -> None:
         super().__init__(ground, store)
         self.bus = bus
-        self.place = bus.shards.index(store)
+        self.shard_index = bus.shards.index(store)
 
     @property
     def nodes(self) -> Mapping[str, Node]:
         """The nodes that are in the shard now, by address."""
-        return {node.name: node for node in self.bus.nodes if node.place == self.place}
+        return {node.name: node for node in self.bus.nodes if node.shard_index == self.shard_index}
 
     @computed
     def elected(self) -> Owner:
         """The owner of the slots by the latest election."""
         return max(
-            (node.owners[self.place] for node in self.bus.nodes), key=lambda node: node.epoch
+            (node.owners[self.shard_index] for node in self.bus.nodes), key=lambda node: node.epoch
         )
 
     @property
@@ -51,10 +51,10 @@ class ShardManager(ManagerOf[Shard]):
 
     # For meters --------------------------------------------------------------------------------
 
-    def would_promote(self, stand_by: Server, without: str) -> bool:
+    def would_promote(self, replica: Server, without: str) -> bool:
         """Return whether the replica and a majority of the masters run on other hosts."""
-        if stand_by.process.host.name == without or self.by_hand:
-            return stand_by.process.host.name != without
+        if replica.process.host.name == without or self.by_hand:
+            return replica.process.host.name != without
         if self.bus.spec.cluster_replica_no_failover:
             return False
         masters = [node for node in self.bus.nodes if node.is_responsive and node.server.is_master]
@@ -88,11 +88,11 @@ class ShardManager(ManagerOf[Shard]):
 
     @property
     def detection_ns(self) -> int:
-        """``cluster-node-timeout``."""
+        """The value of ``cluster-node-timeout``, in ns."""
         return self.bus.spec.cluster_node_timeout
 
     def superseded(self, server: Server) -> bool:
-        """Whether another server of the shard has been elected since."""
+        """Return whether another server of the shard has since been elected."""
         return self.elected.node.server is not server
 
     @property
@@ -116,7 +116,7 @@ class ShardManager(ManagerOf[Shard]):
         for node in self.bus.nodes:
             route = self.bus.network.route(host, node.server.process.host.name)
             if node.is_responsive and route.tcp:
-                return Resolution((node.owners[self.place].node.server,))
+                return Resolution((node.owners[self.shard_index].node.server,))
         return Resolution()
 
     # For operators --------------------------------------------------------------------------------
@@ -127,25 +127,25 @@ class ShardManager(ManagerOf[Shard]):
         return True
 
     def may_promote(self, server: Server) -> bool:
-        """Return whether ``cluster-replica-no-failover`` allows it, or an operator does it."""
+        """Return whether an operator, or the cluster itself, may promote the server."""
         return self.by_hand or not self.bus.spec.cluster_replica_no_failover
 
-    def hand_over(self, stand_by: Server) -> bool:
+    def hand_over(self, replica: Server) -> bool:
         """Send CLUSTER FAILOVER to this replica, with TAKEOVER if the master is down.
 
         TAKEOVER needs no votes, so it is the remedy when most masters are lost.
         """
         self.bus.wake()
-        node = self.nodes[stand_by.address]
+        node = self.nodes[replica.address]
         if self.elected.node.is_responsive:
             self.bus.hand_over(node)
         else:
             node.take_over()
         return True
 
-    def hand_over_commands(self, stand_by: Server) -> tuple[str, ...]:
+    def hand_over_commands(self, replica: Server) -> tuple[str, ...]:
         """Return the failover commands; a host with several nodes needs the port."""
-        host, old = stand_by.process.host.name, self.elected.node.server.process.host.name
+        host, old = replica.process.host.name, self.elected.node.server.process.host.name
         command = (
             "CLUSTER FAILOVER" if self.elected.node.is_responsive else "CLUSTER FAILOVER TAKEOVER"
         )

@@ -28,7 +28,7 @@ class ShardGroupSpec(RedisGroupSpec):
     """One shard as a Redis group. Its servers are named after it, since a host may run several."""
 
     def programs(self, name: str, hosts: Iterable[str]) -> Iterator[PlacedProgram]:
-        """Yield its servers: ``cache-1@a``, and ``cache-1.2@a`` for a second one there."""
+        """Yield its servers, named ``cache-1@a``, or ``cache-1.2@a`` for a second on one host."""
         per_host: Counter[str] = Counter()
         for program in super().programs(name, hosts):
             per_host[program.host] += 1
@@ -50,7 +50,7 @@ class RedisClusterSpec(RedisSpec):
         "cluster-slave-no-failover": "cluster-replica-no-failover",
         "min-slaves-to-write": "min-replicas-to-write",
         "min-slaves-max-lag": "min-replicas-max-lag",
-        "cluster-enabled": "redis-cluster implies it; leave it out",
+        "cluster-enabled": "redis-cluster implies it; remove it",
     }
     shards: tuple[Annotated[tuple[Name, ...], Field(min_length=1)], ...] = Field(
         min_length=1, examples=[[["a", "b"], ["b", "c"], ["c", "a"]]]

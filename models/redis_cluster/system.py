@@ -13,7 +13,9 @@ REDIS_CLUSTER: Final = System(
     role="Redis servers that share the keys and vote for new masters",
     name="redis_cluster",
     evidence=Evidence(
-        "Redis Cluster", Level.FITTED, "Timers from the source; compared with failovers of 7.0.15."
+        "Redis Cluster",
+        Level.FITTED,
+        "Timers follow the source code. Failovers were compared with 7.0.15.",
     ),
     shows_health=(
         "redis-cli --cluster call <host>:6379 INFO replication | grep -E 'role|link_status'"

@@ -18,13 +18,16 @@ _ADDRESS_BITS: Final = 32
 
 
 def common_prefix(client: IPv4Interface | None, target: IPv4Interface | None) -> int:
-    """Return the common prefix length that glibc uses for rule 9. None is in another subnet."""
+    """Return the common prefix length that glibc uses for rule 9.
+
+    An address of None counts as being in another subnet.
+    """
     if client is None or target is None or target.ip not in client.network:
         return 0
     return _ADDRESS_BITS - (int(client.ip) ^ int(target.ip)).bit_length()
 
 
-def by_rule_9(addresses: Sequence[str], prefixes: Sequence[int]) -> tuple[str, ...]:
+def sort_by_prefix_length(addresses: Sequence[str], prefixes: Sequence[int]) -> tuple[str, ...]:
     """Sort addresses by prefix length, longest first, keeping the order of ties."""
     indices = sorted(range(len(addresses)), key=lambda index: -prefixes[index])
     return tuple(addresses[index] for index in indices)

@@ -49,7 +49,7 @@ class CachedName(Entity):
 
     @computed
     def answer(self) -> NameAnswer:
-        """The answer that a new connection uses now. Pure, and readable in guards."""
+        """The answer that a new connection uses now. It has no side effects."""
         return self.resolver.answer(self.name)
 
 
@@ -62,8 +62,8 @@ class GoName(CachedName):
     def __init__(self, process: Process, resolver: SystemResolver, name: str) -> None:
         super().__init__(process, resolver, name, "go")
         self.file = self._current_lines()
-        self.ticker = _ticker(self, GO_HOSTS_NS, self._is_stale, self._reread)
-        _on_restart(self, self._on_start)
+        self.ticker = _create_expiry_ticker(self, GO_HOSTS_NS, self._is_stale, self._reread)
+        _call_on_restart(self, self._on_start)
 
     @property
     def answer(self) -> NameAnswer:
@@ -96,8 +96,8 @@ class JvmName(CachedName):
     def __init__(self, process: Process, resolver: SystemResolver, name: str) -> None:
         super().__init__(process, resolver, name, "jvm")
         self.cached = self._look_up()
-        self.ticker = _ticker(self, self._lifetime_ns, self._is_stale, self._refresh)
-        _on_restart(self, self._refresh)
+        self.ticker = _create_expiry_ticker(self, self._lifetime_ns, self._is_stale, self._refresh)
+        _call_on_restart(self, self._refresh)
 
     @property
     def answer(self) -> NameAnswer:
@@ -127,7 +127,7 @@ class NginxName(CachedName):
     def __init__(self, process: Process, resolver: SystemResolver, name: str) -> None:
         super().__init__(process, resolver, name, "nginx")
         self.reload()
-        _on_restart(self, lambda _: self.reload())
+        _call_on_restart(self, lambda _: self.reload())
 
     @property
     def answer(self) -> NameAnswer:
@@ -158,16 +158,16 @@ def cached_name(
     return CachedName(process, resolver, name, runtime)
 
 
-def _ticker(
-    entity: CachedName, period_ns: int, guard: Callable[[], bool], act: Callable[[], None]
+def _create_expiry_ticker(
+    entity: CachedName, period_ns: int, guard: Callable[[], bool], action: Callable[[], None]
 ) -> Ticker:
     """Return a ticker with a random phase, because the program was running before the run."""
     kernel = entity.kernel
     phase_ns = kernel.now + kernel.stream(entity.path, "phase").between(0, period_ns)
-    return Ticker(kernel, f"{entity.path}/expiry", Regular(phase_ns, period_ns), guard, act)
+    return Ticker(kernel, f"{entity.path}/expiry", Regular(phase_ns, period_ns), guard, action)
 
 
-def _on_restart(entity: CachedName, callback: Callable[[int], object]) -> None:
+def _call_on_restart(entity: CachedName, callback: Callable[[int], object]) -> None:
     """Call ``callback`` whenever the process restarts with empty memory."""
     process = entity.process
     Watch(

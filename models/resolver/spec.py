@@ -69,7 +69,7 @@ class HostsFileSpec(StrictModel):
         for name, hosts in self.entries.items():
             entry = (*place, "entries", name)
             if name not in (known := (*design.applications, *design.stores)):
-                message = f"unknown application or data store '{name}'; there is {listed(known)}"
+                message = f"unknown application or data store '{name}'; choose from {listed(known)}"
                 raise FieldError(entry, message)
             servers = [
                 program.host

@@ -16,10 +16,10 @@ from typing import TYPE_CHECKING, Final, Literal, NamedTuple, Protocol
 from sengu.models.base.hosts.host import Host
 from sengu.models.base.hosts.hosts_file import HostsFile
 from sengu.models.resolver.ordering import (
-    by_rule_9,
     common_prefix,
     shares_of_rotated,
     shares_of_shuffled,
+    sort_by_prefix_length,
 )
 from sengu.models.resolver.spec import ResolverSpec
 from sengu.sim.engine import Kernel
@@ -52,7 +52,7 @@ class DnsReply(Protocol):
 
     @property
     def status(self) -> Literal["noerror", "empty", "nxdomain", "servfail", "refused", "timeout"]:
-        """The DNS status. There is no reply with ``refused`` (known at once) or ``timeout``."""
+        """The DNS status. ``refused`` fails immediately, and ``timeout`` gets no reply."""
 
     @property
     def addresses(self) -> tuple[str, ...]:
@@ -111,7 +111,7 @@ class SystemResolver(Entity):
 
     def uncached(self, name: str) -> NameAnswer:
         """Return the result of a lookup that bypasses nscd."""
-        return self.merged(name, self._from_file(name), sorts=self._sorts)
+        return self.merged(name, self._addresses_in_file(name), sorts=self._should_sort)
 
     def merged(self, name: str, from_file: tuple[str, ...], *, sorts: bool) -> NameAnswer:
         """Return ``from_file`` unless it is empty, and otherwise the name server's answer.
@@ -119,7 +119,7 @@ class SystemResolver(Entity):
         If ``sorts``, the addresses are sorted by rule 9.
         """
         if from_file:
-            ordered = self._sorted(from_file) if sorts else from_file
+            ordered = self._sort_addresses(from_file) if sorts else from_file
             shares = (1.0,) + (0.0,) * (len(ordered) - 1)
             return NameAnswer("found", ordered, shares, is_ordered=True)
         if self.dns is None or self.resolv_conf_lost:
@@ -140,19 +140,19 @@ class SystemResolver(Entity):
     # Hosts file and sorting --------------------------------------------------------------------
 
     @property
-    def _sorts(self) -> bool:
+    def _should_sort(self) -> bool:
         return self.spec.call == "getaddrinfo"
 
     def lines_of(self, name: str) -> tuple[str, ...]:
         """Return the addresses on all lines of the hosts file; none if nsswitch.conf skips it."""
         return () if self.spec.hosts == "dns" else self.hosts.addresses(name)
 
-    def _from_file(self, name: str) -> tuple[str, ...]:
+    def _addresses_in_file(self, name: str) -> tuple[str, ...]:
         lines = self.lines_of(name)
         return lines if self.spec.multi else lines[:1]
 
     def _prefixes(self, addresses: tuple[str, ...]) -> tuple[int, ...]:
         return tuple(map(self.prefix_to, addresses))
 
-    def _sorted(self, addresses: tuple[str, ...]) -> tuple[str, ...]:
-        return by_rule_9(addresses, self._prefixes(addresses))
+    def _sort_addresses(self, addresses: tuple[str, ...]) -> tuple[str, ...]:
+        return sort_by_prefix_length(addresses, self._prefixes(addresses))

@@ -20,7 +20,7 @@ from types import CodeType, ModuleType
 from typing import Any, Final
 
 from sengu.models.base.errors import SenguError
-from sengu.models.script.static_checks import may_remember_elsewhere, real_calls
+from sengu.models.script.static_checks import find_unsimulated_calls, may_remember_elsewhere
 
 PREFIX: Final = "sha256:"
 
@@ -159,7 +159,7 @@ def code_warnings(codes: Sequence[Code]) -> Iterator[str]:
         for name in code.functions:
             if first.setdefault(name, code.file) != code.file:
                 yield f"{first[name]} and {code.file} both define {name}; the first one is used"
-        for line, callee in real_calls(code.tree):
+        for line, callee in find_unsimulated_calls(code.tree):
             yield (
                 f"{code.file}:{line}: {callee}() is not simulated and differs between runs; "
                 "use host.now, host.random or yield host.timeout(seconds)"
@@ -185,6 +185,6 @@ def missing_code_error(script: str, code: Code | None) -> str:
         names = ", ".join(name for source in available for name in source.functions) or "none"
         return f"{available[0].file} has no function {function}(host); it has {names}"
     return (
-        "its code is missing, as a design never contains any; "
+        "its code is missing, because designs do not contain code; "
         f"pass its function {function}(host) with --script FILE.py, or scripts= in Python"
     )

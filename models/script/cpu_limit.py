@@ -37,4 +37,4 @@ def _install_handler() -> None:
 
 
 def _on_alarm(signum: int, frame: object) -> None:
-    raise RuntimeError("an endless loop: it computes without ever yielding")
+    raise RuntimeError("an endless loop: the script computes without ever yielding")

@@ -65,8 +65,8 @@ class ScriptEnvironment(simpy.Environment):
 
     def log(self, text: object) -> None:
         """Write a line to the trace and the timeline."""
-        self.changes_something()
-        if self._script.life is self:
+        self.record_side_effect()
+        if self._script.environment is self:
             self._script.process.record("says", text=" ".join(str(text).splitlines()))
 
     @property
@@ -81,7 +81,7 @@ class ScriptEnvironment(simpy.Environment):
 
     # Internals --------------------------------------------------------------------------------
 
-    def live(self, main: Any, memory: dict[str, Any]) -> simpy.Process:
+    def start_generator(self, main: Any, memory: dict[str, Any]) -> simpy.Process:
         """Start the script's generator; ``memory`` holds its module's globals."""
         self._memory = memory
         return self.process(main)
@@ -96,19 +96,19 @@ class ScriptEnvironment(simpy.Environment):
         return self._script.network.syns_ns
 
     def _draw(self) -> float:
-        self.changes_something()
+        self.record_side_effect()
         return self._stream.uniform()
 
     def look(self, request: Request) -> Outcome:
         """Return the outcome of a request that is sent now."""
         if request.acts:
-            self.changes_something()
+            self.record_side_effect()
             return self._rounds.outcome_of(request)
         if self._is_replaying:
             return self._rounds.seen[request.key][1]
         return self._rounds.look(request)
 
-    def changes_something(self) -> None:
+    def record_side_effect(self) -> None:
         """Record a side effect, which prevents the current round from being skipped."""
         self._rounds.begin()
 
@@ -127,7 +127,7 @@ class ScriptEnvironment(simpy.Environment):
 
     def run(self, until: SimTime | simpy.Event | None = None) -> Any:
         """Raise RuntimeError, because only the kernel may run the environment."""
-        raise RuntimeError("a script does not run its environment: sengu does")
+        raise RuntimeError("a script must not call run(); sengu runs its environment")
 
     def _schedule_next(self) -> None:
         """Schedule a kernel call for the script's next event."""
@@ -165,7 +165,7 @@ class ScriptEnvironment(simpy.Environment):
             self.step()
             count += 1
             if count > _MAX_EVENTS_PER_INSTANT:
-                raise CodeError(f"{self._current_location()}an endless loop: no time passes in it")
+                raise CodeError(f"{self._current_location()}an endless loop: no time passes")
         self._busy = False
         if reserved := [name for name in self._user_attributes() if hasattr(type(self), name)]:
             raise RuntimeError(f"host.{reserved[0]} is reserved by sengu; use another name")

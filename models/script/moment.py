@@ -31,7 +31,7 @@ class Moment:
 
     def __float__(self) -> float:
         """Return the absolute time in seconds. This prevents the round from being skipped."""
-        self.clock.changes_something()
+        self.clock.record_side_effect()
         return to_seconds(self.ns + self.clock.skipped_ns)
 
     def __sub__(self, other: Any) -> Any:

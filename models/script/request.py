@@ -102,7 +102,7 @@ class Reply(simpy.Event):
             return
         outcome, process = self.script.look(self.request), self.request.process
         if outcome.kind == "hung" and process is not None:
-            self.script.changes_something()
+            self.script.record_side_effect()
             process.deliver(self._on_resumed)
             self._call_at(self.deadline, self._time_out)
         elif outcome.kind == "silent":

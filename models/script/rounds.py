@@ -29,7 +29,7 @@ Seen: TypeAlias = dict[tuple[str, str], tuple[Request, Outcome]]
 
 
 class Rounds(Entity):
-    """Cycle detector for a script's loop.
+    """The cycle detector for a script's loop. A *round* is one repetition of the cycle.
 
     ``seen`` holds the outcome of each request since the state ``anchor``. While the script sleeps,
     ``rest`` holds those outcomes, ``since_ns`` the start of the sleep and ``round_ns`` the length
@@ -74,7 +74,7 @@ class Rounds(Entity):
                 if differs:
                     wake()
 
-            Watch(kernel, f"{path}/differs", self._differs, on_change, initial=False)
+            Watch(kernel, f"{path}/differs", self._has_outcome_changed, on_change, initial=False)
 
     def begin(self) -> None:
         """Restart the detection, after a side effect or a restart of the script."""
@@ -125,7 +125,7 @@ class Rounds(Entity):
         self.compared += len(snapshot)
         return snapshot
 
-    def _differs(self) -> bool:
+    def _has_outcome_changed(self) -> bool:
         rest = self.rest
         return rest is not None and not (
             self.runs() and all(self.outcome_of(request) == outcome for request, outcome in rest)

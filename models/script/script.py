@@ -38,8 +38,8 @@ Raises ValueError, listing the valid choices, for an unknown target or command.
 class Script(Entity):
     """The program of a user script's process.
 
-    ``life`` is its current run; each start executes the code afresh. ``over`` is whether its
-    function has returned.
+    ``environment`` belongs to its current run; each start executes the code afresh.
+    ``over`` is whether its function has returned.
     """
 
     process: Final[Process]
@@ -50,7 +50,7 @@ class Script(Entity):
     rank: Final[int]
     rounds: Final[Rounds]
     over: bool = state(False)
-    life: ScriptEnvironment | None = hidden(None)
+    environment: ScriptEnvironment | None = hidden(None)
 
     def __init__(
         self,
@@ -78,34 +78,34 @@ class Script(Entity):
     def started(self) -> None:
         """Execute the code from the top, after the interpreter's start-up delay."""
         self.over = False
-        self.life = life = ScriptEnvironment(self)
+        self.environment = environment = ScriptEnvironment(self)
         start_s = STARTS_WITHIN_S * self.kernel.stream(self.path, "start").uniform()
-        simpy.Timeout(life, start_s).callbacks.append(lambda event: self._begin(life))
+        simpy.Timeout(environment, start_s).callbacks.append(lambda event: self._begin(environment))
 
-    def _begin(self, life: ScriptEnvironment) -> None:
+    def _begin(self, environment: ScriptEnvironment) -> None:
         assert self.spec.code is not None
-        function = self.spec.code.load(self.function, builtins_with(life.random))
+        function = self.spec.code.load(self.function, builtins_with(environment.random))
         options = {name.replace("-", "_"): value for name, value in self.spec.options.items()}
         _check_options(function, options)
-        main: Any = function(life, **options)
+        main: Any = function(environment, **options)
         if not hasattr(main, "send"):
-            raise TypeError("it never waits: write yield host.timeout(1), for example")
-        life.live(main, function.__globals__).callbacks.append(self._on_return)
+            raise TypeError("it never waits; add a statement such as yield host.timeout(1)")
+        environment.start_generator(main, function.__globals__).callbacks.append(self._on_return)
 
     def stopped(self) -> None:
         """Discard the script's state."""
-        if self.life is not None:
-            self.life.end()
-            self.life = None
+        if self.environment is not None:
+            self.environment.end()
+            self.environment = None
 
     def resumed(self, paused_ns: int) -> None:
         """Process the events that became due during the pause."""
-        if self.life is not None:
-            self.life.catch_up()
+        if self.environment is not None:
+            self.environment.catch_up()
 
     def _wake(self) -> None:
-        if self.life is not None and self.rounds.rest is not None:
-            self.life.wake()
+        if self.environment is not None and self.rounds.rest is not None:
+            self.environment.wake()
 
     def _on_return(self, main: Any) -> None:
         """Exit the process, because the script's function has returned."""

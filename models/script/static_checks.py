@@ -36,7 +36,7 @@ _NONDETERMINISTIC: Final = re.compile(
 """Calls that use the real clock or unseeded random numbers."""
 
 
-def real_calls(tree: ast.Module) -> Iterator[tuple[int, str]]:
+def find_unsimulated_calls(tree: ast.Module) -> Iterator[tuple[int, str]]:
     """Yield the line number and name of each call that is not reproducible."""
     for node in ast.walk(tree):
         if isinstance(node, ast.Call) and _NONDETERMINISTIC.fullmatch(

@@ -315,7 +315,7 @@ def test_the_connect_timeout_of_a_route_is_not_that_of_the_metadata_cache() -> N
 def test_galera_does_not_start_with_a_slow_inactive_check() -> None:
     """Options with which mysqld exits at once would be accepted."""
     options = 'wsrep_provider_options="evs.suspect_timeout=PT3S;evs.inactive_check_period=PT2S"'
-    with pytest.raises(sengu.SpecError, match="more than half of evs-suspect-timeout"):
+    with pytest.raises(sengu.SpecError, match="exceeds half of evs-suspect-timeout"):
         design({"my.cnf": GALERA["my.cnf"] + options})
 
 

@@ -9,10 +9,10 @@ from itertools import permutations
 import pytest
 
 from sengu.models.resolver.ordering import (
-    by_rule_9,
     common_prefix,
     shares_of_rotated,
     shares_of_shuffled,
+    sort_by_prefix_length,
 )
 from tests.support.names_worlds import NamesWorld
 
@@ -75,7 +75,7 @@ def test_shares_of_a_rotated_list_are_exact(prefixes: tuple[int, ...]) -> None:
     firsts = Counter()
     for offset in range(count):
         places = [(offset + place) % count for place in range(count)]
-        turned = by_rule_9([names[p] for p in places], [prefixes[p] for p in places])
+        turned = sort_by_prefix_length([names[p] for p in places], [prefixes[p] for p in places])
         firsts[turned[0]] += 1
     assert shares_of_rotated(prefixes) == tuple(firsts[name] / count for name in names)
 
