@@ -165,7 +165,7 @@ class GossipSpec(StrictModel):
     """Time between two probes of an agent."""
     suspicion_mult: int | None = Field(default=None, ge=1)
     """Multiplier of the time for which a silent agent is suspected before it is declared failed.
-    With up to nine agents, it equals that time in seconds. Default: `5` before 0.9, else `4`
+    With up to nine agents, the suspicion lasts this many seconds. Default: `5` before 0.9, else `4`
     """
 
 

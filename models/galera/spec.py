@@ -62,7 +62,7 @@ class GaleraSpec(StrictModel):
         },
     }
     members: tuple[Name, ...] = Field(min_length=1, max_length=16, examples=[["a", "b", "c"]])
-    """The hosts of the nodes. Clients that can choose write to the first available one."""
+    """The hosts of the nodes. A client with a list of hosts writes to the first available one."""
     garbd: tuple[Name, ...] = ()
     """The hosts of arbitrators (`garbd`), which vote but store no data."""
     weights: dict[Name, Weight] = Field(default={}, examples=[{"a": 2}])

@@ -115,8 +115,8 @@ class GroupReplicationSpec(StrictModel):
     number.
     """
     applier_lag: DistributionField = Uniform(0.001, 0.02)
-    """The apply lag of a secondary. A new primary accepts no writes until it has caught up. See
-    `transactions_behind` and similar metrics for yours; long transactions increase it.
+    """The apply lag of a secondary. A new primary accepts no writes until it has caught up. Long
+    transactions increase the lag. To measure it, use metrics such as `transactions_behind`.
     """
 
     @property

@@ -71,7 +71,7 @@ class ListenSpec(StrictModel):
     """The number of consecutive successful checks that mark it up again."""
     init_state: Literal["fully-up", "up", "down", "fully-down"] = "up"
     """The state of a server when HAProxy starts: `up` until one check fails, or `down` until one
-    passes. With `fully-`, it takes `fall` or `rise` checks. Since HAProxy 3.1
+    passes. With `fully-`, it takes `fall` or `rise` checks. Requires HAProxy 3.1.
     """
     on_marked_down: Literal["shutdown-sessions"] | None = None
     """Close the connections to a server that is marked down. Default: they stay open"""

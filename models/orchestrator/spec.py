@@ -34,7 +34,7 @@ PromotionRule = Literal["prefer", "neutral", "prefer_not", "must_not"]
 
 
 class OrchestratorSpec(StrictModel):
-    """The Orchestrators that monitor the `mysql` of the same name, all with the same configuration.
+    """Identically configured Orchestrator nodes that monitor the `mysql` block of the same name.
 
     The defaults are those of Orchestrator 3.2. The design's sites are its data centers.
     """
@@ -66,7 +66,7 @@ class OrchestratorSpec(StrictModel):
     later.
     """
     recover_master_cluster_filters: YesNo = True
-    """Whether one of these filters matches the cluster. If none does, as with a file that has none,
+    """Whether one of these filters matches the cluster. If no filter matches or none is set,
     Orchestrator only reports a dead source.
     """
     recovery_period_block_seconds: Duration = from_seconds(3600)

@@ -66,8 +66,8 @@ class PostgresqlSpec(StrictModel):
     wal_per_write: int = Field(default=105, gt=0)
     """Bytes of WAL per client write. The default is for a row with one number."""
     write_lag: DistributionField = WRITE_LAG
-    """The time from a commit until a standby has it, excluding network delay. See `write_lag` in
-    `pg_stat_replication` for yours. The default is for lightly loaded servers.
+    """The time from a commit until a standby has it, excluding network delay. To measure it, query
+    `write_lag` in `pg_stat_replication`. The default is for lightly loaded servers.
     """
     start_time: DistributionField = Uniform(0.2, 0.5)
     """Time from a start until the server accepts connections, after a clean shutdown."""

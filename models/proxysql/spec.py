@@ -29,7 +29,7 @@ Weight = Annotated[int, Field(ge=0, le=10_000_000)]
 
 
 class ProxySqlSpec(StrictModel):
-    """The ProxySQLs in front of the data store of the same name, all with the same configuration.
+    """Identically configured ProxySQL instances in front of the data store of the same name.
 
     The store is a `mysql`, a `group-replication` or a `galera`; each kind has its own monitor
     options. The defaults are those of ProxySQL 2.
@@ -49,8 +49,8 @@ class ProxySqlSpec(StrictModel):
     hosts: tuple[Name, ...] = Field(min_length=1, examples=[["a", "b"]])
     """The hosts that run it: dedicated ones, or those of its clients."""
     max_writers: int = Field(default=1, ge=1)
-    """The number of Galera nodes that receive writes at a time. With `mysql`, every server that is
-    not read-only does.
+    """The number of Galera nodes that receive writes at a time. With `mysql`, all servers that are
+    not read-only receive writes.
     """
     weights: dict[Name, Weight] = Field(default={}, examples=[{"a": 1000}])
     """The weight of each node in `mysql_servers`. The node with the highest weight receives the

@@ -45,7 +45,7 @@ RedisVersion = Annotated[
 
 
 class DatasetSpec(StrictModel):
-    """Transfer and load times of the data set. The defaults describe a tiny one."""
+    """Transfer and load times of the data set. The defaults assume a tiny data set."""
 
     kind: ClassVar[str] = "dataset"
     transfer_time: Duration = 0

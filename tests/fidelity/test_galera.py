@@ -34,8 +34,17 @@ FAULTS: Final = {
     "two-silent": "isolate b at 10s for 30s; isolate c at 10s for 30s",
     "all-killed": "; ".join(map(_RESTART.format, "abc")),
 }
-"""The lab's clients had stopped before a killed or stopped node was restarted."""
+"""The injected faults of each measured scenario.
+
+A killed or stopped node stays down, because the measuring clients had stopped before its restart.
+"""
 STEPS: Final = ("unreachable_1", "removed", "gap_2", "down_2", "gap_local", "gap_proxy")
+"""The compared columns of ``trials.csv``, in seconds.
+
+``unreachable_1`` is the time until a node is suspected, and ``removed`` until it leaves the view.
+``gap_*`` is the longest write outage and ``down_*`` the total: at the second node (``2``), at the
+first node (``local``), or through HAProxy (``proxy``).
+"""
 NOT_COMPARED: Final = {
     # The lab's agent gives up on a hung node after 1 s; HAProxy's own timeout is 2 s.
     ("hung-20s", "gap_proxy"),
@@ -96,38 +105,38 @@ def simulated(fault: str) -> list[dict[str, float]]:
     script = parse_script(spec, tuple(FAULTS.get(fault, fault).split("; ")))
     rows = []
     for number in range(TRIALS):
-        waits: dict[str, list[float]] = {"2": [], "local": [], "proxy": []}
+        gaps: dict[str, list[float]] = {"2": [], "local": [], "proxy": []}
 
-        def meter(trial: Trial, waits: dict[str, list[float]] = waits) -> None:
-            _record_gaps(trial, waits)
+        def meter(trial: Trial, gaps: dict[str, list[float]] = gaps) -> None:
+            _record_gaps(trial, gaps)
 
         trial = run_trial(TrialConfig(spec, script, from_seconds(90), replication=number), meter)
-        longest = {f"gap_{name}": max(gaps_s, default=0.0) for name, gaps_s in waits.items()}
-        in_all = {f"down_{name}": sum(gaps_s) for name, gaps_s in waits.items()}
-        rows.append(_steps(trial) | longest | in_all)
+        longest = {f"gap_{name}": max(gaps_s, default=0.0) for name, gaps_s in gaps.items()}
+        totals = {f"down_{name}": sum(gaps_s) for name, gaps_s in gaps.items()}
+        rows.append(_step_times(trial) | longest | totals)
     return rows
 
 
-def _record_gaps(trial: Trial, waits: dict[str, list[float]]) -> None:
+def _record_gaps(trial: Trial, gaps: dict[str, list[float]]) -> None:
     """Record each write gap of over 0.5 s, at two nodes and at the client."""
     (pool,) = trial.world.applications["proxy"][0].pools
     nodes = trial.world.stores["db"].servers
-    looks = {
+    predicates = {
         "2": lambda: nodes["mysql@b"].accepts_writes,
         "local": lambda: nodes["mysql@a"].accepts_writes,
         "proxy": lambda: pool.writes_to is not None,
     }
-    for name, look in looks.items():
+    for name, predicate in predicates.items():
 
         def on_interval(is_served: bool, begin_ns: int, end_ns: int, name: str = name) -> None:
             lasted_s = to_seconds(end_ns - begin_ns)
             if not is_served and lasted_s > 0.5:
-                waits[name].append(lasted_s)
+                gaps[name].append(lasted_s)
 
-        StateMeter(trial.world.kernel, f"test/{name}", look, initial=True).listen(on_interval)
+        StateMeter(trial.world.kernel, f"test/{name}", predicate, initial=True).listen(on_interval)
 
 
-def _steps(trial: Trial) -> dict[str, float]:
+def _step_times(trial: Trial) -> dict[str, float]:
     log = EventLog(trial.world.trace.records, trial.fault_ns)
     events = {
         "unreachable_1": log.first("suspects"),

@@ -9,12 +9,12 @@ from tests.support.patroni_trials import PatroniTrial
 NO_ETCD = tuple(f"kill etcd@{host} at 0s" for host in "abc")
 
 
-def codes(result: PatroniTrial, page: str) -> list[int | None]:
-    return [patroni.api.status_code(page) for patroni in result.cluster.patronis.values()]
+def codes(result: PatroniTrial, endpoint: str) -> list[int | None]:
+    return [patroni.api.status_code(endpoint) for patroni in result.cluster.patronis.values()]
 
 
 @pytest.mark.parametrize(
-    ("page", "expected"),
+    ("endpoint", "expected"),
     [
         ("/", [200, 503, 503]),
         ("/read-write", [200, 503, 503]),
@@ -28,9 +28,9 @@ def codes(result: PatroniTrial, page: str) -> list[int | None]:
         ("/replcia", [503, 503, 503]),
     ],
 )
-def test_each_endpoint_selects_the_right_servers(page: str, expected: list[int]) -> None:
+def test_each_endpoint_selects_the_right_servers(endpoint: str, expected: list[int]) -> None:
     """A proxy would have no server, or the wrong one."""
-    assert codes(PatroniTrial(sets=("synchronous-mode=yes",), until_s=1), page) == expected
+    assert codes(PatroniTrial(sets=("synchronous-mode=yes",), until_s=1), endpoint) == expected
 
 
 def test_synchronous_role_is_unknown_without_etcd() -> None:
