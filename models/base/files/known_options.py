@@ -7,7 +7,8 @@ Each system lists its options in ``options.toml``, with the source that it was c
     the inventory read.
 ``[defaults]``
     Options that matter although a pattern or section above covers them, or that are harmless with
-    some values only: each with these values. A name may have two words.
+    some values only. Each lists its harmless values, in lower case; shell patterns are allowed. A
+    name may include the first word of the value.
 ``includes``
     Directories of other programs whose options the file can hold.
 ``flags_from_depth``
@@ -17,8 +18,8 @@ Each system lists its options in ``options.toml``, with the source that it was c
 from __future__ import annotations
 
 import re
-from collections.abc import Collection, Iterator
-from fnmatch import translate
+from collections.abc import Collection, Iterator, Sequence
+from fnmatch import fnmatchcase, translate
 from functools import cached_property
 from math import inf
 from pathlib import Path
@@ -60,6 +61,11 @@ class KnownOptions:
         """Return whether an option or a section is listed as harmless."""
         return self._harmless.match(name) is not None
 
+    def is_significant(self, name: str, values: Sequence[str]) -> bool:
+        """Return whether an option is under ``[defaults]``, and its value is not a harmless one."""
+        patterns, value = self._table["defaults"].get(name), " ".join(values).lower()
+        return patterns is not None and not any(fnmatchcase(value, glob) for glob in patterns)
+
     def unaccounted(
         self, section: Directive, used: Collection[Mark], depth: int = 0, *, quiet: bool = False
     ) -> Iterator[tuple[str, str]]:
@@ -75,9 +81,8 @@ class KnownOptions:
                 name = f"{name} {values.pop(0)}"
             is_quiet = quiet or self.is_harmless(name) or is_placeholder(name)
             if name in defaults and line.mark not in used:
-                yield from [(line.mark.source, name)] * (
-                    " ".join(values).lower() not in defaults[name]
-                )
+                if self.is_significant(name, values):
+                    yield line.mark.source, name
             elif line.inside:
                 yield from self.unaccounted(line, used, depth + 1, quiet=is_quiet)
             elif line.mark not in used and not is_quiet and (has_flags or any(values)):

@@ -129,8 +129,8 @@ class ConfiguredProgram:
     def that_matters(self, one: Directive) -> str:
         """Return the name of an option that is known to change a result; else an empty string."""
         name, *values = one.words[one.words[:1] == ("sentinel",) :] or ("",)
-        harmless = self.not_simulated.get(name)
-        return "" if harmless is None or " ".join(values).lower() in harmless else name
+        options = self.known_options
+        return name if options and options.is_significant(name, values) else ""
 
     def contained(
         self, about: Directive, variables: Mapping[str, Directive]

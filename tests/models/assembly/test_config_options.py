@@ -380,6 +380,101 @@ def test_options_that_change_a_failover_are_reported(
     assert [name for _, name in unaccounted] == reported
 
 
+_FILE_TEMPLATES = {
+    "my.cnf": _SERVER + "%s\n",
+    "dnsmasq.conf": "domain-needed\n%s\n",
+    "consul.hcl": 'data_dir = "/c"\nserver = true\n%s\n',
+}
+
+
+@pytest.mark.parametrize(
+    ("file", "template", "significant", "harmless"),
+    [
+        ("my.cnf", "bind-address=%s", "::1", "0.0.0.0"),
+        ("my.cnf", "default-password-lifetime=%s", "90", "0"),
+        ("my.cnf", "init-connect='SET %s'", "autocommit=0", "NAMES utf8mb4"),
+        ("my.cnf", "max-user-connections=%s", "5", "0"),
+        ("my.cnf", "thread-handling=%s", "no-threads", "pool-of-threads"),
+        ("my.cnf", "wait-timeout=%s", "10", "600"),
+        ("my.cnf", "%s", "read-only", "read-only=0"),
+        ("my.cnf", "super-read-only=%s", "ON", "OFF"),
+        ("my.cnf", "innodb-flush-method=%s", "O_DIRECT_NO_FSYNC", "O_DIRECT"),
+        ("my.cnf", "innodb-force-load-corrupted=%s", "1", "0"),
+        ("my.cnf", "innodb-log-checksums=%s", "OFF", "ON"),
+        ("my.cnf", "aria-group-commit=%s", "soft", "hard"),
+        ("my.cnf", "%s", "core-file", "memlock"),
+        ("my.cnf", "innodb-fatal-semaphore-wait-threshold=%s", "60", "600"),
+        ("my.cnf", "innodb-log-file-size=%s", "8G", "48M"),
+        ("my.cnf", "innodb-log-files-in-group=%s", "8", "2"),
+        ("my.cnf", "innodb-redo-log-capacity=%s", "8G", "100M"),
+        ("my.cnf", "innodb-dedicated-server=%s", "ON", "OFF"),
+        ("my.cnf", "binlog-format=%s", "STATEMENT", "ROW"),
+        ("my.cnf", "binlog-expire-logs-seconds=%s", "3600", "604800"),
+        ("my.cnf", "expire-logs-days=%s", "0.1", "10"),
+        ("my.cnf", "gtid-strict-mode=%s", "1", "0"),
+        ("my.cnf", "innodb-replication-delay=%s", "100", "0"),
+        ("my.cnf", "replica-preserve-commit-order=%s", "OFF", "ON"),
+        ("my.cnf", "slave-preserve-commit-order=%s", "0", "1"),
+        ("my.cnf", "loose-group-replication=%s", "OFF", "FORCE_PLUS_PERMANENT"),
+        ("my.cnf", "group-replication-communication-max-message-size=%s", "0", "10M"),
+        ("my.cnf", "group-replication-transaction-size-limit=%s", "0", "150000000"),
+        ("my.cnf", "performance-schema=%s", "OFF", "ON"),
+        ("my.cnf", "transaction-write-set-extraction=%s", "OFF", "XXHASH64"),
+        ("my.cnf", "wsrep-provider=%s", "none", "/usr/lib/libgalera_smm.so"),
+        ("my.cnf", "wsrep-sst-method=%s", "skip", "mariabackup"),
+        ("my.cnf", "%s-limit=1000", "binlog-space", "open-files"),
+        ("my.cnf", "max-binlog-%s=1G", "total-size", "size"),
+        ("my.cnf", "innodb-%s=0", "support-xa", "file-per-table"),
+        ("my.cnf", "innodb-%s=1", "locks-unsafe-for-binlog", "file-per-table"),
+        ("dnsmasq.conf", "%s-record=db,192.0.2.1", "host", "txt"),
+        ("dnsmasq.conf", "%s=db,db1", "cname", "mx-host"),
+        ("dnsmasq.conf", "%s-host=db,db1", "srv", "mx"),
+        ("dnsmasq.conf", "interface%s=eth0", "-name", ""),
+        ("dnsmasq.conf", "auth-%s=consul", "zone", "peer"),
+        ("dnsmasq.conf", "auth-%s=ns1", "server", "sec-servers"),
+        ("dnsmasq.conf", "filter%s", "win2k", "-AAAA"),
+        ("dnsmasq.conf", "local%s", "ise-queries", "-service"),
+        ("dnsmasq.conf", "bind-%s", "interfaces", "dynamic"),
+        ("dnsmasq.conf", "enable-%s", "dbus", "tftp"),
+        ("dnsmasq.conf", "dns-forward-max=%s", "10", "150"),
+        ("dnsmasq.conf", "listen-address=%s", "192.0.2.1", "192.0.2.1,127.0.0.1"),
+        ("dnsmasq.conf", "except-interface=%s", "lo", "eth1"),
+        ("dnsmasq.conf", "local=/%s/", "consul", "lan"),
+        ("dnsmasq.conf", "server=/consul/%s", "", "127.0.0.1#8600"),
+        ("consul.hcl", 'dns_config { node_ttl = "%s" }', "30s", "0s"),
+        ("consul.hcl", "http_config { use_cache = %s }", "true", "false"),
+        ("consul.hcl", 'http_config { %s = ["/v1/kv"] }', "block_endpoints", "response_headers"),
+        ("consul.hcl", 'http_config { %s = ["a"] }', "allow_write_http_from", "response_headers"),
+        ("consul.hcl", 'service { check { status = "%s" } }', "passing", "critical"),
+        ("consul.hcl", 'service { check { %s = "a:1" } }', "udp", "notes"),
+        ("consul.hcl", 'service { check { %s = "a:1" } }', "h2ping", "notes"),
+        ("consul.hcl", 'service { check { %s = "a" } }', "os_service", "notes"),
+        ("consul.hcl", "service { check { failures_before_warning = %s } }", "3", "0"),
+        ("consul.hcl", "service { check { disable_redirects = %s } }", "true", "false"),
+        ("consul.hcl", "service { %s { warning = 0 } }", "weights", "meta"),
+        ("consul.hcl", "service { enable_tag_override = %s }", "true", "false"),
+        ("consul.hcl", "%s { enabled = true }", "config_entries", "connect"),
+        ("consul.hcl", "%s { enabled = true }", "auto_config", "ui_config"),
+        ("consul.hcl", "auto_encrypt { %s = true }", "tls", "allow_tls"),
+        ("consul.hcl", 'acl { %s_policy = "allow" }', "down", "default"),
+        ("consul.hcl", 'acl_%s_policy = "allow"', "down", "default"),
+        ("consul.hcl", 'serf_lan%s = "192.0.2.0/24"', "_allowed_cidrs", ""),
+        ("consul.hcl", 'bind_addr = "%s"', "127.0.0.1", "192.0.2.1"),
+        ("consul.hcl", 'advertise_addr = "%s"', "127.0.0.1", "192.0.2.1"),
+        ("consul.hcl", "disable_host_node_id = %s", "false", "true"),
+        ("consul.hcl", "disable_keyring_file = %s", "true", "false"),
+    ],
+)
+def test_only_significant_values_are_reported(
+    file: str, template: str, significant: str, harmless: str
+) -> None:
+    """A wildcard would hide an option that changes a failover, a lookup or the lost writes."""
+    for value, count in ((significant, 1), (harmless, 0)):
+        (config,) = parse_configs(_FILE_TEMPLATES[file] % (template % value), file)
+        assert config.program.known_options
+        assert len([*config.program.known_options.unaccounted(config.root, ())]) == count
+
+
 @pytest.mark.parametrize(
     ("values", "reported"),
     [
