@@ -28,12 +28,12 @@ if TYPE_CHECKING:
     from sengu.models.assembly.configs.draft import Draft
     from sengu.models.assembly.configs.inventory import Inventory
 
-_SYSTEM: Final = CLIENTS["sqlalchemy"].values
+_KERNEL_TIMEOUTS: Final = CLIENTS["sqlalchemy"].values
 """The timeouts of Linux, which apply when a driver's own are disabled."""
 
 
 @lru_cache(maxsize=1000)
-def _pool(values: tuple[tuple[str, Any], ...]) -> StoreUseSpec:
+def _pool_spec(values: tuple[tuple[str, Any], ...]) -> StoreUseSpec:
     """Return the pool with these values; cached, since the URLs of a file mostly share them."""
     from sengu.models.application.spec import StoreUseSpec
 
@@ -174,7 +174,7 @@ class Connection:
             "workers": 1,
         }
         explicit = {key: value for key, (value, _) in self.values.items()}
-        return _pool(tuple({**base, **self.default_times, **explicit}.items()))
+        return _pool_spec(tuple({**base, **self.default_times, **explicit}.items()))
 
     @property
     def waits(self) -> bool:
@@ -196,7 +196,7 @@ class Connection:
         """Format additional driver options in the syntax of this file."""
         form = self.directive.words[3]
         if form in ("OPTIONS", "connect_args"):
-            inner = ", ".join(f'"{name}": {_quoted(value)}' for name, value in options.items())
+            inner = ", ".join(f'"{name}": {_quote(value)}' for name, value in options.items())
             return f'"OPTIONS": {{{inner}}}' if form == "OPTIONS" else f"connect_args={{{inner}}}"
         assign = {"yaml": ": ", "ini": " = "}.get(form, "=")
         separator = {"URL": "&", "words": " "}.get(form, ", ")
@@ -204,7 +204,7 @@ class Connection:
         return f"{text} in the URL" if form == "URL" else text
 
 
-def _quoted(value: str) -> str:
+def _quote(value: str) -> str:
     return value if value.isdecimal() else f'"{value}"'
 
 
@@ -218,7 +218,7 @@ def _design_value(option: Option, text: str) -> str | int | None:
     if value_s > 0 and not text.startswith("-"):
         ignored = option.key == "max-lifetime" and value_s * 1000 < option.min_ms
         return None if ignored else format_duration(from_seconds(value_s))
-    return "null" if option.key == "max-lifetime" else _SYSTEM.get(option.key)
+    return "null" if option.key == "max-lifetime" else _KERNEL_TIMEOUTS.get(option.key)
 
 
 def connections(deployment: Deployment, store: str = "") -> Iterator[Connection]:
@@ -234,10 +234,10 @@ _SENTINEL_PORT: Final = ":26379"
 
 
 def _add(draft: Draft) -> None:
-    """Give the application its client, and its way of finding the primary.
+    """Set the application's client library and how it finds the primary.
 
-    A pooler in front of the servers replaces the client behind it; one beside each server changes
-    nothing.
+    A remote pooler takes the place of the client behind it. A pooler on each database server has no
+    effect.
     """
     for kind in draft.deployment.listening:
         all_connections = [*draft.connections(kind)]
@@ -263,7 +263,7 @@ def _add(draft: Draft) -> None:
 def _resolver_options(
     draft: Draft, connection: Connection, servers: set[str], use: dict[str, Any]
 ) -> dict[str, Sourced]:
-    """Return the resolver, if the connection implies another than the default."""
+    """Return the resolver, if the connection implies one other than the default."""
     reached = [as_name(draft.machines.name(host_of(word))) for word in connection.hosts]
     if (
         "haproxy" in use

@@ -21,8 +21,8 @@ if TYPE_CHECKING:
 _LONG_S: Final = 300
 _LONG_TO_CONNECT_S: Final = 60
 
-_HANGS: Final = "Requests hang when the database stops responding"
-_HAPPENS: Final = (
+_HANG_TITLE: Final = "Requests hang when the database stops responding"
+_HANG_CONSEQUENCE: Final = (
     "If a host loses power or its network, pending requests hang until Linux drops the connection. "
     "Once they fill the pool, no request is served, although there is a new leader. Set 'client' "
     "in a design to simulate this."
@@ -32,12 +32,12 @@ _HAPPENS: Final = (
 _ONE_ADDRESS: Final = "one address that leads to the primary"
 
 
-def _minutes(time_s: float) -> str:
+def _format_minutes(time_s: float) -> str:
     return f"{time_s / 60:.0f} min"
 
 
 def _without_read_timeout(deployment: Deployment, *, java: bool) -> Iterator[Breach]:
-    """Yield the connections that have no read timeout, with equal ones grouped."""
+    """Yield the connections that have no read timeout; identical ones are reported once."""
     groups: dict[tuple[str, str, str], list[Mark]] = {}
     for connection in connections(deployment):
         if (
@@ -46,13 +46,13 @@ def _without_read_timeout(deployment: Deployment, *, java: bool) -> Iterator[Bre
             and connection.waits
             and connection.hangs_s > _LONG_S
         ):
-            groups.setdefault(_describe(connection), []).append(connection.mark)
+            groups.setdefault(_describe_hang(connection), []).append(connection.mark)
     for (values, instead, source), marks in groups.items():
         suffix = f" (and {len(marks) - 1} more like it)" if len(marks) > 1 else ""
         yield Breach(marks[0], values + suffix, instead, source)
 
 
-def _describe(connection: Connection) -> tuple[str, str, str]:
+def _describe_hang(connection: Connection) -> tuple[str, str, str]:
     """Return how long a connection hangs, the option that limits it, and the source."""
     driver, unset = connection.driver, ""
     if driver.code:
@@ -65,16 +65,20 @@ def _describe(connection: Connection) -> tuple[str, str, str]:
         instead = f"{instead} for {driver.clients}; for others, name yours with --client"
     if KERNEL not in instead and "tcp_user_timeout" not in instead:
         instead += "; it ends slow queries too, so take 3 times your longest"
-    return f"{connection.name}{unset}: up to {_minutes(connection.hangs_s)}", instead, driver.source
+    return (
+        f"{connection.name}{unset}: up to {_format_minutes(connection.hangs_s)}",
+        instead,
+        driver.source,
+    )
 
 
-@rule("error", _HANGS, happens=_HAPPENS, source=KERNEL_DOCS)
+@rule("error", _HANG_TITLE, happens=_HANG_CONSEQUENCE, source=KERNEL_DOCS)
 def no_socket_timeout(deployment: Deployment) -> Iterator[Breach]:
     """Find JDBC drivers without ``socketTimeout``, unless the database is on the same host."""
     return _without_read_timeout(deployment, java=True)
 
 
-@rule("warning", _HANGS, happens=_HAPPENS, source=KERNEL_DOCS)
+@rule("warning", _HANG_TITLE, happens=_HANG_CONSEQUENCE, source=KERNEL_DOCS)
 def no_answer_timeout(deployment: Deployment) -> Iterator[Breach]:
     """Find other clients without a read timeout."""
     return _without_read_timeout(deployment, java=False)
@@ -234,8 +238,8 @@ def no_connect_timeout(deployment: Deployment) -> Iterator[Breach]:
             f"{len(connection.hosts)} hosts",
             to_seconds(connection.spec.connect_timeout),
         )
-        since = connection.driver.skips_silent_since
-        if since == "never":
+        min_version = connection.driver.skips_silent_since
+        if min_version == "never":
             values = f"{count}, and {connection.name} has one timeout for all: {waits_s:.0f} s"
             yield Breach(connection.mark, values, _ONE_ADDRESS, connection.source)
             continue
@@ -243,12 +247,12 @@ def no_connect_timeout(deployment: Deployment) -> Iterator[Breach]:
             name for name, option in connection.options.items() if option.key == "connect-timeout"
         ]
         if waits_s > _LONG_TO_CONNECT_S and names and not connection.option(names[0]):
-            values = f"{count}, {names[0]} not set: {_minutes(waits_s)} for each"
+            values = f"{count}, {names[0]} not set: {_format_minutes(waits_s)} for each"
             instead = connection.written(
                 {names[0]: "5" if connection.options[names[0]].unit == "s" else "5000"}
             )
-            if since:
-                instead += f", with {since} or later; with older ones, {_ONE_ADDRESS}"
+            if min_version:
+                instead += f", with {min_version} or later; with older ones, {_ONE_ADDRESS}"
             yield Breach(connection.mark, values, instead, connection.source)
 
 

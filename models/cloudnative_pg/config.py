@@ -50,14 +50,16 @@ _NESTED_OPTIONS: Final = {
 """Design options that have another name and path in the resource."""
 
 _SET_BY_OPERATOR: Final = "CloudNativePG sets it"
-"""``CnpgConfigurationSettings`` in ``pkg/postgres/configuration.go``."""
+"""The origin of values from ``CnpgConfigurationSettings`` in ``pkg/postgres/configuration.go``."""
 
 _OPERATOR_NAME: Final = re.compile(r"cnpg-controller-manager|(?:.+-)?cloudnative-pg")
 """The name of the operator's Deployment, in its manifest and in its chart."""
 
 
 def dashed(section: Directive | None) -> Iterator[Directive]:
-    """Yield the children of a section with design keys: ``failoverDelay`` as ``failover-delay``."""
+    """Yield a section's children with their names converted: ``failoverDelay`` to
+    ``failover-delay``.
+    """
     for line in section.inside if section is not None else ():
         name = re.sub(r"(?<!^)([A-Z])", r"-\1", line.words[0]).lower()
         yield Directive((name, *line.words[1:]), line.mark, line.inside)
@@ -91,8 +93,8 @@ def _add(draft: Draft) -> None:
         cluster: dict[str, Any] = {
             **draft.version("cloudnative-pg"),
             **draft.options(OPTIONS, [*dashed(spec), *others]),
-            **_synchronous(draft, config.root, spec),
-            **_operator(draft, name, pods),
+            **_synchronous_block(draft, config.root, spec),
+            **_operator_hosts(draft, name, pods),
             "restart": Sourced(RESTART, ASSUMED),
         }
         draft.blocks["cloudnative-pg"] = {name: cluster}
@@ -111,7 +113,7 @@ def _lacks_readiness_guard(draft: Draft) -> bool:
     return bool(older("1.28.3") or (older("1.29.1") and not older("1.29")))
 
 
-def _synchronous(draft: Draft, root: Directive, spec: Directive) -> dict[str, Any]:
+def _synchronous_block(draft: Draft, root: Directive, spec: Directive) -> dict[str, Any]:
     """Return the ``synchronous`` block, from that section or the older ``maxSyncReplicas``.
 
     Source: ``getSyncReplicasData`` in ``pkg/postgres/replication/legacy.go``.
@@ -137,8 +139,8 @@ def _synchronous(draft: Draft, root: Directive, spec: Directive) -> dict[str, An
     return {"synchronous": Sourced(options, draft.origin(maximum))}
 
 
-def _operator(draft: Draft, name: str, pods: list[str]) -> dict[str, Sourced]:
-    """Return the operator's pods that kubectl lists; one on a database's node shares its host."""
+def _operator_hosts(draft: Draft, name: str, pods: list[str]) -> dict[str, Sourced]:
+    """Return the operator's pods from kubectl output. One on a database's node shares its host."""
     listed = running_pods(draft.deployment)
     database_on_node = {pod.node: pod.name for pod in reversed(listed) if pod.name in pods}
     operator_pods = [

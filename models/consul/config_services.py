@@ -79,17 +79,17 @@ def draft_services(draft: Draft, configs: Sequence[Config]) -> dict[str, Any]:
             hosts = _instance_hosts(draft, name, copies, configs)
             origin = draft.origin(*registration.service.each("name"), *http_check.each("http"))
             options = draft.options(CHECK, http_check.inside)
-            services[name] = _application(draft, name, hosts, origin, options)
-        elif service := _redis_master(draft, registration, configs, services):
+            services[name] = _application_service(draft, name, hosts, origin, options)
+        elif service := _redis_master_service(draft, registration, configs, services):
             services[name] = service
     if not services and not draft.stores:
         hosts = _instance_hosts(draft, "web", (), ())
         interval = {"interval": Sourced(PAGE["interval"], ASSUMED)}
-        services["web"] = _application(draft, "web", hosts, ASSUMED, interval)
+        services["web"] = _application_service(draft, "web", hosts, ASSUMED, interval)
     return services
 
 
-def _application(
+def _application_service(
     draft: Draft, name: str, hosts: list[str], origin: str, options: dict[str, Sourced]
 ) -> dict[str, Any]:
     draft.called[name] = hosts
@@ -117,7 +117,9 @@ def _instance_hosts(
 
 
 def _agent_host(draft: Draft, config: Config, configs: Sequence[Config]) -> str:
-    """Return the host of a file: by its own options, its path, or the only agent beside it."""
+    """Return the host of a file, from its own options, its path, or the only agent in its
+    directory.
+    """
     if host := draft.machine(next(calls(config))) or draft.host_of_file(config):
         return host
     directory = PurePath(config.name).parent
@@ -126,7 +128,7 @@ def _agent_host(draft: Draft, config: Config, configs: Sequence[Config]) -> str:
     return hosts.pop() if len(hosts) == 1 else ""
 
 
-def _redis_master(
+def _redis_master_service(
     draft: Draft, registration: Registration, configs: Sequence[Config], services: dict[str, Any]
 ) -> dict[str, Any] | None:
     """Return the block of a service whose script passes only on the Redis master."""
@@ -139,7 +141,7 @@ def _redis_master(
         return None
     for check in registration.checks:
         for command in script_commands(check):
-            if script := _role_script(draft, command, f"{labels} {service.text('port')}"):
+            if script := _classify_role_script(draft, command, f"{labels} {service.text('port')}"):
                 if len(stores) > 1 and store != registration.name:
                     draft.guesses.append(f"that the service {registration.name} is {store}")
                 draft.origin(*check.each("script"), *check.each("args"))
@@ -156,7 +158,7 @@ def _redis_master(
     return None
 
 
-def _role_script(draft: Draft, command: Directive, labels: str) -> Sourced | None:
+def _classify_role_script(draft: Draft, command: Directive, labels: str) -> Sourced | None:
     """Classify a check as one of the simulated scripts; None if it does not test the role."""
     path, text = read_local_script(command)
     arguments = " ".join(command.words[1:])

@@ -36,7 +36,7 @@ _LOOP: Final = re.compile(
 def _read_template(text: str, name: str) -> Directive:
     """Parse a template into ``key KEY HOSTNAME``, ``service NAME`` and ``node *`` directives.
 
-    The name ``*`` stands for a loop over all services or nodes.
+    The name ``*`` means a loop over all services or nodes.
     """
     lines = [
         Directive(("key", match[1], line.rpartition("}}")[2].split()[0]), mark)

@@ -67,7 +67,7 @@ def provider_name(key: str) -> str:
     return key.replace("-", ".", 1).replace("-", "_")
 
 
-def _option(key: str, value: str) -> str:
+def _format_option(key: str, value: str) -> str:
     return f"{provider_name(key)}=PT{in_style(value, '1s', 's').upper()}"
 
 
@@ -100,7 +100,7 @@ def _longest_address(deployment: Deployment) -> Directive | None:
 
 
 def _arbitrators(deployment: Deployment) -> Iterator[tuple[Directive, Sequence[str]]]:
-    """Yield the line of each ``garbd`` with its host, or else the members without data."""
+    """Yield the line of each ``garbd``, with its declared host or else the members without data."""
     members = listed(line) if (line := _longest_address(deployment)) else []
     for config in deployment.of(GARBD_FILES):
         for child in config.root.everywhere():
@@ -155,7 +155,7 @@ def _add(draft: Draft) -> None:
 
 
 def _locate(inventory: Inventory) -> None:
-    """Add the data nodes, a proxy's first backend first. Arbitrators only vote."""
+    """Add the data nodes, starting with the proxy's first backend. Arbitrators only vote."""
     deployment = inventory.deployment
     servers = [*nodes(deployment)]
     if not servers:
@@ -197,7 +197,7 @@ def _locate(inventory: Inventory) -> None:
 
 def _edits(deployment: Deployment, path: Sequence[str], value: str) -> Iterator[Edit]:
     """Yield an edit of each node's provider options, or a new line below its address."""
-    name, wanted = provider_name(path[-1]), _option(path[-1], value)
+    name, wanted = provider_name(path[-1]), _format_option(path[-1], value)
     for node in nodes(deployment):
         line = node.last(_OPTIONS)
         if line is not None:
@@ -225,7 +225,7 @@ def _commands(values: Values, deployment: Deployment | None) -> Iterator[str]:
     """Yield ``SET GLOBAL``, which takes effect at once and lasts until the next restart."""
     for path, value in values.items():
         if path[0] == "galera":
-            option = _option(path[-1], value)
+            option = _format_option(path[-1], value)
             yield f"mysql -e \"SET GLOBAL wsrep_provider_options = '{option}'\"   # on each node"
 
 

@@ -47,7 +47,7 @@ _OLD_DEFAULTS: Final = {
 
 
 def _locate(inventory: Inventory) -> None:
-    """Add the members: those with a file, then the seeds, then the servers of proxies."""
+    """Add the members: those with a file, then the seeds, then the backends of proxies."""
     servers, routed = group_servers(inventory.deployment), routed_groups(inventory.deployment)
     if not servers and not implies_group(inventory.deployment):
         return
@@ -74,7 +74,7 @@ def _locate(inventory: Inventory) -> None:
 
 
 def _drop_spares(roster: Roster) -> None:
-    """Keep only the servers that a script of MySQL Shell joins, if it names them all."""
+    """Keep only the servers that a MySQL Shell script adds to the group, if it names them all."""
     inventory, deployment = roster.inventory, roster.inventory.deployment
     seeds = lines_of(deployment, "server", "seed")
     lines = (*seeds, *lines_of(deployment, "server", "added"))
@@ -139,7 +139,7 @@ def _version(draft: Draft) -> dict[str, Sourced]:
 
 
 def _servers_with_files(inventory: Inventory) -> Iterator[Server]:
-    """Yield the server of each file. The one that bootstraps the group is the first primary."""
+    """Yield the server of each file. The one that bootstraps the group is the initial primary."""
     grouped = group_servers(inventory.deployment)
     for _, server, aliases in own_servers(inventory.deployment):
         if server not in grouped:

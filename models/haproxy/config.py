@@ -111,7 +111,7 @@ def _backends(deployment: Deployment) -> Iterator[Backend]:
 
 
 def _server_lists(deployment: Deployment, store: str) -> Iterator[Iterator[Server]]:
-    """Yield the servers of each section for this kind of store, without disabled slots."""
+    """Yield the servers of each section for this kind of data store, except disabled ones."""
     for backend in backends(deployment):
         if backend.store == store and not _is_floating(deployment, backend):
             spare = [server.line for server in backend.servers if server.is_disabled]
@@ -119,7 +119,7 @@ def _server_lists(deployment: Deployment, store: str) -> Iterator[Iterator[Serve
 
 
 def _is_floating(deployment: Deployment, backend: Backend) -> bool:
-    """Return whether a MySQL failover manager must steer this section.
+    """Return whether this section relies on a MySQL failover manager to reach the source.
 
     Such a section has at most one server: a floating address, or a slot that a script fills.
     """
@@ -151,7 +151,7 @@ def _locate(inventory: Inventory) -> None:
 
 
 def _add(draft: Draft) -> None:
-    """Add the sections that route to a data store; without any, those of applications."""
+    """Add the sections that route to a data store, or those of applications if there are none."""
     listen: dict[str, Any] = {}
     limits: dict[str, Sourced] = {}
     sections = _store_sections(draft)
@@ -177,7 +177,7 @@ def _add(draft: Draft) -> None:
 
 
 def _store_sections(draft: Draft) -> Iterable[Section]:
-    """Return the sections of data stores; all instances get the first one of each name."""
+    """Return the sections that route to data stores. For a repeated name, the first is used."""
     sections: dict[str, Section] = {}
     for backend in backends(draft.deployment):
         kind = backend.store or ""

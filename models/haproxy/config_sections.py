@@ -76,21 +76,25 @@ def store_section(draft: Draft, backend: Backend, store: str) -> dict[str, Any]:
         if expected_body:  # the body of the response decides
             uri = "/primary" if check.passes == "leader" else "/replica"
         block["uri"] = Sourced(uri + separator + query, draft.origin(check.line))
-    return block | _checks(draft, backend) | _backup(draft, backend, draft.servers_of(store))
+    return (
+        block
+        | _check_options(draft, backend)
+        | _backup_servers(draft, backend, draft.servers_of(store))
+    )
 
 
 def route_clients(draft: Draft, sections: Iterable[Section]) -> None:
-    """Route the clients of each data store through the section that best finds its primary.
+    """Route the clients of each data store through the section that best identifies its primary.
 
-    A section of a design leads to all servers; those that the file leaves out become backups.
+    In a design, a section lists all servers, so those that the file omits become backups.
     """
-    usable = [section for section in sections if _takes_writes(draft, section)]
+    usable = [section for section in sections if _can_route_writes(draft, section)]
     usable.sort(key=lambda section: section.backend.check.passes != "leader")
     for name, store, backend, options in usable:
         if "haproxy" in draft.stores[store]:
             continue
         draft.stores[store] = {"resolver": "fixed", "haproxy": name}
-        if missing := _unlisted(draft, backend, store):
+        if missing := _unlisted_servers(draft, backend, store):
             origin = draft.place(backend.section)
             backups = options["backup"].value if "backup" in options else []
             options["backup"] = Sourced([*backups, *missing], f"{ASSUMED}: not in {origin}")
@@ -98,18 +102,18 @@ def route_clients(draft: Draft, sections: Iterable[Section]) -> None:
             draft.guesses.append(f"{guess} (not in {origin})")
 
 
-def _takes_writes(draft: Draft, section: Section) -> bool:
+def _can_route_writes(draft: Draft, section: Section) -> bool:
     """Return whether a section is checked and can route to the primary."""
     _, store, backend, _ = section
     if not backend.checked or backend.check.passes == "readers":
         return False
     if backend.check.passes == "leader" or store not in draft.blocks.get("mysql", ()):
         return True
-    lacks_source = draft.servers_of(store)[0] in _unlisted(draft, backend, store)
+    lacks_source = draft.servers_of(store)[0] in _unlisted_servers(draft, backend, store)
     return not (lacks_source or draft.has_co_primaries)
 
 
-def _unlisted(draft: Draft, backend: Backend, store: str) -> list[str]:
+def _unlisted_servers(draft: Draft, backend: Backend, store: str) -> list[str]:
     """Return the servers of a store that a section lacks; none if it lists an unknown one."""
     listed = {as_name(draft.machine(server.called)) for server in servers_of(backend)}
     servers = draft.servers_of(store)
@@ -146,16 +150,16 @@ def application_section(draft: Draft, backend: Backend, listen: str) -> dict[str
         uri = page if page.startswith("/") else "/"
         origin = draft.origin(backend.check.line)
         section |= {"check": Sourced("httpchk", origin), "uri": Sourced(uri, origin)}
-    return section | _checks(draft, backend) | _backup(draft, backend, hosts)
+    return section | _check_options(draft, backend) | _backup_servers(draft, backend, hosts)
 
 
-def _checks(draft: Draft, backend: Backend) -> dict[str, Sourced]:
+def _check_options(draft: Draft, backend: Backend) -> dict[str, Sourced]:
     """Return the intervals and thresholds of the health check."""
     lines = (line for option in SERVER if (line := backend.servers[0].option(option)))
     return draft.options(SERVER, lines)
 
 
-def _backup(draft: Draft, backend: Backend, servers: Sequence[str]) -> dict[str, Sourced]:
+def _backup_servers(draft: Draft, backend: Backend, servers: Sequence[str]) -> dict[str, Sourced]:
     """Return the servers that are used only while all others are down."""
     lines = [server.line for server in backend.servers if server.option("backup")]
     machines = [

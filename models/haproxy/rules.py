@@ -150,11 +150,13 @@ def _leader_check(deployment: Deployment, backend: Backend) -> str:
         return "option httpchk OPTIONS /primary"
     passwords = [config.root.last("requirepass") for config in deployment.of(REDIS_FILES)]
     needs_auth = any(line is not None and line.value for line in passwords)
-    return f"option tcp-check, {_LOGIN if needs_auth else ''}{_ASK_ROLE}"
+    return f"option tcp-check, {_LOGIN if needs_auth else ''}{_ROLE_CHECK}"
 
 
 _LOGIN: Final = r"tcp-check send AUTH\ PASSWORD\r\n, tcp-check expect string +OK, "
-_ASK_ROLE: Final = r"tcp-check send info\ replication\r\n, and tcp-check expect string role:master"
+_ROLE_CHECK: Final = (
+    r"tcp-check send info\ replication\r\n, and tcp-check expect string role:master"
+)
 
 
 def _server_options(deployment: Deployment, backend: Backend, *, leads: bool = True) -> str:

@@ -48,7 +48,7 @@ _DATABASES: Final = re.compile("postgres|patroni|pg_isready|mysql|mariadb|redis"
 _LEADER: Final = re.compile("primary|master|leader|read-write", re.IGNORECASE)
 """Words in the name or arguments of a script that passes only on the primary."""
 
-_ASKS_ROLE: Final = re.compile(
+_ROLE_QUERY: Final = re.compile(
     r"/(?:primary|master|leader|read-write)\b|pg_is_in_recovery|read_only|\brole\b", re.IGNORECASE
 )
 """Role queries in a script: Patroni's API, ``pg_is_in_recovery``, ``read_only``, INFO."""
@@ -63,7 +63,7 @@ def instances(deployment: Deployment) -> list[Instance]:
     ]
 
 
-def _fronted(deployment: Deployment) -> str:
+def _vip_target(deployment: Deployment) -> str:
     """Return the target of the virtual IP: a tracked proxy, any proxy, or else ``store``."""
     roots = [instance.root for instance in one_address(deployment)]
     scripts = [script for root in roots for kind in TRACKED for script in root.each(kind)]
@@ -77,15 +77,15 @@ def _fronted(deployment: Deployment) -> str:
 def _locate(inventory: Inventory) -> None:
     deployment = inventory.deployment
     if sharing := one_address(deployment):
-        locate(inventory, deployment.of(KEEPALIVED_FILES), sharing, _fronted(deployment))
+        locate(inventory, deployment.of(KEEPALIVED_FILES), sharing, _vip_target(deployment))
 
 
 def _add(draft: Draft) -> None:
     """Add the virtual IP of the proxies, or of the servers of the only data store."""
-    sharing, fronts = one_address(draft.deployment), _fronted(draft.deployment)
+    sharing, target = one_address(draft.deployment), _vip_target(draft.deployment)
     hosts = [host for group in draft.groups_of("keepalived") for host in group.hosts]
-    proxy = fronts == "haproxy" and "haproxy" in draft.blocks
-    store = next(iter(draft.stores)) if fronts == "store" and len(draft.stores) == 1 else ""
+    proxy = target == "haproxy" and "haproxy" in draft.blocks
+    store = next(iter(draft.stores)) if target == "store" and len(draft.stores) == 1 else ""
     if len(hosts) < max(2, len(sharing)) or not (proxy or store) or draft.has_co_primaries:
         return
     if store:
@@ -93,10 +93,10 @@ def _add(draft: Draft) -> None:
     block: dict[str, Any] = {
         "priority": _priorities(draft, sharing, hosts),
         **draft.options(INSTANCE, sharing[0].line.inside),
-        **_nopreempt(draft, sharing),
+        **_nopreempt_option(draft, sharing),
     }
     block.pop("higher-prio-send-advert", None)
-    block |= _higher_prio_send_advert(draft, sharing)
+    block |= _higher_prio_advert_option(draft, sharing)
     if scripts := dict(_track_scripts(draft, sharing[0], "proxy" if proxy else store)):
         block["track-script"] = scripts
     queries = {script["asks"].value for script in scripts.values() if "asks" in script}
@@ -156,7 +156,7 @@ def _priorities(draft: Draft, sharing: list[Instance], hosts: list[str]) -> Sour
     return Sourced(dict(zip(hosts, priorities, strict=True)), origin)
 
 
-def _higher_prio_send_advert(draft: Draft, sharing: list[Instance]) -> dict[str, Sourced]:
+def _higher_prio_advert_option(draft: Draft, sharing: list[Instance]) -> dict[str, Sourced]:
     """Return the option if it is on for every host that may have to yield the address.
 
     It defaults to the global setting, and strict mode clears it (``vrrp_complete_instance``).
@@ -180,7 +180,7 @@ def _is_enabled(line: Directive) -> bool:
     return line.words[1:2] not in (("no",), ("false",), ("off",))
 
 
-def _nopreempt(draft: Draft, sharing: list[Instance]) -> dict[str, Sourced]:
+def _nopreempt_option(draft: Draft, sharing: list[Instance]) -> dict[str, Sourced]:
     """Return ``nopreempt`` if it takes effect on the host with the highest priority."""
     lines = [line for instance in sharing if (line := instance.line.last("nopreempt"))]
     if not lines:
@@ -193,21 +193,21 @@ def _nopreempt(draft: Draft, sharing: list[Instance]) -> dict[str, Sourced]:
     return {}
 
 
-def _subject_of(draft: Draft, command: Directive, fronted: str) -> str:
-    """Return what a script checks: the target of the address, or a database that it names."""
+def _checked_program(draft: Draft, command: Directive, target: str) -> str:
+    """Return what a script checks: the service behind the virtual IP, or a database it names."""
     text = " ".join(command.words[1:]).lower()
-    if fronted != "proxy" or "proxy" in text or not _DATABASES.search(text):
-        return fronted
+    if target != "proxy" or "proxy" in text or not _DATABASES.search(text):
+        return target
     hosts = {*draft.groups["keepalived", "address"].hosts}
     local_stores = (store for store in draft.stores if hosts <= {*draft.servers_of(store)})
     if store := next(local_stores, ""):
         return store
     reason = f"{draft.place(command)} names only a database on other hosts"
     draft.guesses.append(f"that keepalived checks HAProxy ({reason})")
-    return fronted
+    return target
 
 
-def _track_scripts(draft: Draft, instance: Instance, fronted: str) -> Iterator[tuple[str, Any]]:
+def _track_scripts(draft: Draft, instance: Instance, target: str) -> Iterator[tuple[str, Any]]:
     """Yield the tracked scripts and processes of an instance, as blocks of a design."""
     tracked = {
         line.words[0]: line for kind in TRACKED.values() for line in instance.line.inside_of(kind)
@@ -216,7 +216,7 @@ def _track_scripts(draft: Draft, instance: Instance, fronted: str) -> Iterator[t
         if script.value not in tracked:
             continue
         command = script.last("script") or script.last("process")
-        subject = _subject_of(draft, command, fronted) if command else fronted
+        subject = _checked_program(draft, command, target) if command else target
         options = draft.options(SCRIPT, script.inside)
         if script.words[0] == "vrrp_track_process":
             # keepalived gets process events at once; a fast script approximates that.
@@ -226,7 +226,7 @@ def _track_scripts(draft: Draft, instance: Instance, fronted: str) -> Iterator[t
             path, text = read_local_script(command)
             file = PurePath(path).name
             checks_role = (
-                _ASKS_ROLE.search(text) if file else _LEADER.search(" ".join(command.words[1:]))
+                _ROLE_QUERY.search(text) if file else _LEADER.search(" ".join(command.words[1:]))
             )
             asks = {"asks": Sourced("role:master" if checks_role else "answers", file or ASSUMED)}
         origin = draft.origin(command) if command is not None else ASSUMED
@@ -235,8 +235,8 @@ def _track_scripts(draft: Draft, instance: Instance, fronted: str) -> Iterator[t
 
 def _server_lists(deployment: Deployment, store: str) -> Iterator[Iterable[Server]]:
     """Yield keepalived's hosts as the MySQL servers, since ``my.cnf`` names none."""
-    if store == "mysql" and _fronted(deployment) == "store":
-        yield (place for place in hosts_of(one_address(deployment)) if place.called.addresses)
+    if store == "mysql" and _vip_target(deployment) == "store":
+        yield (server for server in hosts_of(one_address(deployment)) if server.called.addresses)
 
 
 def _to_configs(writer: FilesOfDesign, store: str) -> Iterator[Config]:

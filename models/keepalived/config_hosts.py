@@ -24,14 +24,17 @@ PROXIES: Final = ("haproxy", "proxysql", "mysql-router", "nginx", "maxscale", "p
 
 
 def locate(
-    inventory: Inventory, configs: Sequence[Config], sharing: list[Instance], fronts: str
+    inventory: Inventory, configs: Sequence[Config], sharing: list[Instance], target: str
 ) -> None:
-    """Add keepalived on the hosts of what it fronts; an undeclared proxy moves to its hosts."""
-    proxy = next(iter(inventory.groups_of(fronts)), None)
+    """Add keepalived on the hosts of the program behind the virtual IP.
+
+    A proxy whose hosts are not declared is moved to keepalived's hosts instead.
+    """
+    proxy = next(iter(inventory.groups_of(target)), None)
     stores = inventory.groups_of("redis", "postgresql", "mysql", "galera", "group-replication")
     if proxy and (proxy.hosts[0] in inventory.instances or len(proxy.known) > 1):
         members = _match_members(inventory, configs, sharing, proxy)
-    elif fronts == "store" and len(stores) == 1:
+    elif target == "store" and len(stores) == 1:
         members = _match_members(inventory, configs, sharing, stores[0])
     else:
         members = [*_on_own_hosts(inventory, configs, sharing)]
@@ -65,9 +68,9 @@ def hosts_of(sharing: Iterable[Instance]) -> list[Server]:
 
 def _names(inventory: Inventory, configs: Sequence[Config], sharing: list[Instance]) -> list[str]:
     """Return the host of each instance and peer, by address or path; empty if unknown."""
-    homes = inventory.hosts_by_path(configs) if len(configs) == len(sharing) else []
+    path_hosts = inventory.hosts_by_path(configs) if len(configs) == len(sharing) else []
     names = (inventory.machine(server.called) for server in hosts_of(sharing))
-    return [name or home or "" for name, home in zip_longest(names, homes)]
+    return [name or path_host or "" for name, path_host in zip_longest(names, path_hosts)]
 
 
 def _match_members(

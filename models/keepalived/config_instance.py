@@ -100,6 +100,6 @@ class Instance:
 
     @property
     def highest(self) -> int:
-        """The priority while all scripts succeed."""
+        """The effective priority while all tracked scripts succeed."""
         weights = (number(line, 0) for line in self.weights.values())
         return min(_OWNER - 1, self.priority + sum(weight for weight in weights if weight > 0))

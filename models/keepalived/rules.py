@@ -19,7 +19,7 @@ _MANUAL: Final = (
 )
 
 
-def _comparable(deployment: Deployment) -> list[Instance]:
+def _comparable_instances(deployment: Deployment) -> list[Instance]:
     return [instance for instance in instances(deployment) if instance.is_filled_in]
 
 
@@ -61,7 +61,7 @@ def nopreempt_without_effect(deployment: Deployment) -> Iterator[Breach]:
 )
 def equal_priority(deployment: Deployment) -> Iterator[Breach]:
     """Find the same ``priority`` on two hosts, including the default."""
-    comparable = _comparable(deployment)
+    comparable = _comparable_instances(deployment)
     for index, instance in enumerate(comparable):
         for other in _peers(instance, comparable[:index]):
             if other.priority == instance.priority:
@@ -89,7 +89,7 @@ def weight_moves_nothing(deployment: Deployment) -> Iterator[Breach]:
     A BACKUP host takes over from one with a lower priority unless ``nopreempt`` is set (``vrrp.c``,
     ``vrrp_state_backup``).
     """
-    comparable = _comparable(deployment)
+    comparable = _comparable_instances(deployment)
     for instance in comparable:
         others = _peers(instance, comparable)
         for name, line in instance.weights.items():
@@ -138,26 +138,29 @@ def nothing_tracked(deployment: Deployment) -> Iterator[Breach]:
             name = missing[0].words[0]
             values = f"track_script {name}, and no vrrp_script has that name"
             instead = f'vrrp_script {name} {{ script "..." }}'
-            yield Breach(missing[0].mark, values, instead + _script_security(config))
+            yield Breach(missing[0].mark, values, instead + _script_security_advice(config))
         if any(entry.inside or entry.value for entry in tracks) or not instances:
             continue
         if scripts:
             values = f"no instance tracks the script {scripts[0].value}"
             instead = f"{TRACKED[scripts[0].words[0]]} {{ {scripts[0].value} }} in the instance"
-            yield Breach(scripts[0].mark, values, instead + _script_security(config))
+            yield Breach(scripts[0].mark, values, instead + _script_security_advice(config))
         elif deployment.of(HAPROXY_FILES):
             values = f"{instances[0].value} has no track_script"
-            yield Breach(instances[0].mark, values, _TRACK_HAPROXY + _script_security(config))
+            yield Breach(
+                instances[0].mark, values, _TRACK_HAPROXY + _script_security_advice(config)
+            )
 
 
 _TRACK_HAPROXY: Final = (
     'vrrp_script haproxy { script "/usr/bin/pgrep -x haproxy" }, and track_script { haproxy } in '
     "the instance"
 )
-"""Not ``killall -0``: it fails for a user who may not signal HAProxy, on every host."""
+"""The suggested check. ``killall -0`` would fail on every host if the user may not signal HAProxy.
+"""
 
 
-def _script_security(config: Config) -> str:
+def _script_security_advice(config: Config) -> str:
     """Return the advice on the options that keepalived 2 needs to run scripts without a warning."""
     global_defs = config.root.at("global_defs")
     words = ("enable_script_security", "script_user")
@@ -176,7 +179,7 @@ def _script_security(config: Config) -> str:
 )
 def both_have_the_address(deployment: Deployment) -> Iterator[Breach]:
     """Find a different ``virtual_router_id``, or a different ``advert_int`` in VRRP version 2."""
-    comparable = _comparable(deployment)
+    comparable = _comparable_instances(deployment)
     for index, instance in enumerate(comparable):
         for other in _peers(instance, comparable[:index]):
             if instance.addresses and instance.router != other.router:

@@ -24,7 +24,7 @@ TABLES: Final = f"kubectl get pods -A -o wide and kubectl get nodes -L {ZONE}"
 
 
 class ListedPod(NamedTuple):
-    """A line of ``kubectl get pods -o wide``; ``leads``: a label marks it as the primary."""
+    """A row of ``kubectl get pods -o wide``. ``leads`` is true if a label marks the primary."""
 
     name: str
     address: str
@@ -175,4 +175,4 @@ KUBECTL: Final = ConfiguredProgram(
 MANIFESTS: Final = ConfiguredProgram(
     "Kubernetes", read_yaml, re.compile("(?!)"), block="kubernetes", add=_place_pods
 )
-"""Manifests about the pods of other files: StatefulSets, budgets, an operator's settings."""
+"""Manifests that affect pods defined elsewhere: StatefulSets, budgets and operator settings."""

@@ -87,7 +87,7 @@ def server_files(deployment: Deployment) -> list[Config]:
         if closeness.count(max(closeness)) > 1:
             return configs
         index = closeness.index(max(closeness))
-        option_files[index] = _extended(option_files[index], *auto.root.inside)
+        option_files[index] = _append_sections(option_files[index], *auto.root.inside)
     return option_files
 
 
@@ -102,10 +102,10 @@ def _with_script_options(config: Config, settings: Sequence[Directive], hosts: s
     )
     if not (options if servers_of(config.root) else config.instance):
         return config
-    return _extended(config, Directive(("mysqld",), config.root.mark, options))
+    return _append_sections(config, Directive(("mysqld",), config.root.mark, options))
 
 
-def _extended(config: Config, *sections: Directive) -> Config:
+def _append_sections(config: Config, *sections: Directive) -> Config:
     return replace(config, root=replace(config.root, inside=(*config.root.inside, *sections)))
 
 
@@ -204,7 +204,7 @@ def routed_groups(deployment: Deployment) -> list[Directive]:
 
 
 def is_managed(deployment: Deployment) -> bool:
-    """Return whether mysqlfailover or Orchestrator runs; one without settings needs a server."""
+    """Return whether mysqlfailover or Orchestrator runs. One without settings needs a my.cnf."""
     managers = [
         c for c in deployment.configs if c.program.block in ("mysqlfailover", "orchestrator")
     ]
@@ -221,13 +221,17 @@ def group_members(deployment: Deployment) -> list[Directive]:
     is_started = bool(lines_of(deployment, "creates", "cluster"))
     is_dormant = not is_started and (has_source or is_managed(deployment))
 
-    def joins(line: Directive) -> bool:
+    def implies_membership(line: Directive) -> bool:
         name = line.words[0]
         loads = name.startswith("plugin-load") and "group_replication" in line.value
         mentions = loads or name.startswith("group-replication")
         return bool(_MEMBERSHIP.match(name)) if is_dormant else mentions
 
-    members = [server for server in mysql_servers(deployment) if any(map(joins, server.inside))]
+    members = [
+        server
+        for server in mysql_servers(deployment)
+        if any(map(implies_membership, server.inside))
+    ]
     boots = (server.last("group-replication-start-on-boot") for server in members)
     never_starts = all(line and not is_on(line) for line in boots)
     return [] if has_source and never_starts and not is_started else members
@@ -284,7 +288,9 @@ WITH_GTIDS: Final = (
     NeededOption("log-slave-updates", "ON", "OFF"),
     NeededOption("master-info-repository", "TABLE", "FILE"),
 )
-"""MySQL does not start with the first option unless the next two are set ("Setting Up Replication
+"""The options that GTIDs and mysqlfailover need.
+
+MySQL does not start with the first option unless the next two are set ("Setting Up Replication
 Using GTIDs"). Only mysqlfailover requires the last.
 """
 

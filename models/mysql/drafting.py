@@ -76,7 +76,7 @@ def _locate(inventory: Inventory) -> None:
     ]
     for listed in (sources[:1], *inventory.before("mysql")):
         roster.add(listed)
-    _drop_strays(roster)
+    _drop_unrelated_servers(roster)
     members = [*roster.members("db")]
     if len(members) > 1:
         _report_sources(roster, members[0].host)
@@ -107,7 +107,7 @@ def _report_sources(roster: Roster, source: str) -> None:
         inventory.guesses.append(f"that {source} is the source")
 
 
-def _drop_strays(roster: Roster) -> None:
+def _drop_unrelated_servers(roster: Roster) -> None:
     """Drop servers that no option or list ties to the others, such as Orchestrator's backend."""
     unlisted = (
         server for server in roster.servers if not server.lines[1:] and server.first is None
@@ -132,7 +132,7 @@ def _add(draft: Draft) -> None:
     group |= draft.roles(members.hosts, "master", "slaves")
     # A design has one set of options. For semi-sync, the source's and any replica's count.
     for section in sorted(
-        sections, key=lambda options: bool(_semi_sync(options, "master", "source"))
+        sections, key=lambda options: bool(_semi_sync_lines(options, "master", "source"))
     ):
         for line in section.inside:
             if line.words[0].startswith("ndbcluster"):
@@ -141,7 +141,7 @@ def _add(draft: Draft) -> None:
         supported = (line for line in section.inside if not line.words[0].startswith(unknown))
         group |= _server_options(draft, supported)
     acknowledging = (
-        line for options in sections for line in _semi_sync(options, "slave", "replica")
+        line for options in sections for line in _semi_sync_lines(options, "slave", "replica")
     )
     group |= _server_options(draft, (*acknowledging, *lines_of(draft.deployment)))
     lines = [read_only_lines(section) for section in sections]
@@ -167,7 +167,7 @@ def _add(draft: Draft) -> None:
             draft.uncertain.append("the kind of cluster (no file says how MySQL replicates)")
 
 
-def _semi_sync(server: Directive, *sides: str) -> list[Directive]:
+def _semi_sync_lines(server: Directive, *sides: str) -> list[Directive]:
     """Return the lines that enable these sides of semi-synchronous replication."""
     loaded = (side for side in sides if not lacks_plugin(server, side))
     lines = (server.last(f"rpl-semi-sync-{side}-enabled") for side in loaded)

@@ -28,8 +28,8 @@ _VARIABLE: Final = re.compile(
 
 
 def in_container(container: Container) -> Iterator[Directive]:
-    """Yield the options of a server; nothing if none is about replication."""
-    flags = [*_derived(container), *container.flags(_SERVER)]
+    """Yield the options of a MySQL container, unless none of them concerns replication."""
+    flags = [*_options_from_variables(container), *container.flags(_SERVER)]
     bootstraps = {
         bool(_BOOTSTRAP.search(" ".join(start.arguments))) for start in container.started(_SERVER)
     }
@@ -46,7 +46,7 @@ def replicates(server: Directive) -> bool:
     return any(_REPLICATION.search(option.words[0]) for option in server.inside)
 
 
-def _derived(container: Container) -> Iterator[Directive]:
+def _options_from_variables(container: Container) -> Iterator[Directive]:
     is_galera = re.search("galera|xtradb-cluster|pxc", container.image)
     if is_galera:
         yield Directive(("wsrep-on", "ON"), container.mark)

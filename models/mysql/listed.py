@@ -26,7 +26,7 @@ if TYPE_CHECKING:
 _STATE: Final = "ONLINE|RECOVERING|UNREACHABLE|OFFLINE|ERROR"
 
 _ROW: Final = re.compile(rf"^[^\n]{{0,300}}\b(?:{_STATE})\b[^\n]{{0,300}}$", re.MULTILINE)
-_NO_HOST: Final = re.compile(
+_NOT_A_HOST: Final = re.compile(
     rf"{_STATE}|PRIMARY|SECONDARY|XCom|MySQL|group_replication_\w+|[\da-f-]{{36}}|\d+(\.\d+\.[\d-]+)?"
 )
 _TOOL_OUTPUT: Final = {
@@ -34,7 +34,7 @@ _TOOL_OUTPUT: Final = {
     "routed": rf'"mysql://(?P<host>{HOST}):\d+"',
     "watched": rf"^(?P<role>[ +-]{{0,40}})(?P<host>{HOST}):\d+\s+\[\w+,\w+,(?P<version>[\d.]+)",
 }
-_DRILL: Final = re.compile(
+_FAILOVER_SCRIPT: Final = re.compile(
     r"(?!.*(?:setup|init)).*(?:fail.?(?:over|back)|promot|switch|test)", re.I
 )
 """Names of scripts that change the topology later."""
@@ -52,7 +52,7 @@ def _read(text: str, name: str) -> Directive:
         cells = re.findall(r"[^\s|]+", row[0])
         role = "first" if "PRIMARY" in cells else "other" if "SECONDARY" in cells else "unknown"
         hosts = [
-            cell for cell in cells if re.fullmatch(HOST, cell) and not _NO_HOST.fullmatch(cell)
+            cell for cell in cells if re.fullmatch(HOST, cell) and not _NOT_A_HOST.fullmatch(cell)
         ]
         directives += [line(row.start(), "server", "member", host, role) for host in hosts[:1]]
         versions = (cell for cell in cells if re.fullmatch(r"\d+\.\d+\.\d+", cell))
@@ -84,7 +84,10 @@ def lines_of(deployment: Deployment, *words: str) -> list[Directive]:
         if line.words[0] not in ("set", "unnamed")
         or config.instance
         or line.mark.source not in evaluated
-        if not (line.mark.source.endswith(".sh") and _DRILL.match(PurePath(line.mark.source).name))
+        if not (
+            line.mark.source.endswith(".sh")
+            and _FAILOVER_SCRIPT.match(PurePath(line.mark.source).name)
+        )
     ]
 
 

@@ -23,7 +23,7 @@ if TYPE_CHECKING:
     from sengu.models.assembly.configs.deployment import Deployment
 
 
-def _replicated(deployment: Deployment) -> Iterator[Directive]:
+def _binlog_servers(deployment: Deployment) -> Iterator[Directive]:
     """Yield the servers that replicate through the binary log, which excludes Galera."""
     yield from (server for server in mysql_servers(deployment) if not is_galera(server))
 
@@ -43,7 +43,7 @@ def log_not_synced(deployment: Deployment) -> Iterator[Breach]:
     Logging Options and Variables"; "Replication and Binary Log System Variables").
     """
     is_old = deployment.older("mysql", "5.7.7")
-    for server in _replicated(deployment):
+    for server in _binlog_servers(deployment):
         for name in ("sync-binlog", "innodb-flush-log-at-trx-commit"):
             line, option = server.last(name), name.replace("-", "_")
             if line and number(line, 1) != 1:
@@ -71,7 +71,7 @@ def nobody_acknowledges(deployment: Deployment) -> Iterator[Breach]:
     In MySQL each side is a plugin with its own options, renamed in 8.0.26. MariaDB has both built
     in since 10.3.3 ("Semisynchronous Replication").
     """
-    servers = [*_replicated(deployment)]
+    servers = [*_binlog_servers(deployment)]
     if any(_enabled_side(server, side) for server in servers for side in ("slave", "replica")):
         return
     for server in servers:
@@ -143,7 +143,7 @@ def same_server_id(deployment: Deployment) -> Iterator[Breach]:
 )
 def plugin_has_other_words(deployment: Deployment) -> Iterator[Breach]:
     """Find options of the other plugin. The fix uses the new names; the old are deprecated."""
-    for server in _replicated(deployment):
+    for server in _binlog_servers(deployment):
         for side, other in SYNONYM.items():
             line = server.last(f"rpl-semi-sync-{side}-enabled")
             if line and is_filled_in(line) and lacks_plugin(server, side):

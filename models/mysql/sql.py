@@ -77,7 +77,7 @@ def client_input(command: Command) -> Text:
 
 
 def in_script(command: Command) -> Iterator[Directive]:
-    """Yield what a client sets up on the server that it connects to."""
+    """Yield the settings that a MySQL client command applies to the server it connects to."""
     named = host_aliases([command.option("-h", "--host")]).addresses
     host = next(iter(named), command.host or command.variables.get("HOSTNAME", ""))
     return read_sql(client_input(command), "" if is_placeholder(host) else host)
@@ -101,10 +101,10 @@ def read_sql(lines: Text, host: str = "") -> Iterator[Directive]:
             yield _setting(scope, host, name, value, mark)
         elif name.endswith("read-only") and value.lower() in ("1", "on", "true"):
             yield _setting(scope, host, "read-only", value, mark)
-    yield from _admin_api(lines, host)
+    yield from _read_admin_api(lines, host)
 
 
-def _admin_api(lines: Text, host: str) -> Iterator[Directive]:
+def _read_admin_api(lines: Text, host: str) -> Iterator[Directive]:
     """Yield the members and persisted options of ``dba.createCluster`` and ``addInstance``."""
     for match, mark in matches(rf"\badd[-_]?instance(?:\(|$)(?:{_ADDED})?", lines):
         words = ("server", "added", match[1], "unknown") if match[1] else ("unnamed",)

@@ -57,7 +57,8 @@ def _server_lists(deployment: Deployment, store: str) -> Iterator[list[Server]]:
 def _unresolved_login_paths(deployment: Deployment, call: Directive) -> list[str]:
     """Return the login paths that are neither defined nor named after a host.
 
-    Without any file of MySQL there is no host to compare them with, so they are taken for hosts.
+    Without a MySQL option file there are no hosts to compare with, so they are assumed to be host
+    names.
     """
     words = (path.value for line in call.inside for path in line.each("login-path"))
     return [
@@ -76,8 +77,8 @@ def _add(draft: Draft) -> None:
     if not monitors or "mysql" not in draft.blocks:
         return
     command, group = monitors[0].root, draft.blocks["mysql"][STORE]
-    home = draft.host_of_file(monitors[0])
-    members = draft.members([home], draft.label(monitors[0].name)) if home else None
+    host = draft.host_of_file(monitors[0])
+    members = draft.members([host], draft.label(monitors[0].name)) if host else None
     draft.add(Group("mysqlfailover", members or draft.members(["admin1"]), "monitor"))
     if paths := _unresolved_login_paths(draft.deployment, command):
         draft.guesses.append(f"which servers the login paths {', '.join(paths)} stand for")
@@ -89,7 +90,7 @@ def _add(draft: Draft) -> None:
             for line in read_only_lines(server)[:1]:
                 draft.left_out.setdefault(line.mark.source, []).append(reason)
     group.setdefault("gtid-mode", Sourced("yes", ASSUMED))
-    draft.blocks["mysqlfailover"] = {"monitor": _monitor(draft, command, group)}
+    draft.blocks["mysqlfailover"] = {"monitor": _monitor_block(draft, command, group)}
     draft.employ(STORE, "mysqlfailover")
 
 
@@ -109,7 +110,7 @@ def _version(draft: Draft) -> Sourced:
     return Sourced("5.7", nearest)
 
 
-def _monitor(draft: Draft, call: Directive, group: dict[str, Any]) -> dict[str, Any]:
+def _monitor_block(draft: Draft, call: Directive, group: dict[str, Any]) -> dict[str, Any]:
     options = draft.options(MONITOR, call.inside)
     if {"daemon", "master-fail-retry"} <= {*options}:
         del options["master-fail-retry"]
@@ -181,7 +182,7 @@ def _with_value(option: Directive, value: str, login_paths: Mapping[str, str]) -
     MySQL Utilities). Undefined login paths are listed inside the directive.
     """
     parts = value.split(",")
-    # A password may contain a comma. Only the parts behind the last @ are certainly not in one.
+    # A password may contain a comma. Only the parts after the last @ are certain not to be in one.
     last_account = max((index for index, part in enumerate(parts) if "@" in part), default=-1)
     is_server_list = option.words[0] in ("master", "slaves", "candidates")
     words, undefined = [], []

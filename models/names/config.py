@@ -77,7 +77,7 @@ def _add(draft: Draft) -> None:
         _route_clients(draft, published, has_hosts_file=has_hosts_file)
     if has_hosts_file:
         draft.origin(*listed.values(), *(line for line in node_lines if line.words[0] == "node"))
-        draft.blocks["names"] = _distribution(draft)
+        draft.blocks["names"] = _names_block(draft)
 
 
 def _master_services(draft: Draft) -> Iterator[PublishedName]:
@@ -98,7 +98,7 @@ def _domain(draft: Draft) -> str:
 
 
 def _route_clients(draft: Draft, published: PublishedName, *, has_hosts_file: bool) -> None:
-    """Let the application look a name up, unless its own files connect to something else."""
+    """Make the application resolve a published name, unless its own files connect elsewhere."""
     connections = [*draft.connections(published.block)]
     matches = [
         (connection.directive, host)
@@ -194,7 +194,7 @@ def _add_external_nodes(draft: Draft, keys: Mapping[str, Directive]) -> Iterator
 
 
 def _add_monitor_hooks(draft: Draft, name: str, origin: str) -> None:
-    """Give mysqlfailover the simulated scripts that do what its own do."""
+    """Give mysqlfailover the simulated equivalents of its hook scripts."""
     monitor = draft.blocks["mysqlfailover"]["monitor"]
     monitor["exec-after"] = Sourced("register-master-db.sh", origin)
     line = draft.deployment.of(MYSQLFAILOVER_FILES)[0].root.last("exec-before")
@@ -204,7 +204,7 @@ def _add_monitor_hooks(draft: Draft, name: str, origin: str) -> None:
         monitor["exec-before"] = Sourced("deregister-master-db.sh", draft.origin(line, *calls))
 
 
-def _distribution(draft: Draft) -> dict[str, Any]:
+def _names_block(draft: Draft) -> dict[str, Any]:
     """Return the ``names`` block: consul-template, and how it makes dnsmasq reread the file."""
     template_block: dict[str, Any] = {}
     if (is_old := draft.deployment.older("consul-template", "0.25")) is not None:
@@ -236,7 +236,9 @@ def _distribution(draft: Draft) -> dict[str, Any]:
 
 
 def _template_hosts(draft: Draft) -> dict[str, Sourced]:
-    """Return the hosts of consul-template; it runs everywhere unless these include the clients."""
+    """Return the hosts of consul-template if they include all clients; otherwise it runs
+    everywhere.
+    """
     if placed := draft.placed_hosts("consul-template"):
         return {"hosts": Sourced(placed, PLACED)}
     files = draft.deployment.of(CONSUL_TEMPLATE_FILES)

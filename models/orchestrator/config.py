@@ -46,7 +46,9 @@ _ONLY_LOGS: Final = re.compile(r"\s*(?:echo|logger)\b[^|;&]*")
 def _read(text: str, name: str) -> Directive:
     root = read_hcl(text, name)
     lines = (
-        Directive((key, *line.words[1:]) if _is_read(key, line.value) else (key,), line.mark)
+        Directive(
+            (key, *line.words[1:]) if _is_safe_to_keep(key, line.value) else (key,), line.mark
+        )
         for line in root.inside
         if (key := line.words[0].lower())
         and not (key.endswith("processes") and _ONLY_LOGS.fullmatch(line.value))
@@ -54,13 +56,13 @@ def _read(text: str, name: str) -> Directive:
     return Directive((), root.mark, tuple(lines))
 
 
-def _is_read(key: str, value: str) -> bool:
+def _is_safe_to_keep(key: str, value: str) -> bool:
     is_plain = value in ("true", "false") or value.replace(".", "", 1).isdecimal()
     return bool(_TEXTS.fullmatch(key)) or (is_plain and not key.endswith(("password", "token")))
 
 
 def recovers(root: Directive) -> bool:
-    """Return whether a recovery filter may match; no file has the cluster's name.
+    """Return whether a recovery filter may match. No file states the cluster's name.
 
     The filter of ``conf/orchestrator-sample.conf.json`` matches nothing. Without a file, a match is
     assumed.
@@ -123,7 +125,7 @@ def _add(draft: Draft) -> None:
         block["recovery-period-block-seconds"] = Sourced(f"{minutes}min", draft.origin(line))
     if runs_scripts(root):  # assume that they complete the promotion
         block.pop("apply-mysql-promotion-after-master-failover", None)
-    block |= _banned(draft, root, draft.servers_of(STORE))
+    block |= _promotion_rules(draft, root, draft.servers_of(STORE))
     if not recovers(root):
         origin = draft.origin(*root.each(FILTERS)) or f"{draft.label(files[0].name)} has none"
         block["recover-master-cluster-filters"] = Sourced("no", origin)
@@ -136,7 +138,7 @@ def _add(draft: Draft) -> None:
     draft.employ(STORE, "orchestrator" if recovers(root) else "an Orchestrator that promotes")
 
 
-def _banned(draft: Draft, root: Directive, hosts: Sequence[str]) -> dict[str, Sourced]:
+def _promotion_rules(draft: Draft, root: Directive, hosts: Sequence[str]) -> dict[str, Sourced]:
     """Return the servers that a promotion filter excludes; only ``.*`` is read as a pattern."""
     rules, lines = {}, [*root.each("promotionignorehostnamefilters")]
     for line in lines:

@@ -112,7 +112,7 @@ def _add(draft: Draft) -> None:
         server |= draft.options(SERVER, section.inside)
     draft.blocks["postgresql"] = {group.name: server}
     tags = {host: _tags(draft, section) for host, _, section in group.members if section}
-    draft.blocks["patroni"] = {group.name: _patroni(draft, files, tags)}
+    draft.blocks["patroni"] = {group.name: _patroni_block(draft, files, tags)}
     draft.stores[group.name] = {"resolver": "hosts"}
     store = lease_store(configs)
     if store in ("etcd", *LIKE_ETCD):
@@ -151,7 +151,7 @@ def _tags(draft: Draft, section: Directive) -> dict[str, Sourced]:
     return {name: tag for name, tag in tags.items() if tag.value not in ("no", 1)}
 
 
-def _patroni(
+def _patroni_block(
     draft: Draft, files: list[Directive], tags: dict[str, dict[str, Sourced]]
 ) -> dict[str, Any]:
     """Return Patroni's timers and modes; ``patronictl show-config`` overrides the files."""
@@ -203,7 +203,7 @@ def _listen_addresses(deployment: Deployment) -> Iterator[Address]:
 
 
 def _groups(deployment: Deployment) -> Iterator[dict[str, Address]]:
-    """Yield the promotable servers of each cluster."""
+    """Yield the servers of each cluster that can be promoted."""
     groups: dict[str, dict[str, Address]] = {}
     for config in deployment.of(PATRONI_FILES):
         address = config.root.at("postgresql", "connect_address")

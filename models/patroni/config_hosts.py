@@ -34,7 +34,9 @@ def locate(inventory: Inventory, all_configs: Sequence[Config]) -> None:
     if not configs and not inventory.assumes("postgresql"):
         return
     name = as_name(next(filter(None, map(_scope, configs)), "postgresql"))
-    members = _on_each_host(inventory, configs) or [*_servers(inventory, configs).members("db")]
+    members = _members_on_etcd_hosts(inventory, configs) or [
+        *_collect_servers(inventory, configs).members("db")
+    ]
     if len(members) < 2 and not any(member.host in inventory.pods for member in members):
         members = inventory.pad(members, "db", 3)  # no failover without a replica
     hosts = inventory.add(Group("postgresql", members, name, title="Patroni")).hosts
@@ -81,8 +83,8 @@ def lease_store(configs: Sequence[Config]) -> str:
     return next(named, "etcd").removesuffix("3").replace("exhibitor", "zookeeper")
 
 
-def _on_each_host(inventory: Inventory, configs: Sequence[Config]) -> list[Member]:
-    """Return the hosts of etcd, if each runs one Compose file with a Patroni and an etcd."""
+def _members_on_etcd_hosts(inventory: Inventory, configs: Sequence[Config]) -> list[Member]:
+    """Return etcd's hosts as Patroni's, if each runs the same Compose file with both programs."""
     instances = [config.instance for config in inventory.deployment.of(ETCD_FILES)]
     files = [instance.mark.source for instance in instances if instance and instance.is_container]
     is_single_pair = len(configs) == len(files) == 1
@@ -99,7 +101,7 @@ def _on_each_host(inventory: Inventory, configs: Sequence[Config]) -> list[Membe
     return members
 
 
-def _servers(inventory: Inventory, configs: Sequence[Config]) -> Roster:
+def _collect_servers(inventory: Inventory, configs: Sequence[Config]) -> Roster:
     """Collect the server of each file, and those that HAProxy and applications name."""
     servers = []
     is_bare = not any(config.root.inside for config in configs)

@@ -21,7 +21,7 @@ _LIST_PUNCTUATION: Final = re.compile(r"[\s'\"\[\]]+")
 
 
 def from_command(container: Container) -> Iterator[Directive]:
-    """Yield the settings in a container's variables: a whole file in one, or one in each."""
+    """Yield the settings in a container's variables, each a whole file or a single setting."""
     variables = container.variables
     yield from (variables[name] for name in _WHOLE_FILE if name in variables)
     image = container.image.split("/")[-1]

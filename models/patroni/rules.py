@@ -32,10 +32,10 @@ def _minimum_ttl(deployment: Deployment, config: Config, **changed_s: float) -> 
     loop_s, retry_s = (
         changed_s.get(name, timer(config, name).held_s) for name in ("loop_wait", "retry_timeout")
     )
-    least_s = max(loop_s + 2 * retry_s, _MINIMUM_S["ttl"])
+    minimum_s = max(loop_s + 2 * retry_s, _MINIMUM_S["ttl"])
     if config.root.at("consul"):
-        least_s = max(least_s, 2 * _minimum_session(deployment).held_s)
-    return f"ttl: {least_s:g}"
+        minimum_s = max(minimum_s, 2 * _minimum_session(deployment).held_s)
+    return f"ttl: {minimum_s:g}"
 
 
 def _minimum_session(deployment: Deployment) -> TimeSetting:
@@ -80,14 +80,14 @@ def lease_shorter_than_loop(deployment: Deployment) -> Iterator[Breach]:
 def time_below_least(deployment: Deployment) -> Iterator[Breach]:
     """Find ``ttl < 20``, ``retry_timeout < 3`` or ``loop_wait < 1``."""
     for config in deployment.of(PATRONI_FILES):
-        for name, least_s in _MINIMUM_S.items():
+        for name, minimum_s in _MINIMUM_S.items():
             configured = timer(config, name)
-            if configured.mark and configured.held_s < least_s:
-                instead = _minimum_ttl(deployment, config, **{name: least_s})
+            if configured.mark and configured.held_s < minimum_s:
+                instead = _minimum_ttl(deployment, config, **{name: minimum_s})
                 if name != "ttl":
                     is_enough = timer(config, "ttl").held_s >= float(instead.split()[1])
-                    instead = f"{name}: {least_s}" + ("" if is_enough else f" and {instead}")
-                values = f"{configured} < {seconds(least_s)}"
+                    instead = f"{name}: {minimum_s}" + ("" if is_enough else f" and {instead}")
+                values = f"{configured} < {seconds(minimum_s)}"
                 yield Breach(configured.mark, values, setting(config, instead))
 
 
@@ -100,11 +100,11 @@ def time_below_least(deployment: Deployment) -> Iterator[Breach]:
 )
 def session_too_short_for_consul(deployment: Deployment) -> Iterator[Breach]:
     """Find ``ttl / 2 < session_ttl_min``, which is 10 s by default."""
-    least = _minimum_session(deployment)
+    minimum = _minimum_session(deployment)
     for config in deployment.of(PATRONI_FILES):
         ttl = timer(config, "ttl")
-        if config.root.at("consul") and ttl.sure and ttl.held_s / 2 < least.held_s:
-            values = f"{ttl} / 2 = {seconds(ttl.held_s / 2)} < {least}"
+        if config.root.at("consul") and ttl.sure and ttl.held_s / 2 < minimum.held_s:
+            values = f"{ttl} / 2 = {seconds(ttl.held_s / 2)} < {minimum}"
             instead = setting(config, _minimum_ttl(deployment, config))
             yield Breach(_first_mark(config, ttl), values, instead)
 

@@ -72,7 +72,7 @@ def _hostgroups(config: Config) -> Directive | None:
 
 
 def _writers(config: Config) -> list[Directive]:
-    """Return the servers that can become writers: current writers first, by falling weight."""
+    """Return the servers that can become writers: current ones first, by descending weight."""
     groups = _hostgroups(config)
     kinds = ("writer", "backup_writer", "reader")
     numbers = [groups.text(f"{kind}_hostgroup") for kind in kinds] if groups else []
@@ -158,7 +158,7 @@ def _weights(draft: Draft, config: Config) -> dict[str, Any]:
 
 
 def _edits(deployment: Deployment, path: Sequence[str], value: str) -> Iterator[Edit]:
-    """Yield an edit in ``mysql_variables``, or a new line if that has one per option."""
+    """Yield an edit of a variable in ``mysql_variables``, or a new line in that section."""
     name, written = path[-1].replace("-", "_"), in_style(value, "", "ms")
     wanted = f"{name}={written}"
     for config in deployment.of(PROXYSQL_FILES):

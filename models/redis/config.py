@@ -40,7 +40,7 @@ _MULTI_MASTER: Final = ("cluster-enabled", "active-replica", "multi-master")
 
 
 def replicated(inventory: Inventory, configs: Sequence[Config], *, others: bool) -> list[Config]:
-    """Return the files of single-master servers; ``others``: Sentinels monitor a master, too."""
+    """Return the files of single-master servers. ``others`` means that Sentinels exist."""
     multi_master = {id(config): line for config in configs for line in _multi_master_lines(config)}
     for config in configs:
         if (line := multi_master.get(id(config))) and line.words[0] != "cluster-enabled":
@@ -155,7 +155,7 @@ def server_options(
     for config in configs:
         lines = [*_strip_comments(config.root.inside)]
         single = (line for line in lines if line.words[0] != "save")
-        values = {**draft.options(table, single), **_save(draft, lines), **values}
+        values = {**draft.options(table, single), **_save_option(draft, lines), **values}
     return values
 
 
@@ -166,7 +166,7 @@ def _strip_comments(lines: Iterable[Directive]) -> Iterator[Directive]:
         yield line if end is None else replace(line, words=line.words[:end])
 
 
-def _save(draft: Draft, lines: Sequence[Directive]) -> dict[str, Sourced]:
+def _save_option(draft: Draft, lines: Sequence[Directive]) -> dict[str, Sourced]:
     """Merge all ``save`` lines; an empty one clears the rules before it."""
     saves = [line for line in lines if line.words[0] == "save"]
     rules: list[str] = []

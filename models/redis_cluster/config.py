@@ -84,14 +84,16 @@ def _node_lists(deployment: Deployment) -> Iterator[Config]:
     """
     seen_ids: set[str] = set()
     files = [file for file in deployment.of(CLUSTER_NODES) if not file.root.last("create")]
-    for config in [file for file in files if not file.pod_set] or files or _created(deployment):
+    for config in (
+        [file for file in files if not file.pod_set] or files or _planned_cluster(deployment)
+    ):
         nodes = {line.words[0] for line in config.root.inside if "@" in "".join(line.words[1:2])}
         if not nodes & seen_ids:
             yield config
         seen_ids |= nodes
 
 
-def _created(deployment: Deployment) -> list[Config]:
+def _planned_cluster(deployment: Deployment) -> list[Config]:
     """Return the cluster of the longest create command, or else of all nodes in the files."""
     lines = [line for file in deployment.of(CLUSTER_NODES) for line in file.root.each("create")]
     root = created(deployment, max(lines, key=lambda line: len(line.words), default=None))

@@ -23,7 +23,7 @@ _SOURCE: Final = "https://redis.io/docs/latest/operate/oss_and_stack/reference/c
     source=_SOURCE,
 )
 def most_masters_on_one_host(deployment: Deployment) -> Iterator[Breach]:
-    """Find a host without which the masters are no majority."""
+    """Find a host whose loss leaves the remaining masters without a majority."""
     for shards in clusters(deployment):
         count = len(shards)
         host, on_host = Counter(shard.hosts[0] for shard in shards).most_common(1)[0]

@@ -27,7 +27,7 @@ if TYPE_CHECKING:
 _DOCS: Final = "https://github.com/redis/redis-doc/blob/master/docs/management"
 
 
-def _differ(first: Directive, second: Directive) -> bool:
+def _passwords_differ(first: Directive, second: Directive) -> bool:
     """Return whether two passwords are known to differ."""
     return first.value != second.value and not is_placeholder(first.value + second.value)
 
@@ -50,7 +50,7 @@ def master_cannot_log_in(deployment: Deployment) -> Iterator[Breach]:
             yield Breach(
                 requirepass.mark, "requirepass, and no masterauth", "masterauth, on each server"
             )
-        elif _differ(requirepass, masterauth):
+        elif _passwords_differ(requirepass, masterauth):
             values = "requirepass and masterauth differ"
             yield Breach(masterauth.mark, values, "one password for both, on each server")
 
@@ -98,11 +98,11 @@ def listens_at_localhost(deployment: Deployment) -> Iterator[Breach]:
         ):
             instead = "an address that other hosts can reach, in addition to 127.0.0.1"
             if is_protected(deployment, config):
-                instead += f"; and {_UNPROTECT}"
+                instead += f"; and {_PROTECTED_MODE_ADVICE}"
             yield Breach(blocker.line.mark, blocker.values, instead)
 
 
-_UNPROTECT: Final = (
+_PROTECTED_MODE_ADVICE: Final = (
     "protected-mode no on a trusted network, or a password (requirepass and masterauth on each "
     "server, and sentinel auth-pass)"
 )
@@ -121,7 +121,9 @@ def protected_mode_refuses_peers(deployment: Deployment) -> Iterator[Breach]:
     is_replicated = sentinels or any(master_line(config.root) for config in servers)
     for blocker in protected_mode(deployment, [*sentinels, *servers] if is_replicated else []):
         is_sentinel = blocker.config.program is SENTINEL_FILES
-        instead = "protected-mode no on a trusted network" if is_sentinel else _UNPROTECT
+        instead = (
+            "protected-mode no on a trusted network" if is_sentinel else _PROTECTED_MODE_ADVICE
+        )
         yield Breach(blocker.line.mark, blocker.values, instead)
 
 
@@ -159,7 +161,7 @@ def hostname_not_resolved(deployment: Deployment) -> Iterator[Breach]:
     source="https://github.com/redis/redis/blob/7.0/sentinel.conf",
 )
 def command_renamed(deployment: Deployment) -> Iterator[Breach]:
-    """Find a ``rename-command`` of a server that no Sentinel has, too."""
+    """Find a server's ``rename-command`` that is missing from every Sentinel's configuration."""
     for blocker in renamed_commands(deployment.of(REDIS_FILES), deployment.of(SENTINEL_FILES)):
         instead = f"no {blocker.values}"
         if blocker.line.value and not deployment.older("redis", "5"):

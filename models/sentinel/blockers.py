@@ -1,4 +1,4 @@
-"""Settings that prevent every failover, although the Sentinels are enough for their quorum.
+"""Settings that prevent every failover, even if there are enough Sentinels for the quorum.
 
 The lint rules report them, and a draft does not simulate a failover that they rule out. Source:
 redis/redis, with the tag and the function named at each check.
@@ -49,7 +49,7 @@ def has_password(config: Config) -> bool:
 def is_protected(deployment: Deployment, config: Config) -> bool:
     """Return whether protected mode is on, explicitly or by default, and there is no password.
 
-    It came with 3.2.0. Sentinel has it off by default since 5.0.1 (``initSentinelConfig``).
+    It was added in 3.2.0, and is off by default in Sentinel since 5.0.1 (``initSentinelConfig``).
     """
     if has_password(config) or deployment.older("redis", "3.2"):
         return False
@@ -61,14 +61,14 @@ def is_protected(deployment: Deployment, config: Config) -> bool:
 def protected_mode(deployment: Deployment, configs: Sequence[Config]) -> Iterator[Blocker]:
     """Yield the processes that refuse other hosts (``networking.c``, ``clientAcceptHandler``).
 
-    Up to 6.2, a ``bind`` line lifts the protection. A server's default is not judged, because
+    Up to 6.2, a ``bind`` line lifts the protection. A server's default is not checked, because
     container images and charts change it.
     """
     for config in configs:
         mode, bind = config.root.last("protected-mode"), config.root.last("bind")
         is_bound = bind is not None and deployment.older("redis", "7") is not False
-        is_judged = mode is not None or (_is_sentinel(config) and not config.instance)
-        if is_judged and not is_bound and is_protected(deployment, config):
+        is_checked = mode is not None or (_is_sentinel(config) and not config.instance)
+        if is_checked and not is_bound and is_protected(deployment, config):
             values = f"protected-mode yes{'' if mode else ' (default)'}, and no password"
             yield Blocker(config, mode or config.root, values)
 
@@ -116,7 +116,7 @@ def refused_hostnames(deployment: Deployment, sentinels: Sequence[Config]) -> It
     """Yield the Sentinels that do not start because their master has a host name.
 
     Since 6.2.0, ``createSentinelAddr`` accepts only addresses by default; older releases resolve
-    the name once. A file that has the option is of 6.2 or later.
+    the name once. A file that has the option is from 6.2 or later.
     """
     is_new = deployment.older("redis", "6.2") is False
     for blocker in unresolved_masters(sentinels):
@@ -125,7 +125,7 @@ def refused_hostnames(deployment: Deployment, sentinels: Sequence[Config]) -> It
 
 
 def renamed_commands(servers: Sequence[Config], sentinels: Sequence[Config]) -> Iterator[Blocker]:
-    """Yield the servers that rename a command of the failover without Sentinel knowing."""
+    """Yield the servers that rename a command needed for failover without telling Sentinel."""
     lines = (
         line for config in sentinels for line in config.root.each("sentinel", "rename-command")
     )

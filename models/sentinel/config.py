@@ -53,7 +53,7 @@ MASTER: Final = Options("sentinel.SentinelSpec", but=("quorum", "started_apart",
 
 @dataclass
 class Watch:
-    """A master, with everything that its Sentinels' files say about it.
+    """A monitored master, with its settings from all Sentinel files.
 
     Attributes:
         name: its name in the design.
@@ -115,7 +115,7 @@ def watches(inventory: Inventory) -> list[Watch]:
                 raise monitor.mark.error(
                     f"more than {MOST_HOSTS} masters are too many for a design"
                 )
-    return [*masters.values()] or [*_unnamed(inventory)]
+    return [*masters.values()] or [*_assumed_master(inventory)]
 
 
 def _with_port(monitor: Directive) -> Directive:
@@ -126,8 +126,8 @@ def _with_port(monitor: Directive) -> Directive:
     return monitor
 
 
-def _unnamed(inventory: Inventory) -> Iterator[Watch]:
-    """Yield an assumed master, for Sentinels that a script or a command configures."""
+def _assumed_master(inventory: Inventory) -> Iterator[Watch]:
+    """Yield an assumed master for Sentinels that are configured by a script or a command."""
     files = inventory.deployment.of(SENTINEL_FILES)
     if files:
         root = files[0].root
@@ -158,9 +158,9 @@ def _locate(inventory: Inventory) -> None:
 def _locate_sentinels(inventory: Inventory, watch: Watch, servers: list[str]) -> None:
     """Add the Sentinels of a master.
 
-    Their number is fixed only by Compose, Ansible, a chart or ``--place``. Otherwise, if the files
-    show fewer than the quorum, enough are assumed to make it a majority. The rules judge only the
-    known ones.
+    Their number is certain only with Compose, Ansible, a chart or ``--place``. Otherwise, if the
+    files show fewer than the quorum, enough are assumed to make the quorum a majority. The rules
+    check only the known ones.
     """
     placed, files = inventory.placed_hosts("sentinel"), inventory.deployment.of(SENTINEL_FILES)
     machines, quorum = placed or _sentinel_machines(inventory, watch), watch.quorum or 2
@@ -179,10 +179,10 @@ def _locate_sentinels(inventory: Inventory, watch: Watch, servers: list[str]) ->
     # Assume that a Sentinel without an address runs beside Redis, unless all others run apart.
     shared_hosts = [] if named and not {*named} & {*servers} else servers
     free = iter([host for host in shared_hosts if host not in named])
-    places = [host or next(free, "") for host in (*machines, *[""] * missing)]
+    slots = [host or next(free, "") for host in (*machines, *[""] * missing)]
     first = 1 + len(named) * bool(shared_hosts)
-    assumed_hosts = iter(inventory.further("sentinel", named, places.count(""), first))
-    hosts = [inventory.host(host or next(assumed_hosts)) for host in places]
+    assumed_hosts = iter(inventory.further("sentinel", named, slots.count(""), first))
+    hosts = [inventory.host(host or next(assumed_hosts)) for host in slots]
     if "" in machines:
         inventory.guesses.append("which hosts the Sentinels run on")
     present = sum(map(_has_run, watch.files))

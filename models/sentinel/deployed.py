@@ -31,8 +31,8 @@ def in_container(container: Container) -> Iterator[Directive]:
         return
     is_bitnami = re.fullmatch(r"bitnami\w*/(?:redis|valkey)-sentinel", container.image)
     settings: dict[str, Directive] = {}
-    for key, (ending, default) in _VARIABLES.items():
-        names = (name for name in container.variables if re.fullmatch(rf"(?:\w+_)?{ending}", name))
+    for key, (suffix, default) in _VARIABLES.items():
+        names = (name for name in container.variables if re.fullmatch(rf"(?:\w+_)?{suffix}", name))
         is_needed = is_bitnami or key in ("name", "port")
         for line in container.setting(next(names, ""), key, default=default if is_needed else ""):
             settings[key] = line

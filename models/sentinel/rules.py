@@ -71,24 +71,26 @@ def master_at_localhost(deployment: Deployment) -> Iterator[Breach]:
     source=f"{_DOCS}/sentinel.md#example-2-basic-setup-with-three-boxes",
 )
 def cut_off_master_takes_writes(deployment: Deployment) -> Iterator[Breach]:
-    """Find masters that accept writes with only the replicas that are cut off with them."""
+    """Find masters that accept writes in a partition, with only the replicas on their side."""
     for config in deployment.of(REDIS_FILES) if deployment.of(SENTINEL_FILES) else ():
         topology = smallest_topology(deployment.inventory)
         word = "slaves" if _uses_old_names(deployment, config) else "replicas"
-        for name, default, least in (("to-write", 0, topology.safe_value), ("max-lag", 10, 1)):
+        for name, default, minimum in (("to-write", 0, topology.safe_value), ("max-lag", 10, 1)):
             line = min_replicas_line(config.root, name)
             if not is_filled_in(line):
                 break
-            if (value := number(line, default)) < least:
+            if (value := number(line, default)) < minimum:
                 values = f"{line.words[0]} {value}" if line else f"min-{word}-{name} 0 (default)"
-                if least > 1:
+                if minimum > 1:
                     site, count = topology.servers[0], topology.stranded_replicas
                     values += f"; replicas at {site}, with the master: {count}"
-                yield Breach((line or config.root).mark, values, _write_quorum(topology, word))
+                yield Breach(
+                    (line or config.root).mark, values, _write_quorum_advice(topology, word)
+                )
                 break
 
 
-def _write_quorum(topology: Topology, word: str) -> str:
+def _write_quorum_advice(topology: Topology, word: str) -> str:
     """Return the advice on ``min-replicas-to-write``, with its cost in redundancy."""
     value = topology.safe_value
     options = f"min-{word}-to-write {value} and min-{word}-max-lag 10"

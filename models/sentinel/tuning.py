@@ -24,7 +24,7 @@ def _files(deployment: Deployment | None) -> list[Config]:
 
 
 def edits(deployment: Deployment, path: Sequence[str], value: str) -> Iterator[Edit]:
-    """Yield the edit of each file that gives a path of the design this value."""
+    """Yield the edits of Sentinel files that set a path of the design to this value."""
     key, written = path[-1], in_style(value, "", "ms")
     for config in _files(deployment):
         monitors = [*config.root.each("sentinel", "monitor")]

@@ -1,4 +1,4 @@
-"""Choose ``min-replicas-to-write`` from the topology, and state what a value costs."""
+"""Choose ``min-replicas-to-write`` from the topology, and describe the redundancy it costs."""
 
 from __future__ import annotations
 
@@ -31,13 +31,13 @@ class Topology(NamedTuple):
 
     @property
     def stranded_replicas(self) -> int:
-        """The replicas that stay with the master when its site is cut off and others fail over."""
+        """The number of replicas that stay with the master if its site is isolated and fails over."""
         site = self.servers[0] if self.servers else ""
         return self.servers.count(site) - 1 if site and self._fails_over_without(site) else 0
 
     @property
     def safe_value(self) -> int:
-        """The lowest value that stops a master which has been replaced."""
+        """The lowest ``min-replicas-to-write`` that stops writes on a replaced master."""
         return self.stranded_replicas + 1
 
     def _fails_over_without(self, site: str) -> bool:

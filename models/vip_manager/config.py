@@ -30,7 +30,8 @@ OPTIONS: Final = Options(
     "vip_manager.VipManagerSpec", but=("trigger_key", "trigger_value"), dcs_type=_dcs_type
 )
 PAGE: Final = Options("vip_manager.VipManagerSpec", dcs_type=_dcs_type)
-"""With ``dcs-type: patroni``, the key and value are a path and a status, and are kept as is."""
+"""The options for ``dcs-type: patroni``, where the key and value are a URL path and a status code.
+"""
 
 
 def _add(draft: Draft) -> None:
@@ -43,7 +44,7 @@ def _add(draft: Draft) -> None:
     if options.get("dcs-type", Sourced("etcd", "")).value == "patroni":
         options |= draft.options(PAGE, roots[0].inside)
     else:
-        options["trigger-key"] = _key(draft, roots, store)
+        options["trigger-key"] = _leader_key(draft, roots, store)
         options |= _endpoints(draft, roots)
     named = [line for root in roots if (line := root.last("trigger-value"))]
     members = [Member(host, draft.origin(*named) or ASSUMED) for host in draft.servers_of(store)]
@@ -72,7 +73,7 @@ def _endpoints(draft: Draft, roots: list[Directive]) -> dict[str, Sourced]:
     return {"dcs-endpoints": Sourced(valid, draft.origin(*lines))} if valid else {}
 
 
-def _key(draft: Draft, roots: list[Directive], store: str) -> Sourced:
+def _leader_key(draft: Draft, roots: list[Directive], store: str) -> Sourced:
     """Return the leader key, and report files that watch another one."""
     wanted = f"/service/{store}/leader"
     lines = [line for root in roots if (line := root.last("trigger-key"))]

@@ -1,4 +1,4 @@
-"""The findings of `sengu check`, as text, JSON and annotations for code hosts."""
+"""The findings of `sengu check`, as text, JSON and GitHub annotations."""
 
 from __future__ import annotations
 
@@ -36,7 +36,7 @@ class Checked(Findings, Answer):
     Attributes:
         deployment: the configuration files.
         designs: the description and the findings of each design or profile.
-        strict: whether designs and notices decide the exit code, too.
+        strict: whether designs and notices also affect the exit code.
         typed: the directories that were given; the suggested command names them, not their files.
     """
 
@@ -78,13 +78,13 @@ class Checked(Findings, Answer):
         """Yield what was not read or is not simulated, and the next command."""
         for word, (_, findings) in self.designs.items():
             if findings:
-                counts = "" if self.strict else "; they change no exit code without --strict"
-                yield f"to see what they cost: sengu faults {quote(word)}{counts}"
+                exit_note = "" if self.strict else "; they change no exit code without --strict"
+                yield f"to see what they cost: sengu faults {quote(word)}{exit_note}"
         yield from self.deployment.notes
         if self.deployment.configs:
             yield from self.deployment.unread
             yield from (f"not simulated: {line}" for line in unused_options(self.deployment))
-            yield _next_step(self.deployment, self._clients, self._typed)
+            yield _suggest_command(self.deployment, self._clients, self._typed)
 
 
 def checked(
@@ -98,12 +98,15 @@ def checked(
     strict: bool,
 ) -> Checked:
     """Check each file, then all together. On the command line, print errors and continue."""
-    read = read_files(files)
-    configs, named = read.configs, {*files}
+    file_set = read_files(files)
+    configs, named = file_set.configs, {*files}
     named |= {"/dev/stdin"} if "-" in named else set()
-    refused = [*read.errors, *(error for error in read.skipped if error.file in {*named, URL})]
+    refused = [
+        *file_set.errors,
+        *(error for error in file_set.skipped if error.file in {*named, URL}),
+    ]
     designs: dict[str, tuple[str, Findings]] = {}
-    for word in read.designs:
+    for word in file_set.designs:
         try:
             designs[word] = _check_design_file(word, ignore)
         except SpecError as error:
@@ -114,10 +117,10 @@ def checked(
             raise refusal
         print(refusal, file=sys.stderr)
     if not refused:
-        read.require_readable()
+        file_set.require_readable()
         require_use(configs, sites, versions, clients, places)
-    read.skipped = [error for error in read.skipped if error not in refused]
-    deployment = read.deployment(sites, versions, clients, places)
+    file_set.skipped = [error for error in file_set.skipped if error not in refused]
+    deployment = file_set.deployment(sites, versions, clients, places)
     config_findings = check_configs(deployment.configs, sites, versions, ignore, places)
     require_places(deployment)
     directories = files if all(Path(config).is_dir() for config in files) else ()
@@ -157,10 +160,10 @@ def describe_findings(findings: Findings, deployment: Deployment) -> Iterator[st
     """Yield the findings in configuration files, then their count and the files."""
     columns = width() if is_command_line() else WIDTH
     yield from (Verbatim(f"{as_text(finding, columns)}\n") for finding in findings)
-    read: dict[str, dict[str, None]] = {}
+    programs_by_file: dict[str, dict[str, None]] = {}
     for config in deployment.configs:  # one file may hold several
-        read.setdefault(config.name, {})[config.program.name] = None
-    names = [f"{name} ({', '.join(programs)})" for name, programs in read.items()]
+        programs_by_file.setdefault(config.name, {})[config.program.name] = None
+    names = [f"{name} ({', '.join(programs)})" for name, programs in programs_by_file.items()]
     suffix = f" and {len(names) - _MAX_FILES} more files" * (len(names) > _MAX_FILES + 1)
     files = ", ".join(names[:_MAX_FILES] if suffix else names) + suffix
     obstacle = summarise(deployment).obstacle
@@ -171,7 +174,7 @@ def describe_findings(findings: Findings, deployment: Deployment) -> Iterator[st
         yield Verbatim(f"inconclusive: {printable(obstacle)}; no rule is broken in {files}")
 
 
-def _next_step(deployment: Deployment, clients: Iterable[str], typed: Sequence[str]) -> str:
+def _suggest_command(deployment: Deployment, clients: Iterable[str], typed: Sequence[str]) -> str:
     """Return the command that simulates the files, or the reason why none can."""
     try:
         require_draft(deployment)

@@ -40,7 +40,7 @@ def described(word: str) -> tuple[str, Design | None]:
 
 
 def document_of(word: str) -> Document:
-    """Return the design or profile that a word names; raise SpecError if there is none."""
+    """Return the design or profile that an argument names; raise SpecError if there is none."""
     if not is_path(word) and word in shipped("profile"):
         return find("profile", word)
     if not is_path(word) and word not in shipped("design") and os.path.isfile(word):
@@ -56,14 +56,14 @@ _PROFILE: Final = ("faults", "people", "extends")
 def kind_of(document: Document) -> Kind:
     """Classify a document as a design or a profile; raise SpecError if it is neither."""
 
-    def likeness(known: Iterable[str]) -> int:
+    def score(known: Iterable[str]) -> int:
         distinctive = [key for key in known if key not in shared]
         return sum(2 * (key in distinctive) or bool(nearest(key, distinctive)) for key in keys)
 
     keys = list(parse_document(document.text, document.label).entries)
     for_design, for_profile = known_keys((DesignSpec,)), known_keys((ProfileSpec,))
     shared = {*for_design} & {*for_profile}
-    as_design, as_profile = likeness(for_design), likeness(for_profile)
+    as_design, as_profile = score(for_design), score(for_profile)
     # Files of other programs have blocks called `redis` or `sentinel`, too.
     typical = (*_DESIGN, *_PROFILE, *shared)
     is_own = any(get_close_matches(key[:80].lower(), typical, cutoff=0.8) for key in keys)

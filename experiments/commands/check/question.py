@@ -1,4 +1,4 @@
-"""`sengu.check` and ``sengu check``: settings that contradict each other."""
+"""`sengu.check` and ``sengu check``: lint configuration files and designs."""
 
 from __future__ import annotations
 
@@ -42,8 +42,7 @@ def check(
 
     Args:
         files: configuration files or their directories, designs or profiles (YAML files, or names
-            from
-            ``sengu list``), or a database URL.
+            from ``sengu list``), or a database URL.
         sites: the site of each host: ``{"10.1.*": "east"}``.
         versions: the versions that you run: ``{"redis": "3.0.6"}``.
         ignore: a rule to skip.

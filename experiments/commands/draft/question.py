@@ -29,7 +29,7 @@ def design(
     clients: Iterable[str] = (),
     places: Mapping[str, Sequence[str]] | None = None,
 ) -> Drafted:
-    """Make a design from configuration files, to simulate it.
+    """Build a design for simulation from configuration files.
 
     The design goes to standard output. Each value cites its file and line. Assumptions are listed
     at the top: replace them with your own values. One host's files are enough to begin with.

@@ -26,7 +26,7 @@ class ComposeProjects:
     """The Compose files among some files.
 
     Attributes:
-        overrides: for the first of several named files, the others in their order.
+        overrides: if several files were named, maps the first to the others, in order.
         merged: the files that are merged into another.
         skipped: the files that are not read, each with the reason.
     """
@@ -37,7 +37,10 @@ class ComposeProjects:
 
 
 def find_compose_projects(listed: Mapping[str, bool]) -> ComposeProjects:
-    """Group Compose files; ``listed`` has each file, and whether it was found in a directory."""
+    """Group Compose files into projects.
+
+    ``listed`` maps each file to whether it was found in a directory rather than named.
+    """
     candidates = (
         file for file in listed if file.endswith((".yml", ".yaml", ".json")) or is_stream(file)
     )
@@ -50,7 +53,7 @@ def find_compose_projects(listed: Mapping[str, bool]) -> ComposeProjects:
     files = [file for file in texts if file not in (*rendered, *projects.skipped)]
     named = [file for file in files if not listed[file]]
     named = named if named and re.search(r'(?:image|build|extends)"?:', texts[named[0]]) else []
-    # Files in different directories are those of several hosts, unless one only overrides.
+    # Files in different directories belong to different hosts, unless one only has overrides.
     later = [
         file
         for file in named[1:]

@@ -50,8 +50,9 @@ from sengu.models.base.files.formats.mappings import is_yaml
 from sengu.models.base.files.gaps import Gap, collect_gaps, is_within, report_gap
 from sengu.models.base.files.local_scripts import read_local_script
 
-_SHARED: Final = (".yml", ".yaml", ".json", ".hcl", ".ini")
-"""Generic formats. An invalid file is an error only if it is named after a known program."""
+_GENERIC_SUFFIXES: Final = (".yml", ".yaml", ".json", ".hcl", ".ini")
+"""Suffixes that many programs use. An invalid file is an error only if it is named after a program.
+"""
 
 _NO_SETTINGS: Final = "has only documents and files of tools such as Terraform"
 
@@ -120,11 +121,11 @@ class FileSet:
                 reason,
             )
         if self.skipped and not self.configs and not self.designs:
-            error = min(self.skipped, key=_vagueness)
-            raise self._nothing_found() if self.paths and NOISE.search(error.message) else error
+            error = min(self.skipped, key=_error_rank)
+            raise self._no_settings_error() if self.paths and NOISE.search(error.message) else error
         return self
 
-    def _nothing_found(self) -> ForeignFileError:
+    def _no_settings_error(self) -> ForeignFileError:
         directory = os.path.commonpath(
             [Path(error.file).absolute().parent for error in self.skipped]
         )
@@ -136,7 +137,7 @@ class FileSet:
         return ForeignFileError(os.path.relpath(directory), 0, 0, reason)
 
 
-def _vagueness(error: ForeignFileError) -> tuple[bool, bool, bool]:
+def _error_rank(error: ForeignFileError) -> tuple[bool, bool, bool]:
     """Return a sort key that puts the most informative error first."""
     is_noise = bool(NOISE.search(error.message))
     return is_noise, not is_named_after(error.file), not getattr(error, "unknown", ())
@@ -149,11 +150,11 @@ def read_files(words: Iterable[str | Path]) -> FileSet:
         file_set = FileSet()
         _read_listed(file_set, _list_files(file_set, arguments))
     file_set.errors[:0] = log.refusals
-    file_set.gaps = [*log.gaps, *_outside_files(file_set.configs, arguments)]
+    file_set.gaps = [*log.gaps, *_gaps_for_outside_files(file_set.configs, arguments)]
     return file_set
 
 
-def _outside_files(configs: Sequence[Config], arguments: Sequence[str]) -> Iterator[Gap]:
+def _gaps_for_outside_files(configs: Sequence[Config], arguments: Sequence[str]) -> Iterator[Gap]:
     """Yield a gap for each file that was read although it lies outside the given paths."""
     paths = (Path() if is_stream(word) else Path(word) for word in arguments if "://" not in word)
     roots = tuple(os.path.realpath(path if path.is_dir() else path.parent) for path in paths)
@@ -261,15 +262,19 @@ def _read_file(
         if not (in_directory and is_values_file(word)):
             file_set.skipped.append(error)
     except SpecError as error:
-        is_meant = is_named_after(word) or "compose" in word or not word.endswith(_SHARED)
-        if in_directory and not (_CONFIGURATION.search(word) and is_meant):
+        is_intended = (
+            is_named_after(word) or "compose" in word or not word.endswith(_GENERIC_SUFFIXES)
+        )
+        if in_directory and not (_CONFIGURATION.search(word) and is_intended):
             file_set.skipped.append(ForeignFileError(*error.args))
         else:
             file_set.errors.append(error)
 
 
 def files_of(word: str | Path) -> list[str]:
-    """List a directory's files, except hidden ones and sengu's drafts. A file lists itself."""
+    """List a directory's files, except hidden ones and sengu's drafts. For a file, return only
+    that.
+    """
     if not Path(word).is_dir() or str(word) in shipped("design"):
         return [str(word)]
     files = sorted(DirectoryWalk(Path(word)))

@@ -72,12 +72,12 @@ def as_workflow_command(finding: Finding) -> str:
     """
     rule, breach = finding.rule, finding.breach
     fields = {"file": breach.mark.source, "line": str(breach.mark.line), "title": rule.title}
-    place = ",".join(f"{key}={_escaped(value, ':,')}" for key, value in fields.items())
+    place = ",".join(f"{key}={_escape(value, ':,')}" for key, value in fields.items())
     text = f"{breach.values}\n{rule.happens}\nWrite instead: {breach.instead}\n{finding.source}"
-    return f"::{rule.level} {place}::{_escaped(text)}"
+    return f"::{rule.level} {place}::{_escape(text)}"
 
 
-def _escaped(text: str, extra: str = "") -> str:
+def _escape(text: str, extra: str = "") -> str:
     for character in f"%\r\n{extra}":
         text = text.replace(character, f"%{ord(character):02X}")
     return text
@@ -87,9 +87,10 @@ def counted(findings: Sequence[Finding]) -> str:
     """Count findings by level: ``2 errors, 1 warning``."""
     numbers = Counter(finding.rule.level for finding in findings)
     return (
-        ", ".join(_counted(numbers, level) for level in LEVELS if numbers[level]) or "no findings"
+        ", ".join(_format_count(numbers, level) for level in LEVELS if numbers[level])
+        or "no findings"
     )
 
 
-def _counted(numbers: Counter[Any], level: str) -> str:
+def _format_count(numbers: Counter[Any], level: str) -> str:
     return f"{numbers[level]} {level}{'' if numbers[level] == 1 else 's'}"

@@ -14,7 +14,7 @@ _VENDORED: Final = ("node_modules", "__pycache__", "site-packages")
 """Directories of installed packages, whose sample files are not the user's deployment."""
 
 _FOUND_BY_PATH: Final = {"group_vars", "host_vars", "roles", "templates", "vars", "files", "charts"}
-"""Ansible and Helm find these by their path, so a link to one is followed in each place."""
+"""Directories that Ansible and Helm find by path, so every link to one is followed."""
 
 _MAX_DEPTH: Final = 250
 _MAX_LINKED_ENTRIES: Final = 20_000
@@ -65,7 +65,7 @@ class DirectoryWalk:
             return False  # a device, or a loop
         is_inside = is_within(target, (self._top,))
         if os.path.isabs(os.readlink(link)) and not is_inside:
-            # In a copy of /etc, an absolute link means a directory of the server.
+            # In a copy of /etc, an absolute link refers to a directory on the original server.
             _skip(str(link), f"a link to {target}", "pass that directory too")
             return False
         is_hidden = is_inside and "/." in target.removeprefix(self._top)

@@ -53,10 +53,10 @@ def read_compose(
     files: Mapping[str, Text] | None = None,
     overrides: Sequence[str] | None = None,
 ) -> list[Config]:
-    """Return the configuration of each container, then those of scripts and applications.
+    """Return the configuration of each container, followed by those of scripts and applications.
 
-    The only container of a data store is a development database or one host's share of a cluster,
-    so it does not count as a host. The arguments are those of `ComposeFile`.
+    If a data store has only one container, that is a development database or one host's part of a
+    cluster, so it does not count as a host. The arguments are those of `ComposeFile`.
     """
     project = ComposeFile(documents, lines, files or {}, overrides)
     services = _select_running([_Service(entry, project) for entry in project.entries], project)
@@ -181,8 +181,8 @@ class _Service(Processes):
         for line in (*entry.each("configs"), *entry.each("secrets")):
             name = line.text("source") or line.value
             config = self.project.document.section(line.words[0], name)
-            home = "/run/secrets" if line.words[0] == "secrets" else "/"
-            target = os.path.join(home, line.text("target") or name)
+            default_directory = "/run/secrets" if line.words[0] == "secrets" else "/"
+            target = os.path.join(default_directory, line.text("target") or name)
             mounts.append((config.text("file") and f"./{config.text('file')}", target))
             if variable := config.last("environment") if line.words[0] == "configs" else None:
                 self._skipped.append(("a config from a variable", variable.mark))

@@ -109,7 +109,7 @@ class ComposeFile:
         entries: its services.
         variables: those of ``.env``; ``values`` has their values.
         files: in-memory files of the Docker host.
-        inputs: the further Compose files that were read.
+        inputs: the other Compose files that were read.
         builds: the ``build`` section of each image that a service builds.
         aliases: the service behind each unambiguous link or network alias.
         remedy: the command that gives an exact reading.
@@ -139,7 +139,9 @@ class ComposeFile:
         documents = [*documents, *(part for file in overrides for part in self._read(Path(file)))]
         merged = reduce(merge, (self._prepare(document) for document in documents))
         self.document = resolve(merged, self.variables)
-        self.entries = [self._with_examples(entry) for entry in self.document.inside_of("services")]
+        self.entries = [
+            self._fill_from_examples(entry) for entry in self.document.inside_of("services")
+        ]
         self.builds = {
             entry.text("image"): build for entry in self.entries if (build := entry.last("build"))
         }
@@ -182,7 +184,9 @@ class ComposeFile:
 
     @cached_property
     def scaled(self) -> dict[str, tuple[str, str]]:
-        """The first count that a Makefile or script gives each service, with that file."""
+        """For each scaled service, the first count in a Makefile or script, and the name of that
+        file.
+        """
         patterns = ("[Mm]akefile", "*.sh")
         files = (file for pattern in patterns for file in sorted(self.directory.glob(pattern)))
         counts = [
@@ -199,7 +203,7 @@ class ComposeFile:
         files = (read_env_file(self.directory / name) for name in _EXAMPLE_NAMES)
         return next(filter(None, files), {})
 
-    def _with_examples(self, line: Directive) -> Directive:
+    def _fill_from_examples(self, line: Directive) -> Directive:
         """Fill unset variables from a file such as ``.env.example``, which Compose ignores."""
         if self.variables or self.is_rendered or not self._examples:
             return line
@@ -214,7 +218,7 @@ class ComposeFile:
             return variable.value
 
         words = tuple(re.sub(r"\$\{(\w+)\}|\$(\w+)", example, word) for word in line.words)
-        return Directive(words, mark, tuple(map(self._with_examples, line.inside)))
+        return Directive(words, mark, tuple(map(self._fill_from_examples, line.inside)))
 
     def _read(self, file: Path) -> list[Directive]:
         name = os.path.normpath(file)
@@ -234,14 +238,16 @@ class ComposeFile:
         ):
             if line.value == "!reset":  # Compose ignores it if the earlier file has a list
                 self.skip("!reset of a variable", line.mark)
-        services = tuple(self._extended(entry, document) for entry in _services(document))
+        services = tuple(self._resolve_extends(entry, document) for entry in _services(document))
         others = document.inside if document.last("services") or not is_compose(document) else ()
         others = tuple(line for line in others if line.words[0] != "services")
         return replace(
             document, inside=(*others, Directive(("services",), document.mark, services))
         )
 
-    def _extended(self, service: Directive, document: Directive, depth: int = 0) -> Directive:
+    def _resolve_extends(
+        self, service: Directive, document: Directive, depth: int = 0
+    ) -> Directive:
         service = join_variables(normalise_service(service))
         if (extends := service.last("extends")) is None or depth > _MAX_EXTENDS:
             return service
@@ -254,7 +260,7 @@ class ComposeFile:
         base = next((entry for entry in _services(document) if entry.words[0] == name), None)
         if base is None:
             return service
-        base = self._extended(base, document, depth + 1)
+        base = self._resolve_extends(base, document, depth + 1)
         has_paths = any(map(base.last, ("volumes", "env_file", "build")))
         if has_paths and os.path.normpath(Path(document.mark.source).parent) != os.path.normpath(
             directory

@@ -22,10 +22,10 @@ _LISTS: Final = ("env_file", "links", "aliases", "profiles", *_MOUNTS)
 
 def normalise_service(service: Directive) -> Directive:
     """Rewrite the short forms of a service, so that equal settings have equal shapes."""
-    return replace(service, inside=tuple(_normalised(line) for line in service.inside))
+    return replace(service, inside=tuple(_normalise_entry(line) for line in service.inside))
 
 
-def _normalised(line: Directive) -> Directive:
+def _normalise_entry(line: Directive) -> Directive:
     key = line.words[0]
     if line.value and line.value not in _EMPTY:
         if key in _VARIABLES:
@@ -54,7 +54,8 @@ def merge(base: Directive, override: Directive, *, is_service: bool = False) -> 
             old, new = [], [merge(old[0], new[0], is_service=base.words == ("services",))]
         elif not any(line.inside for line in (*old, *new)):
             old = []
-        # A mapping keeps the position of its key: the order of services names the first primary.
+        # A mapping keeps its position, because the order of services determines the initial
+        # primary.
         keys = [line.words[0] for line in inside]
         first = keys.index(key) if key in keys else len(keys)
         rest = (line for line in inside[first:] if line.words[0] != key)

@@ -38,7 +38,7 @@ class Instance:
         is_container: whether it is a container, which may share its machine with others.
         unread: neighbouring services that look like cluster components but were not read.
         inputs: its Dockerfile and env files.
-        uncertain, guesses: what its reader assumed, as in the inventory.
+        uncertain, guesses: the assumptions of its reader, as in `Inventory`.
         inventory: the first file of its Ansible inventory, which may have several.
     """
 
@@ -64,7 +64,7 @@ class Config:
         unread: notes on the parts that were not read.
         hosts: the names of its container, pod or Ansible host.
         pod_set: the set of Kubernetes pods that it belongs to.
-        perhaps: the root with a template's conditional lines; None for any other file.
+        perhaps: for a template, the root including its conditional lines; otherwise None.
         instance: the declared process that reads it; None if nothing assigns it to a host.
     """
 

@@ -1,4 +1,4 @@
-"""A deployment: configurations that belong together, with the sites and versions given."""
+"""A deployment: configurations that belong together, with the user's sites and versions."""
 
 from __future__ import annotations
 
@@ -102,7 +102,7 @@ class Deployment:
 
     @property
     def notes(self) -> list[str]:
-        """Notes on the parts of files that were not read; many templates share one line."""
+        """Notes on the parts of files that were not read. Notes on many templates are combined."""
         notes = dict.fromkeys(line for config in self.configs for line in config.unread)
         templates = [note for note in notes if note.endswith(TEMPLATE_NOTE)]
         if len(templates) > 3:
@@ -194,19 +194,19 @@ class Deployment:
         return {address.port for address in addresses}
 
     def groups_of(self, store: str | None) -> Iterator[Mapping[str, Address]]:
-        """Yield the candidates for primary in each replication group, as the files name them."""
+        """Yield the servers that can become primary in each replication group, by name."""
         for program in PROGRAMS:
             if program.store == store:
                 yield from program.groups(self)
 
     @cached_property
     def needs(self) -> Mapping[str, MinimumRelease]:
-        """The minimum version of a program, as its option names imply."""
+        """The minimum version of each program that its option names imply."""
         return minimum_releases(self.configs)
 
 
 def _conditional_lines(config: Config) -> Iterator[Gap]:
-    """Yield a gap if a template has options that matter under conditions that are undecided."""
+    """Yield a gap if a template sets significant options under conditions that are unknown."""
     if config.perhaps and (known := config.program.known_options):
         certain = {line.mark for line in config.root.everywhere()}
         if names := dict.fromkeys(name for _, name in known.unaccounted(config.perhaps, certain)):
@@ -253,13 +253,15 @@ def _merge_directory(configs: list[Config]) -> Iterator[Config]:
 def _concatenate(configs: list[Config]) -> Config:
     first = configs[0]
     certain = [line for config in configs for line in config.root.inside]
-    perhaps = [line for config in configs for line in (config.perhaps or config.root).inside]
+    with_conditionals = [
+        line for config in configs for line in (config.perhaps or config.root).inside
+    ]
     return replace(
         first,
         root=Directive((), first.root.mark, tuple(certain)),
         unread=tuple(line for config in configs for line in config.unread),
         hosts=tuple(dict.fromkeys(host for config in configs for host in config.hosts)),
-        perhaps=Directive((), first.root.mark, tuple(perhaps))
+        perhaps=Directive((), first.root.mark, tuple(with_conditionals))
         if any(config.perhaps for config in configs)
         else None,
     )

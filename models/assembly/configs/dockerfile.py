@@ -101,7 +101,8 @@ def read_dockerfile(file: Path, context: Path, arguments: dict[str, str]) -> Ima
 
 def _instructions(file: Path) -> Iterator[tuple[str, str, Mark]]:
     """Yield the keyword, arguments and position of each instruction."""
-    # A comment becomes a continuation: it may be inside an instruction, and line numbers stay.
+    # Replace each comment with a continuation: it may be inside an instruction, and line numbers
+    # must not change.
     text = _COMMENT.sub(r"\\", text_or_nothing(file))
     for match in _INSTRUCTION.finditer(text):
         mark = Mark(os.path.normpath(file), text.count("\n", 0, match.start()) + 1, 1)
@@ -135,5 +136,7 @@ def _copy(image: Image, context: Path, words: list[str]) -> None:
         sources = sorted(path.parent.glob(name)) if "*" in name else [path]
         for source in sources:
             is_renamed = "." in posixpath.basename(target) and not words[-1].endswith(("/", ".d"))
-            into = target if is_renamed or os.path.isdir(source) else f"{target}/{source.name}"
-            image.files.mounts.append((into.replace("//", "/"), os.path.normpath(source)))
+            destination = (
+                target if is_renamed or os.path.isdir(source) else f"{target}/{source.name}"
+            )
+            image.files.mounts.append((destination.replace("//", "/"), os.path.normpath(source)))

@@ -32,13 +32,13 @@ class Draft(Inventory):
         outline: skip the conversion of options, which loads specs; ``sengu check`` uses this.
         blocks: the design's blocks, such as ``redis``, by their keys in the file.
         stores: each data store, and how an application finds its primary.
-        called: the applications that the assumed application calls, with their hosts.
+        services: the applications that the assumed application calls, with their hosts.
         client_hosts: the hosts of the assumed application; empty if they are a guess.
-        ways: how it resolves the applications that are not registered in Consul.
+        service_resolvers: how it resolves the applications that are not registered in Consul.
         left_out: by file, settings that are not simulated, with the reason.
         unfilled: options whose values are placeholders, or are not understood.
         zones: the zone of each host that a manifest pins or spreads.
-        sited: the source of the sites, if the user did not give them.
+        sites_note: how the sites were inferred, if the user did not specify them.
     """
 
     def __init__(self, deployment: Deployment, *, outline: bool = False) -> None:
@@ -56,10 +56,14 @@ class Draft(Inventory):
         self.zones: dict[str, str] = {}
         self.sited = ""
         for program, version in deployment.versions.items():
-            least = deployment.needs.get(program)
-            if least and deployment.older(program, least.release):
-                conflict = f"needs {program} {least.release} or later, and --version says {version}"
-                self.doubts.append(f"{self.place(least.line)}: '{least.line.words[0]}' {conflict}")
+            minimum = deployment.needs.get(program)
+            if minimum and deployment.older(program, minimum.release):
+                conflict = (
+                    f"needs {program} {minimum.release} or later, and --version says {version}"
+                )
+                self.doubts.append(
+                    f"{self.place(minimum.line)}: '{minimum.line.words[0]}' {conflict}"
+                )
         if not self.errors:
             self.run(program.add for program in IN_DESIGN_ORDER)
         if not self.errors:
@@ -99,13 +103,13 @@ class Draft(Inventory):
             or (block == "sentinel" and name in self.stores)  # too few for their quorum
             or block in ("zookeeper", "raft")  # simulated as etcd
         }
-        fronts = [g for g in self.groups_of("haproxy", "keepalived", "pgbouncer") if g.known]
+        proxies = [g for g in self.groups_of("haproxy", "keepalived", "pgbouncer") if g.known]
         used = {word for use in self.stores.values() for word in (*use, use["resolver"])}
         used |= {"pgbouncer"} | ({"haproxy"} if "bypass HAProxy" in str(self.guesses) else set())
-        bypassed = (group for group in fronts if self.stores and group.block not in used)
+        bypassed = (group for group in proxies if self.stores and group.block not in used)
         self.guesses += (f"that clients bypass {group.title}" for group in bypassed)
         self.groups = {
-            key: group for key, group in self.groups.items() if key in simulated or group in fronts
+            key: group for key, group in self.groups.items() if key in simulated or group in proxies
         }
         needed = (
             *(group.hosts for group in simulated.values()),
@@ -150,7 +154,9 @@ class Draft(Inventory):
         return values
 
     def version(self, program: str, otherwise: str = "") -> dict[str, Sourced]:
-        """Return the ``version`` of a program: the user's, its files', or else ``otherwise``."""
+        """Return the ``version`` of a program: from ``--version``, its files, or else
+        ``otherwise``.
+        """
         known = self.deployment.versions.get(program)
         if program == "redis" and (valkey := self.deployment.versions.get("valkey")):
             known = f"valkey-{valkey}"
@@ -178,9 +184,9 @@ class Draft(Inventory):
         """Assume operators who restore redundancy, and promote a replica if there is no monitor."""
         operator = self.blocks.setdefault("operator", {"alert-after": Sourced("2min", ASSUMED)})
         if monitor not in self.blocks:
-            by_hand = f"{ASSUMED}, as no file is of {monitor}"
+            origin = f"{ASSUMED}, as no file is of {monitor}"
             others = operator["promote-by-hand"].value if "promote-by-hand" in operator else []
-            operator["promote-by-hand"] = Sourced([*others, store], by_hand)
+            operator["promote-by-hand"] = Sourced([*others, store], origin)
         operator["restore-redundancy"] = Sourced({"after": "1h"}, ASSUMED)
 
     def not_simulated(self) -> list[str]:
@@ -195,9 +201,11 @@ class Draft(Inventory):
         configs = self.deployment.configs
         lines = [(config.program, line) for config in configs for line in config.root.everywhere()]
         # A design has one value for all servers, so it also covers the same line in other files.
-        taken = {(program, line.words) for program, line in lines if line.mark in self.used}
+        used_settings = {(program, line.words) for program, line in lines if line.mark in self.used}
         used = self.used | {
-            line.mark for program, line in lines if line.value and (program, line.words) in taken
+            line.mark
+            for program, line in lines
+            if line.value and (program, line.words) in used_settings
         }
         for config in configs:
             noted = dict.fromkeys(self.left_out.get(config.name, ()))

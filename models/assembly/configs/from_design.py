@@ -40,7 +40,7 @@ def deployments_of(design: DesignSpec, find: Locator) -> Iterator[Deployment]:
 
 @dataclass(frozen=True)
 class FilesOfDesign:
-    """A builder of the files that are equivalent to a design."""
+    """A builder of configuration files that are equivalent to a design."""
 
     design: DesignSpec
     find: Locator

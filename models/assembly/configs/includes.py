@@ -14,7 +14,7 @@ from sengu.models.base.files.directives import Directive
 from sengu.models.base.files.programs import ConfiguredProgram
 
 _MAX_INCLUDES: Final = 100
-"""The limit of files that one file includes, directly or indirectly."""
+"""The maximum number of files that one file may include, directly or indirectly."""
 
 
 @dataclass

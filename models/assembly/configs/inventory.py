@@ -50,15 +50,15 @@ class Inventory:
         hosts: each host, with the file and line that name it.
         machines: the names and addresses of each host.
         instances: the containers and hosts that Compose or Ansible declares, by each name.
-        pods: the hosts that are Kubernetes pods, and how each hands over before it stops.
+        pods: the hosts that are Kubernetes pods, each with its switchover before a stop.
         shared: the hosts that each run a copy of one Compose file, by that file.
-        files: the file of each host whose own file does not name it.
+        files: the configuration file of each host that the file itself does not name.
         has_co_primaries: whether several servers take writes where the design has one primary.
             A proxy without a role check would send writes to a simulated replica, so clients
             bypass it.
         used: the positions of the directives that were used.
         gaps: the parts of the input that were skipped or guessed, and affect the design.
-        uncertain: guesses of the kind or size of a data store; ``guesses``: lesser ones.
+        uncertain: guesses about the kind or size of a data store; ``guesses`` has all others.
         doubts: open questions about the files, and how to settle them.
         omitted: parts of the deployment that are not simulated.
         placeable: the programs that ``--place`` can name in this deployment.
@@ -112,10 +112,10 @@ class Inventory:
         self._addresses: dict[str, str] = {}
         self.run(_LOCATORS)
 
-    def _describe_clusters(self, further: Iterable[PodSet]) -> Iterator[str]:
+    def _describe_clusters(self, other_clusters: Iterable[PodSet]) -> Iterator[str]:
         """Report the clusters that are not simulated. A repeated name usually indicates a patch."""
         first = {pods.group for pods in pod_sets(self.deployment)}
-        for name, mark in {pods.group: pods.mark for pods in further}.items():
+        for name, mark in {pods.group: pods.mark for pods in other_clusters}.items():
             reason = f"{name}, another cluster: give it by itself for its own answers"
             if name in first:
                 reason = f"{name} once more: of a patch, give what kubectl kustomize prints"
@@ -186,7 +186,7 @@ class Inventory:
     def further(
         self, prefix: str, known: Collection[str], wanted: int, first: int = 0
     ) -> list[str]:
-        """Register assumed hosts, numbered after the known ones or from ``first``."""
+        """Register ``wanted`` assumed hosts, numbered after the known ones or from ``first``."""
         names = (f"{prefix}{number}" for number in count(first or len(known) + 1))
         # Skip the names of hosts that the files already know.
         free = (name for name in names if name not in known and self.machines.words(name) == [name])
@@ -228,8 +228,7 @@ class Inventory:
         assumed: Sequence[str] = (),
         files: Sequence[Config] = (),
     ) -> Group:
-        """Add a program on its declared hosts, else on the hosts in its paths, else on assumed
-        hosts.
+        """Add a program on its declared hosts, the hosts in its file paths, or else assumed hosts.
 
         By default, each copy of a file is assumed to be on a separate host. The exception is a
         single file in a deployment without scripts or declared hosts: that program is assumed to
@@ -238,11 +237,11 @@ class Inventory:
         files = files or self.deployment.of(program)
         files = [config for config in files if config.instance and config.hosts] or files
         members: dict[str, Member] = {}
-        for config, home in zip(files, self.hosts_by_path(files), strict=True):
+        for config, host in zip(files, self.hosts_by_path(files), strict=True):
             mark = config.instance and config.instance.mark
             lines = [Directive((), mark)] if mark else config.root.inside[:1]
             declared = self.shared.get(mark.source, config.hosts[:1]) if mark else ()
-            for member in self.members([home] if home else declared, self.origin(*lines)):
+            for member in self.members([host] if host else declared, self.origin(*lines)):
                 members[member.host] = member
         is_set_up = any(
             other.instance or other.name.endswith(".sh") for other in self.deployment.configs
@@ -270,7 +269,7 @@ class Inventory:
         return connections(self.deployment, store)
 
     def before(self, store: str) -> Iterator[Iterable[Server]]:
-        """Yield the backend servers of a kind of data store, one list for each proxy or monitor."""
+        """Yield the server list of each proxy or monitor in front of a kind of data store."""
         for program in PROGRAMS:
             yield from program.before(self.deployment, store)
 

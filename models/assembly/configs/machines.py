@@ -44,7 +44,7 @@ class Machines:
             for group in files
         )
         for aliases in (*map(_own_aliases, files), *listed):
-            for words in _unambiguous(aliases):
+            for words in _unambiguous_aliases(aliases):
                 self.join(*words)
         # Prefer a name such as pg1 to an address.
         directories = {directory.name for directory in deployment.copies}
@@ -123,14 +123,14 @@ def hosts_by_path(inventory: Inventory, configs: Sequence[Config]) -> list[str]:
         for aliases in (calls(config) if config.program.store else ())
     ]
 
-    def copied(path: str) -> set[str]:
+    def from_copy(path: str) -> set[str]:
         return {inventory.machine(HostAliases((), inventory.deployment.host_in(path)))}
 
-    def named(path: str) -> set[str]:
+    def from_name(path: str) -> set[str]:
         parts = (*PurePath(path).parts[-3:-1], *re.split("[._-]", PurePath(path).name))
         return {*map(inventory.machines.name, parts)} & inventory.hosts.keys()
 
-    def beside(path: str) -> set[str]:
+    def from_neighbour(path: str) -> set[str]:
         directories = (
             directory for directory in PurePath(path).parents if not names_site(directory.name)
         )
@@ -142,16 +142,16 @@ def hosts_by_path(inventory: Inventory, configs: Sequence[Config]) -> list[str]:
 
     if len(configs) == 1 and configs[0].instance:
         return [""]
-    for clue in (copied, named, beside) if len(configs) > 1 else (copied,):
+    for infer in (from_copy, from_name, from_neighbour) if len(configs) > 1 else (from_copy,):
         hosts = [
             min(candidates)
-            for candidates in map(clue, map(_source, configs))
+            for candidates in map(infer, map(_source, configs))
             if len(candidates) == 1
         ]
         if (
             len(hosts) == len(configs)
             and all(hosts)
-            and (len({*hosts}) == len(hosts) or clue is copied)
+            and (len({*hosts}) == len(hosts) or infer is from_copy)
         ):
             return hosts
     return [""] * len(configs)
@@ -171,7 +171,7 @@ def _first_label(word: str) -> str:
     return word.lower() if is_address(word) else word.lower().partition(".")[0]
 
 
-def _unambiguous(aliases: Iterable[HostAliases]) -> Iterator[tuple[str, ...]]:
+def _unambiguous_aliases(aliases: Iterable[HostAliases]) -> Iterator[tuple[str, ...]]:
     """Yield the aliases that identify exactly one machine.
 
     This excludes a name with two addresses, a placeholder that two hosts share, and a secondary

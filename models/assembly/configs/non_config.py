@@ -40,8 +40,8 @@ _POSTGRESQL: Final = re.compile(
 )
 """Signatures from PostgreSQL's manual: "Server Configuration", "The pg_hba.conf File"."""
 
-_INSTEAD: Final = "sengu reads configuration files"
-_SEE: Final = "to see what happened: sengu explain FILES"
+_EXPECTED_INPUT: Final = "sengu reads configuration files"
+_EXPLAIN_HINT: Final = "to see what happened: sengu explain FILES"
 
 
 def describe_non_config(text: str, name: str) -> str:
@@ -52,8 +52,8 @@ def describe_non_config(text: str, name: str) -> str:
     if text.count("\ufffd", 0, _SAMPLE_CHARACTERS) > _SAMPLE_CHARACTERS // 10:
         return "this is a binary file"
     if name.lower().endswith((".csv", ".tsv")) or _is_table(lines):
-        return f"this is a CSV file; {_INSTEAD}; for a list of outages: sengu learn FILE"
-    if _is_reply(lines):
+        return f"this is a CSV file; {_EXPECTED_INPUT}; for a list of outages: sengu learn FILE"
+    if _is_redis_reply(lines):
         return "this is the output of redis-cli; pass redis.conf or sentinel.conf instead"
     if 2 * sum(_TIMESTAMP.match(line) is not None for line in lines) > len(lines):
         counts = {
@@ -62,7 +62,7 @@ def describe_non_config(text: str, name: str) -> str:
         }
         program = max(counts, key=lambda name: counts[name])
         suffix = f" of {program}" if counts[program] else ""
-        return f"this is a log{suffix}; {_INSTEAD}; {_SEE}"
+        return f"this is a log{suffix}; {_EXPECTED_INPUT}; {_EXPLAIN_HINT}"
     return ""
 
 
@@ -77,7 +77,7 @@ def is_postgresql_file(text: str) -> bool:
     return _POSTGRESQL.search(text) is not None
 
 
-def _is_reply(lines: list[str]) -> bool:
+def _is_redis_reply(lines: list[str]) -> bool:
     """Return whether names and values alternate line by line, as in a reply to ``CONFIG GET``."""
     words = {re.sub(r'^ *\d+\) "(.*)"$', r"\1", line) for line in lines}
     return len(words & _REPLY_NAMES) > 2

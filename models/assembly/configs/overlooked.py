@@ -1,6 +1,6 @@
-"""Cross-check a reading by searching all files for failover timers that it lacks.
+"""Cross-check the readers by searching all files for failover timers that they missed.
 
-Otherwise, a script that the readers cannot follow would silently leave a default in force.
+Otherwise, a script that the readers cannot evaluate would silently leave a default in effect.
 """
 
 from __future__ import annotations

@@ -28,7 +28,7 @@ from sengu.models.patroni.config import PATRONI_FILES
 Parser = Callable[[str, str], list[Config]]
 """A function that parses a text, given the name of its file."""
 
-_Read = list[tuple[Directive, Directive | None]]
+_ParsedFiles = list[tuple[Directive, Directive | None]]
 """Parsed files, each with its variant that includes a template's conditional lines."""
 
 _WITH_TEMPLATES: Final = (CONSUL_TEMPLATE_FILES, HOSTS_TEMPLATES)
@@ -50,19 +50,19 @@ def parse_lines(lines: Text, name: str, parse: Parser = parse_plain) -> list[Con
         str(Path(source).with_name(Path(name).name or "file")) if Path(source).name else name
     )
 
-    def moved(line: Directive) -> Directive:
+    def relocate(line: Directive) -> Directive:
         mark = line.mark
         if mark.source == virtual_name:
             origin = lines[min(max(mark.line, 1), len(lines)) - 1].mark
             mark = replace(origin, column=mark.column)
-        return Directive(line.words, mark, tuple(map(moved, line.inside)))
+        return Directive(line.words, mark, tuple(map(relocate, line.inside)))
 
     return [
         replace(
             config,
             name=source,
-            root=moved(config.root),
-            perhaps=config.perhaps and moved(config.perhaps),
+            root=relocate(config.root),
+            perhaps=config.perhaps and relocate(config.perhaps),
             unread=tuple(note.replace(f"{virtual_name}:", f"{source}:") for note in config.unread),
         )
         for config in parse(joined(lines), virtual_name)
@@ -84,11 +84,13 @@ def parse_detected(program: ConfiguredProgram, text: str, name: str) -> list[Con
             return []
         raise
     if program in (SYSTEMD, MYSQLFAILOVER_FILES) and is_unit(text):
-        further = APPLICATION_FILES if program is SYSTEMD else SYSTEMD  # what it starts, or itself
+        other_program = (
+            APPLICATION_FILES if program is SYSTEMD else SYSTEMD
+        )  # the program that it starts, or the unit
         configs += parse_as(ETCD_FILES, text, name) if "initial-cluster" in text else []
         return [
             *configs,
-            *(config for config in parse_as(further, text, name) if config.root.inside),
+            *(config for config in parse_as(other_program, text, name) if config.root.inside),
         ]
     if program is APPLICATION_FILES:  # many mention a database without connecting to it
         return [config for config in configs if (config.perhaps or config.root).inside]
@@ -98,7 +100,7 @@ def parse_detected(program: ConfiguredProgram, text: str, name: str) -> list[Con
 def parse_as(program: ConfiguredProgram, text: str, name: str) -> list[Config]:
     """Parse a text whose program is known."""
     if program in _WITH_TEMPLATES or not (template := strip_template(text).template):
-        read: _Read = [(root, None) for root in _parse_roots(program, text, name)]
+        read: _ParsedFiles = [(root, None) for root in _parse_roots(program, text, name)]
         unread: list[str] = []
     else:
         read = _parse_template(program, text, name)
@@ -111,7 +113,7 @@ def parse_as(program: ConfiguredProgram, text: str, name: str) -> list[Config]:
     return configs
 
 
-def _parse_template(program: ConfiguredProgram, template: str, name: str) -> _Read:
+def _parse_template(program: ConfiguredProgram, template: str, name: str) -> _ParsedFiles:
     """Parse a template twice: without its conditional lines, and with all of them."""
     for text in (template, trim_blocks(template)):
         try:

@@ -1,4 +1,7 @@
-"""Reconcile declared instances with the files beside them, so that each server is counted once."""
+"""Match declared instances with loose files, so that each server is counted once.
+
+A file is *loose* if no container, pod or Ansible host is known to read it.
+"""
 
 from __future__ import annotations
 
@@ -32,8 +35,8 @@ def place_files(configs: Sequence[Config]) -> list[Config]:
         if config.instance or not (key[0] in assigned or key in seen):
             remaining.append(config)
         seen.add(key)
-    return _drop_cache(
-        _drop_spare_files(_adopt_files(_split_by_directory(_first_deployment(remaining))))
+    return _drop_single_redis(
+        _drop_spare_files(_adopt_files(_split_by_directory(_select_deployment(remaining))))
     )
 
 
@@ -62,7 +65,7 @@ def _split_by_directory(configs: list[Config]) -> list[Config]:
     ]
 
 
-def _drop_cache(configs: list[Config]) -> list[Config]:
+def _drop_single_redis(configs: list[Config]) -> list[Config]:
     """Drop a single Redis container beside another data store's cluster, and report it."""
     redis = [config for config in configs if config.program.store == "redis"]
     is_single = len(redis) == 1 and redis[0].instance and not master_line(redis[0].root)
@@ -117,8 +120,8 @@ def _drop_declared(configs: list[Config], others: Mapping[str, str]) -> list[Con
     return _leave_out(configs, reasons)
 
 
-def _first_deployment(configs: list[Config]) -> list[Config]:
-    """If several files declare one data store, keep Ansible's or the main Compose file."""
+def _select_deployment(configs: list[Config]) -> list[Config]:
+    """If several files declare the same data store, keep Ansible's or the main Compose file."""
     counts = Counter(
         (_source_of(config), config.program)
         for config in configs
@@ -173,7 +176,7 @@ def _rank(file: str) -> tuple[bool, int, bool, str]:
 
 
 def _adopt_files(configs: list[Config]) -> list[Config]:
-    """Give instances without a file their program's only loose file, as if their image held it."""
+    """Assign a program's only loose file to instances without one, as if it were in their image."""
     for program in dict.fromkeys(config.program for config in configs if config.instance):
         of_program = [config for config in configs if config.program is program]
         loose = [

@@ -115,7 +115,7 @@ class Processes:
         is_default = not any(container.started(".*")) or any(container.started(_IMAGE_LAUNCHER))
         if not is_default and (programs or any(container.started(_CLIENTS))):
             return [*dict.fromkeys(programs)]
-        likely = self._by_image()
+        likely = self._programs_of_image()
         evident = [p for p in likely if self._files(p) or any(p.in_container(container))]
         stores = [program for program in likely if program.store]
         programs += (program for program in evident if not program.store)
@@ -133,8 +133,8 @@ class Processes:
         )
         return [*dict.fromkeys(programs)]
 
-    def _by_image(self) -> list[ConfiguredProgram]:
-        """Return the programs that the image implies; for a plain Linux, the proxy in its name."""
+    def _programs_of_image(self) -> list[ConfiguredProgram]:
+        """Return the programs that the image implies; for plain Linux, a proxy in its name."""
         base, label = self.container.image.rpartition("/")[2], self.container.service.text("image")
         if not base or re.search(r"[$<]", base):
             base = self.names[0]

@@ -52,7 +52,7 @@ HOSTS: Final = ConfiguredProgram(
     re.compile(r"(?!)"),
     lists=lambda root: (host_aliases(line.words) for line in root.inside),
 )
-"""This has no signature word; :func:`program_of` checks every line instead."""
+"""The hosts file. It has no signature word, so :func:`program_of` checks every line instead."""
 
 PROGRAMS: Final = (
     SENTINEL_FILES,
@@ -209,9 +209,7 @@ def may_be_own(text: str, name: str) -> bool:
 
 
 def resembles_design(text: str) -> bool:
-    """Return whether most top-level keys are those of a design or a profile, unlike in
-    ``Chart.yaml``.
-    """
+    """Return whether most top-level keys are those of a design or a profile."""
     top_keys = {*_ANY_KEY.findall(text)}
     design_keys = {*_DESIGN_KEYS.findall(text), *top_keys & {"extends", "planned"}}
     blocks = top_keys & {*_SYSTEMS}

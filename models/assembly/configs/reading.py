@@ -255,8 +255,8 @@ def _read_or_collect(
 def _no_settings_error(name: str, documents: Sequence[Directive], text: str) -> ForeignFileError:
     place = name, documents[0].mark.line, documents[0].mark.column
     if not is_manifest(documents[0]):
-        give = "the file that the program reads, such as patroni.yml"
-        reason = f"a docker-compose file without settings that sengu reads; give {give}"
+        wanted_file = "the file that the program reads, such as patroni.yml"
+        reason = f"a docker-compose file without settings that sengu reads; give {wanted_file}"
         return ForeignFileError(*place, reason)
     kinds = unknown_kinds(documents)
     named = ", ".join(

@@ -54,7 +54,7 @@ _PARTS: Final = {
     "HAProxy": "haproxy",
     "keepalived": "keepalived",
 }
-"""Patterns of paths that are named after a part of a cluster."""
+"""For each cluster component, a pattern of the paths that are named after it."""
 
 
 def select_files(files: Sequence[str]) -> list[str]:

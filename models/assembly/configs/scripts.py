@@ -53,7 +53,7 @@ def _is_makefile(name: str) -> bool:
     return Path(name).name.lower() == "makefile"
 
 
-def _as_script(line: str) -> str:
+def _makefile_line_to_shell(line: str) -> str:
     """Translate a Makefile's recipe or variable to shell. Any other line becomes empty."""
     line = re.sub(r"\$(\$)|\$\((\w+)\)", lambda match: match[1] or f"${{{match[2]}}}", line)
     if variable := re.fullmatch(r"(\w+)\s*[:?]?=\s*([^\"']*?)\s*", line):
@@ -78,7 +78,7 @@ def read_script(text: str, name: str, parse: Parser) -> list[Config]:
     if not _RELEVANT.search(text):
         return []
     if _is_makefile(name):
-        text = "\n".join(map(_as_script, text.split("\n")))
+        text = "\n".join(map(_makefile_line_to_shell, text.split("\n")))
     elif name.endswith("Vagrantfile"):
         text = "\n".join(_inline_scripts(text))
     directory = Path(name).parent
@@ -125,7 +125,7 @@ def containers_of(shell: Shell) -> list[Config]:
 
 
 def _service(command: Command) -> Iterator[Directive]:
-    """Yield the service of a named container that is left running."""
+    """Yield the Compose service that is equivalent to a ``docker run`` with a container name."""
     name, spans = command.option("--name"), [*command.spans[2:]]
     if command.arguments[:1] not in (["run"], ["create"]) or not name or not is_known(name):
         return
@@ -134,12 +134,12 @@ def _service(command: Command) -> Iterator[Directive]:
         word, mark = spans.pop(0)
         option, equals, value = word.partition("=")
         value = value if equals or _SWITCH.fullmatch(word) else spans.pop(0).text
-        lines += _as_keys(option, value, mark)
+        lines += _option_to_keys(option, value, mark)
     lines += (Directive(("command" if n else "image", s.text), s.mark) for n, s in enumerate(spans))
     yield Directive((name,), command.mark, tuple(lines))
 
 
-def _as_keys(option: str, value: str, mark: Mark) -> Sequence[Directive]:
+def _option_to_keys(option: str, value: str, mark: Mark) -> Sequence[Directive]:
     if option == "--mount":
         value = ":".join(re.findall(r"\b(?:source|src|target|dst|destination)=([^,]*)", value))
     line = Directive((_KEYS.get(option, option), value), mark)

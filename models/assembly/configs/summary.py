@@ -43,15 +43,15 @@ class Summary:
 
     Attributes:
         programs: each group with the name of its program; data stores first.
-        uncertain: guesses that make the reading inconclusive: of the kind of data store, of the
-            number of its servers, or of settings that sengu could not evaluate.
+        uncertain: guesses that make the reading inconclusive: the kind of data store, the
+            number of its servers, or settings that sengu could not evaluate.
         guesses: all other guesses.
     """
 
     def __init__(self, draft: Draft) -> None:
         self._draft = draft
         groups = sorted(draft.groups.values(), key=lambda group: group.block not in _STORES)
-        self.programs = [(_name(group), group) for group in groups]
+        self.programs = [(_display_name(group), group) for group in groups]
         uncertain = [
             *describe_gaps(gap for gap in draft.gaps if not gap.is_minor),
             *draft.uncertain,
@@ -71,7 +71,7 @@ class Summary:
         uncertain += (guess for instance in instances for guess in instance.uncertain)
         guesses += (guess for instance in instances for guess in instance.guesses)
         uncertain += self._store_guesses()
-        for name, path in self._missed(" ".join((*uncertain, *guesses))):
+        for name, path in self._unsimulated_programs(" ".join((*uncertain, *guesses))):
             # Compose would have a service for a manager.
             is_absent = MANAGERS.search(name.lower()) and any(i.is_container for i in instances)
             level = guesses if name in _PROXIES or is_absent else uncertain
@@ -98,14 +98,14 @@ class Summary:
         }
         stores = [(name, group) for name, group in self.programs if group.block in _STORES]
         for name, group in stores:
-            is_open = all(draft.hosts.get(host) == ASSUMED for host in group.hosts)
-            if is_open and not _guessed_hosts(group) and templates.issuperset(_sources(group)):
+            is_assumed = all(draft.hosts.get(host) == ASSUMED for host in group.hosts)
+            if is_assumed and not _guessed_hosts(group) and templates.issuperset(_sources(group)):
                 yield f"the number of servers of {name} (the files are templates)"
         for (name, group), (other_name, other) in combinations(stores, 2):
             if group.name == other.name:
                 yield f"that {name} and {other_name} are one deployment (give each alone)"
 
-    def _missed(self, reported: str) -> Iterator[tuple[str, str]]:
+    def _unsimulated_programs(self, reported: str) -> Iterator[tuple[str, str]]:
         """Yield each program that has a file, or appears in a path, but is not simulated."""
         draft = self._draft
         files = {
@@ -152,7 +152,7 @@ class Summary:
         for name, group in self.programs:
             files = _sources(group)
             ellipsis = ["..."] * (len(files) > _MAX_FILES)
-            facts = (_layout(group), self._version(group), *files[:_MAX_FILES], *ellipsis)
+            facts = (_describe_layout(group), self._version(group), *files[:_MAX_FILES], *ellipsis)
             details = ", ".join(filter(None, facts))
             hosts = sorted(group.known, key=natural_key) if name == "Redis Cluster" else group.known
             line = f"{name} on {_format_hosts(hosts)}" + f" ({details})" * bool(details)
@@ -207,7 +207,7 @@ def describe_gaps(gaps: Iterable[Gap]) -> list[str]:
     return lines
 
 
-def _name(group: Group) -> str:
+def _display_name(group: Group) -> str:
     """Return a group's display name. PostgreSQL is named after its manager."""
     if group.block in _STORES:
         return (group.block == "postgresql" and group.title) or _STORES[group.block][0]
@@ -215,7 +215,7 @@ def _name(group: Group) -> str:
     return next(names, group.title).removeprefix("Redis ")
 
 
-def _layout(group: Group) -> str:
+def _describe_layout(group: Group) -> str:
     """Describe the shards, the arbitrators, or several processes on one host."""
     if group.block == "redis-cluster":
         return f"{len(group.voters)} masters, {len(group.hosts) - len(group.voters)} replicas"

@@ -22,7 +22,7 @@ _STARTED_AS: Final = {
 
 _STARTED: Final = re.compile(rf"(?:^|[\s/'\"])({'|'.join(_STARTED_AS)})(?:\.py)?(?=[\s'\"]|$)")
 
-_TAKE_OPTIONS: Final = ("mysqld", "redis-server", "redis-sentinel", "consul")
+_WITH_COMMAND_LINE_OPTIONS: Final = ("mysqld", "redis-server", "redis-sentinel", "consul")
 """The programs whose command line can set the options of their configuration file."""
 
 
@@ -60,7 +60,9 @@ def apply_unit_options(configs: Sequence[Config]) -> list[Config]:
     result = [*configs]
     for unit in (config for config in configs if config.program is SYSTEMD):
         name = program_started(unit.root)
-        if name not in _TAKE_OPTIONS or " -" not in unit.root.text("service", "execstart"):
+        if name not in _WITH_COMMAND_LINE_OPTIONS or " -" not in unit.root.text(
+            "service", "execstart"
+        ):
             continue
         distances = {
             index: closeness(config.name, unit.name)

@@ -12,14 +12,14 @@ formats/          a parser for each file format
 shell/            static evaluation of shell scripts
 placeholders.py   placeholders, and the tags of templates
 programs.py       the interface that each system's reader implements
-options.py        tables from a file's options to a design's, made from the specs
+options.py        mapping of a file's options to design keys, derived from the specs
 known_options.py  the harmless options of a program; all others are used or reported
 option_values.py  conversion of option values
-values.py         times, numbers and switches, as rules read them
+values.py         parsing of durations, integers and Booleans for lint rules
 hosts.py          host names and IP addresses
 addresses.py      listen addresses
 containers.py     the image, command and environment of a container
-servers.py        the servers of a data store, counted once
+servers.py        deduplication of the servers that several files mention
 groups.py         entries of the inventory: the instances of one program
 local_scripts.py  scripts that were copied along with a configuration file
 sourced.py        values of a design, each with its origin

@@ -20,9 +20,9 @@ class Address(NamedTuple):
     port: str
 
     def is_host_of(self, other: Address, machines: Machines) -> bool | None:
-        """Return whether both addresses are of one host; None if undecidable.
+        """Return whether both addresses belong to the same host, or None if that is unknown.
 
-        Of two IP addresses with one name, one may be out of date.
+        Different IP addresses never match, even if they share a name: one may be out of date.
         """
         if is_address(self.host) and is_address(other.host):
             return self.host == other.host
@@ -33,9 +33,9 @@ class Address(NamedTuple):
         return self.port == other.port and self.is_host_of(other, machines) is not False
 
     def is_place_of(self, other: Address, machines: Machines) -> bool | None:
-        """Return whether both addresses are the same endpoint; None if undecidable.
+        """Return whether both addresses are the same endpoint, or None if that is unknown.
 
-        Another port of the same host may lead to the same server, as that of a pooler does.
+        Another port on the same host may reach the same server, for example through a pooler.
         """
         if not self.host and not other.host:
             return self.port == other.port
@@ -49,5 +49,5 @@ def address_of(word: str, port: str = "") -> Address:
     if not colon or "]" in explicit_port:
         host, explicit_port = word, port
     host = host.strip("[]")
-    known = _HOST.fullmatch(host) is not None and not names_nobody(host)
-    return Address(host.lower() if known else "", explicit_port)
+    is_specific = _HOST.fullmatch(host) is not None and not names_nobody(host)
+    return Address(host.lower() if is_specific else "", explicit_port)

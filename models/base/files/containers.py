@@ -16,7 +16,7 @@ from sengu.models.base.files.shell.interpreter import Shell
 from sengu.models.base.files.shell.utilities import Command
 
 ENTRYPOINT: Final = "entrypoint"
-"""A stand-in for the image's own program, which receives a command that starts with a dash."""
+"""A placeholder for the image's entrypoint, which receives any command that starts with a dash."""
 
 _LAUNCHER: Final = re.compile(r".*(?:\.sh|entrypoint|wait.*|python[\d.]*|service|systemctl|ize)")
 """Commands that start the program that their arguments name."""
@@ -29,7 +29,7 @@ class Container:
     Attributes:
         service: its entry in the file.
         image: the name of its image, without registry and tag, such as ``bitnami/redis``.
-        variables: its environment, each variable with its value and place.
+        variables: its environment, each variable with its value and position.
         files: its mounts, the files of its image, and those that its commands write.
         directory: its working directory.
         start: its entrypoint and command, if they differ from those in ``service``.
@@ -73,7 +73,7 @@ class Container:
         return [*shell.commands[:started], *initial]
 
     def written(self) -> dict[str, Text]:
-        """Return its in-memory files, after its commands have been evaluated."""
+        """Return the container's in-memory files after its commands have been evaluated."""
         _ = self.commands
         return self.files.written
 
@@ -81,30 +81,34 @@ class Container:
         """Yield the commands whose executable matches a pattern."""
         for command in (command for command in self.commands if not command.host):
             spans = command.spans if _LAUNCHER.fullmatch(command.name) else command.spans[:1]
-            for place, span in enumerate(spans):
+            for index, span in enumerate(spans):
                 if re.fullmatch(rf"(?:.*/)?(?:{executable})", span.text):
-                    yield replace(command, spans=command.spans[place:])
+                    yield replace(command, spans=command.spans[index:])
                     break
 
     def flags(self, executable: str) -> Iterator[Directive]:
-        """Yield each ``--name=value`` that an executable gets, or else the image's own program."""
+        """Yield the ``--name=value`` flags of an executable, or else those of the entrypoint."""
         commands = [*self.started(executable)] or [*self.started(r".*entrypoint(?:\.sh)?")]
         spans = max((command.spans[1:] for command in reversed(commands)), key=len, default=())
-        for (word, mark), (after, _) in zip(spans, [*spans[1:], ("-", self.mark)], strict=False):
+        for (word, mark), (next_word, _) in zip(
+            spans, [*spans[1:], ("-", self.mark)], strict=False
+        ):
             if re.match(r"--\w|-\w\w+-", word):
                 name, equals, value = word.lstrip("-").partition("=")
-                value = (value if equals or after.startswith("-") else after).strip("\"'")
+                value = (value if equals or next_word.startswith("-") else next_word).strip("\"'")
                 yield Directive((name, value) if value else (name,), mark)
 
     def setting(self, variable: str, *words: str, default: str = "") -> list[Directive]:
-        """Return ``words VALUE`` at a variable's position; empty if it has no value."""
+        """Return ``[words + VALUE]`` as a directive for an environment variable; empty if it is
+        unset.
+        """
         line = self.variables.get(variable)
         value = (line.value if line else "") or default
         return [Directive((*words, value), line.mark if line else self.mark)] if value else []
 
 
 def start_of(entry: Directive, *keys: str) -> list[Span]:
-    """Return the words under these keys; a single string is split, unless it is a script."""
+    """Return the start command under these keys. A single string is split unless it is a script."""
     words: list[Span] = []
     for key in keys:
         lines = [*entry.each(key)]

@@ -14,8 +14,8 @@ from sengu.models.base.files.errors import SpecError
 from sengu.models.base.overwrite_guard import protect_config
 from sengu.models.base.spec.quantities import format_value
 
-# The largest design of the examples has 12 kB and about 700 values. `sengu show` writes 11 values a
-# host, and a thousand hosts are ordinary; a file at the limit is read in three seconds.
+# The largest example design has 12 kB and about 700 values. `sengu show` writes 11 values per host,
+# and designs with a thousand hosts are normal. A file at the limit takes three seconds to read.
 MAX_BYTES: Final = 1_000_000
 
 _STREAM: Final = re.compile(r"-|/dev/stdin|/(?:dev|proc/self)/fd/\d+")
@@ -42,17 +42,17 @@ def _read_stream(name: str) -> bytes:
     return _STREAM_CONTENTS[key]
 
 
-def read_bytes(path: Path, most: int) -> bytes:
+def read_bytes(path: Path, max_bytes: int) -> bytes:
     """Return the content of a file, or of a stream such as ``-``.
 
-    Raises `SpecError` if it is missing, not a regular file, larger than `most` bytes or unreadable.
+    Raises `SpecError` if it is missing, not a regular file, larger than `max_bytes`, or unreadable.
     """
     protect_config(path)
     name = str(path)
     try:
         if is_stream(name):
-            if len(data := _read_stream(name)) > most:
-                raise too_big(name, "has too many bytes", most)
+            if len(data := _read_stream(name)) > max_bytes:
+                raise too_big(name, "has too many bytes", max_bytes)
             return data
         status = path.stat()
     except FileNotFoundError:
@@ -64,21 +64,21 @@ def read_bytes(path: Path, most: int) -> bytes:
     # A named pipe or a device would block or never end.
     if not stat.S_ISREG(status.st_mode):
         raise SpecError(name, 0, 0, "is not a regular file")
-    if status.st_size > most:
-        raise too_big(name, f"has {status.st_size:,} bytes", most)
+    if status.st_size > max_bytes:
+        raise too_big(name, f"has {status.st_size:,} bytes", max_bytes)
     try:
         with path.open("rb") as file:
-            data = file.read(most + 1)
+            data = file.read(max_bytes + 1)
     except OSError as error:
         raise SpecError(name, 0, 0, f"cannot be read: {_reason(error)}") from None
-    if len(data) > most:
-        raise too_big(name, "grew while it was read", most)
+    if len(data) > max_bytes:
+        raise too_big(name, "grew while it was read", max_bytes)
     return data
 
 
-def too_big(name: str, problem: str, most: int) -> SpecError:
-    """Return the error for a file that exceeds a limit of `most` bytes."""
-    return SpecError(name, 0, 0, f"{problem}; the limit is {most:,}")
+def too_big(name: str, problem: str, limit: int) -> SpecError:
+    """Return the error for a file that exceeds a size limit."""
+    return SpecError(name, 0, 0, f"{problem}; the limit is {limit:,}")
 
 
 def _reason(error: OSError | ValueError) -> str:

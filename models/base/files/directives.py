@@ -1,8 +1,8 @@
-"""The directive: the syntax tree that all configuration formats are parsed into.
+"""The directive: the syntax tree node that all configuration formats are parsed into.
 
-``sentinel monitor mymaster 192.0.2.11 6379 2`` is a directive of six words, ``ttl: 30`` one of two.
-A section, a block in braces or a YAML mapping is a directive with others inside; a list is the same
-directive several times. Rules therefore handle all formats alike.
+``sentinel monitor mymaster 192.0.2.11 6379 2`` is a directive of six words, and ``ttl: 30`` is one
+of two. A section, a block in braces or a YAML mapping is a directive with children (``inside``). A
+list becomes one directive per item. Rules can therefore handle all formats alike.
 """
 
 from __future__ import annotations
@@ -15,7 +15,7 @@ from sengu.models.base.files.errors import Mark
 
 @dataclass(frozen=True, slots=True)
 class Directive:
-    """The words of one setting, and the settings inside it."""
+    """A setting or section: its words, its position in a file, and its children (``inside``)."""
 
     words: tuple[str, ...]
     mark: Mark
@@ -73,5 +73,5 @@ class Directive:
 
 
 def placed(line: Directive, mark: Mark) -> Directive:
-    """Move a directive and its children to one position, for settings that an image generates."""
+    """Give a directive and its children one position, for settings that an image generates."""
     return Directive(line.words, mark, tuple(placed(child, mark) for child in line.inside))

@@ -34,7 +34,7 @@ class Edit(NamedTuple):
 
 
 def by_hand(line: str) -> None:
-    """Reject every line, for a change that cannot be automated."""
+    """Reject every line. This is the edit for a change that must be made manually."""
 
 
 def other_value(words: Sequence[str], value: str) -> LineEdit:

@@ -45,7 +45,7 @@ class Rule:
         title: the problem, in one line.
         happens: its consequence.
         source: the URL that documents it.
-        look: finds the places that break it.
+        look: the function that yields its violations.
     """
 
     name: str
@@ -57,7 +57,7 @@ class Rule:
 
 
 def rule(level: Level, title: str, *, happens: str, source: str) -> Callable[[RuleCheck], Rule]:
-    """Turn a function that yields breaches into a rule of the same name."""
+    """Turn a function that yields violations into a rule with the same name."""
 
     def decorate(look: RuleCheck) -> Rule:
         name = getattr(look, "__name__", "").replace("_", "-")
@@ -68,14 +68,14 @@ def rule(level: Level, title: str, *, happens: str, source: str) -> Callable[[Ru
 
 @dataclass(frozen=True)
 class Finding:
-    """A rule, with one violation of it."""
+    """A rule together with one violation of it."""
 
     rule: Rule
     breach: Breach
 
     @property
     def source(self) -> str:
-        """The URL that documents it."""
+        """The URL of the documentation that supports this finding."""
         return self.breach.source or self.rule.source
 
     @property

@@ -50,7 +50,7 @@ class Gap:
 
 @dataclass
 class GapLog:
-    """The gaps of one reading, and the files that were refused because they exceed a limit."""
+    """The gaps found while reading a deployment, and the files that exceeded a limit."""
 
     gaps: list[Gap] = field(default_factory=list)
     refusals: list[SpecError] = field(default_factory=list)

@@ -24,10 +24,10 @@ class Group:
 
     Attributes:
         block: its key in a design.
-        members: the first primary comes first.
+        members: its instances, starting with the initial primary.
         name: its name within that block; empty for etcd and Consul.
         line: the directive that findings about its size point to. None if the files may not show
-            all members; rules then do not judge it.
+            all members; the rules then skip it.
         voters: the hosts of which a majority must be up; empty if it has no quorum.
         title: its name in findings.
         origin: the comment beside its hosts in a design; by default their evidence.

@@ -25,9 +25,7 @@ _SITE: Final = re.compile(
 
 
 def names_site(directory: str) -> bool:
-    """Return whether a directory is named after a site, not a host: ``room-a``, ``dc1``,
-    ``rz_west``.
-    """
+    """Return whether a directory is named after a site, such as ``room-a`` or ``dc1``."""
     words = re.findall(r"[a-z-]*[a-z]", directory.lower())
     return any(_SITE.fullmatch(part) for word in words for part in (word, *word.split("-")))
 

@@ -33,7 +33,7 @@ _MODELS: Final = Path(__file__).parents[2]
 
 
 class KnownOptions:
-    """The option list of a program, loaded at its first use from this directory of ``models``."""
+    """A program's known options, loaded on first use from its directory in ``models``."""
 
     def __init__(self, directory: str, file: str = "options.toml") -> None:
         self._path = _MODELS / directory / file
@@ -71,7 +71,7 @@ class KnownOptions:
     ) -> Iterator[tuple[str, str]]:
         """Yield the file and name of each option that is neither ``used`` nor harmless.
 
-        ``quiet``: the section is harmless, so only the options under ``[defaults]`` count.
+        If ``quiet`` is true, the section is harmless, and only options under ``[defaults]`` count.
         """
         defaults = self._table["defaults"]
         has_flags = depth >= self._table.get("flags_from_depth", inf)

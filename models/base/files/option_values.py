@@ -47,8 +47,8 @@ def reader(spec: type[StrictModel], name: str, unit: str) -> Callable[[Directive
 
     def read(line: Directive) -> Any:
         text = " ".join(line.words[1:])
-        meanings = [text] if is_text else _interpretations(line, unit)
-        return next((meaning for meaning in meanings if _accepts(spec, name, meaning)), None)
+        candidates = [text] if is_text else _interpretations(line, unit)
+        return next((value for value in candidates if _accepts(spec, name, value)), None)
 
     return read
 

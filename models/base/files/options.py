@@ -1,7 +1,7 @@
-"""Map the options of a configuration file to keys of a design; the tables derive from the specs.
+"""Map the options of a configuration file to the keys of a design.
 
-The spec defines each option's name, type and unit. A table adds how the file spells the names, and
-works in both directions.
+The spec defines each option's name, type and unit. An `Options` table adds the spelling that the
+file uses, and converts in both directions.
 """
 
 from __future__ import annotations
@@ -43,10 +43,10 @@ class Options(Mapping[str, Option]):
     Args:
         spec: the package and class of the spec, such as ``etcd.EtcdSpec``. A bare number is a
             duration in seconds, unless the spec's ``units`` say otherwise.
-        sign: the separator between the words of a name.
-        also: synonyms that other versions use, such as ``slave`` for ``replica``.
-        but: fields to exclude, because the file lacks them or they are read elsewhere.
-        by_hand: custom converters for options with a special syntax.
+        separator: the separator between the words of a name.
+        synonyms: words that other versions use, such as ``slave`` for ``replica``.
+        exclude: fields that the file lacks, or that are read elsewhere.
+        converters: custom converters for options with a special syntax.
     """
 
     def __init__(
@@ -88,10 +88,10 @@ class Options(Mapping[str, Option]):
                 continue
             unit = unit_of(file_key(name), (spec,)) or "s"
             read = self._by_hand.get(name) or reader(spec, name, unit)
-            other = name
-            for word, instead in self._also.items():
-                other = other.replace(word, instead)
-            for spelling in (name, other):
+            synonym = name
+            for word, replacement in self._also.items():
+                synonym = synonym.replace(word, replacement)
+            for spelling in (name, synonym):
                 table[spelling.replace("_", self._sign)] = Option(file_key(name), read, unit)
         return table
 

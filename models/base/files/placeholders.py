@@ -19,7 +19,7 @@ _PLACEHOLDER: Final = re.compile(
     r"\$\{|\$\(|^\$[A-Za-z_]|\{\{|%\(\w+\)|<%|<[^<>\s]+>"
     r"|__[A-Za-z]\w*__|@[A-Z]\w*@|%[A-Z]\w*%"
     r"|(?<![\w.])(?=[\d.]*x)(?:\d{1,3}|x{1,3})(?:\.(?:\d{1,3}|x{1,3})){3}(?![\w.])"
-    # No host has an underscore in its name: REDIS_MASTER_HOST, master_ip
+    # Host names cannot contain underscores, so REDIS_MASTER_HOST and master_ip are placeholders.
     r"|(?<!\w)(?-i:[A-Z][A-Z0-9]*_(?:[A-Z0-9]+_)*(?:HOST|HOSTNAME|FQDN|IP|ADDR|ADDRESS|NAME|PORT))"
     r"(?!\w)|(?<![\w.-])(?:\w+_(?:ip|addr|address)|(?:master|slave|node|host)\d*-ip)(?![\w-])"
     r"|placeholder|(?:change|replace)[-_]?me(?![a-z])|(?<![a-z])your[-_.]|(?-i:CHANGE[-_])",
@@ -38,7 +38,7 @@ _TAG: Final = re.compile(
     rf"|(?P<remark>\{{\#.{{0,{_MAX_TAG}}}?\#\}})",
     re.DOTALL,
 )
-_HIDES: Final = {
+_CONDITIONAL_TAGS: Final = {
     "jinja": re.compile(r"\s*(?:if|macro|call|set\s+\w+\s*$)\b"),
     "go": re.compile(r"\s*(?:(?:if|with)\b|[#^]\s*\w)"),  # also Mustache
     "terraform": re.compile(r"\s*if\b"),
@@ -46,7 +46,7 @@ _HIDES: Final = {
 }
 """Template tags that open a conditional block."""
 
-_SHOWS: Final = {
+_UNCONDITIONAL_TAGS: Final = {
     "jinja": re.compile(r"\s*(?:for|filter|block|raw)\b"),
     "go": re.compile(r"\s*(?:range|define|block)\b"),
     "terraform": re.compile(r"\s*for\b"),
@@ -54,7 +54,7 @@ _SHOWS: Final = {
 }
 """Template tags that open a block whose lines are kept; a loop is assumed to run once."""
 
-_ENDS: Final = {
+_END_TAGS: Final = {
     "jinja": re.compile(r"\s*end\w+"),
     "go": re.compile(r"\s*(?:end\s*$|/\s*\w)"),
     "terraform": re.compile(r"\s*end"),
@@ -63,7 +63,8 @@ _ENDS: Final = {
 
 
 _SOCKADDR: Final = re.compile(r"\s*Get[A-Z]\w+")
-"""``{{ GetPrivateIP }}``: Consul finds such an address itself (hashicorp/go-sockaddr)."""
+"""Templates such as ``{{ GetPrivateIP }}``, which Consul resolves itself (hashicorp/go-sockaddr).
+"""
 
 
 def is_placeholder(word: str) -> bool:
@@ -98,29 +99,37 @@ def strip_template(text: str, *, perhaps: bool = False) -> StrippedTemplate:
     template: int | None = None
     for tag in _TAG.finditer(text):
         kind = tag.lastgroup or ""
-        inside = tag[kind]
-        hides = kind in _HIDES and _HIDES[kind].match(inside) is not None
-        shows = kind == "remark" or (kind in _SHOWS and _SHOWS[kind].match(inside) is not None)
-        ends = kind in _ENDS and _ENDS[kind].match(inside) is not None
-        is_value = kind in ("go", "shown", "whole") and not (hides or shows or ends)
+        content = tag[kind]
+        is_conditional = (
+            kind in _CONDITIONAL_TAGS and _CONDITIONAL_TAGS[kind].match(content) is not None
+        )
+        is_unconditional = kind == "remark" or (
+            kind in _UNCONDITIONAL_TAGS and _UNCONDITIONAL_TAGS[kind].match(content) is not None
+        )
+        is_end = kind in _END_TAGS and _END_TAGS[kind].match(content) is not None
+        is_value = kind in ("go", "shown", "whole") and not (
+            is_conditional or is_unconditional or is_end
+        )
         if not any(hidden):
             parts.append(text[position : tag.start()])
             position = block_start = tag.start()
-        if not (is_value and _SOCKADDR.match(inside)):
+        if not (is_value and _SOCKADDR.match(content)):
             template = template or text.count("\n", 0, tag.start()) + 1
-        if hides or (shows and kind != "remark"):
-            hidden.append(hides and not (perhaps and _is_alone(text, tag.start(), tag.end())))
-        elif ends and hidden:
-            shows = not hidden.pop()
+        if is_conditional or (is_unconditional and kind != "remark"):
+            hidden.append(
+                is_conditional and not (perhaps and _has_only_tags(text, tag.start(), tag.end()))
+            )
+        elif is_end and hidden:
+            is_unconditional = not hidden.pop()
         if not any(hidden):
             word = (
                 ""
-                if shows
-                else _replacement(text, block_start, tag.end(), inside if is_value else "")
+                if is_unconditional
+                else _replacement(text, block_start, tag.end(), content if is_value else "")
             )
-            parts.append(word or _blank(text[block_start : tag.end()]))
+            parts.append(word or _line_breaks(text[block_start : tag.end()]))
             position = tag.end()
-    parts.append(_blank(text[position:]) if any(hidden) else text[position:])
+    parts.append(_line_breaks(text[position:]) if any(hidden) else text[position:])
     return StrippedTemplate("".join(parts), template)
 
 
@@ -142,17 +151,17 @@ def trim_blocks(text: str) -> str:
 def _replacement(text: str, start: int, end: int, expression: str) -> str:
     """Return the replacement of ``text[start:end]``: one placeholder, or only its line breaks."""
     is_continuation = not expression and not text[start - 1 : start].isspace()
-    if _is_alone(text, start, end) or is_continuation or "\n" in text[start:end]:
-        return _blank(text[start:end])
+    if _has_only_tags(text, start, end) or is_continuation or "\n" in text[start:end]:
+        return _line_breaks(text[start:end])
     return f"<{re.sub(r'[^A-Za-z0-9]+', '_', expression).strip('_')[:40] or 'value'}>"
 
 
-def _is_alone(text: str, start: int, end: int) -> bool:
+def _has_only_tags(text: str, start: int, end: int) -> bool:
     """Return whether the lines around ``text[start:end]`` contain only tags."""
     first, last = text.rfind("\n", 0, start) + 1, text.find("\n", end)
     around = text[first:start] + text[end : last if last >= 0 else len(text)]
     return not _TAG.sub("", around).strip()
 
 
-def _blank(text: str) -> str:
+def _line_breaks(text: str) -> str:
     return "\n" * text.count("\n")

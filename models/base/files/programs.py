@@ -46,38 +46,38 @@ class ConfiguredProgram:
     """A program whose configuration is read.
 
     Attributes:
-        name: its usual name.
-        read: the parser of its files.
-        signature: finds words that are typical of its files; by default it has no file of its own.
-        in_yaml: whether a YAML file can be its file, or hold it.
-        include: the directives that name further files.
-        in_parts: whether it reads all files of a directory such as ``conf.d``.
-        started_as: its executables, the canonical one first.
-        log: a pattern of its log lines, to recognise a log that was given by mistake.
-        from_command: the settings that a container's command or variables give it, in any image.
+        name: its display name.
+        read: the parser for its files.
+        signature: a pattern of words that are typical of its files. The default matches nothing.
+        in_yaml: whether its configuration can be a YAML file, or be embedded in one.
+        include: the directives that include other files.
+        in_parts: whether it reads all files in a directory such as ``conf.d``.
+        started_as: the names of its executables, starting with the canonical one.
+        log: a pattern of its log lines, to recognise a log that was passed by mistake.
+        from_command: yields the settings in a container's command or variables, for any image.
         images: a pattern of the names of its container images and Ansible groups.
-        in_container: the settings that such an image derives from command and environment.
-        in_script: the settings that a command of a script makes, such as ``redis-cli``.
-        scripts: the commands in its file whose scripts it reads from the disk.
+        in_container: yields the settings that such an image derives from command and environment.
+        in_script: yields the settings that a script's command applies, such as ``redis-cli``.
+        scripts: yields the commands in its file that run a script which sengu reads from disk.
         manages: the kind of data store whose failover it handles, as a block of a design.
         known_options: its harmless options; all others that a draft does not use are reported.
         new_words: option names that imply a minimum version.
         versions: the names in ``--version`` that affect the meaning of its files.
-        release: the line of a program's output that states a version.
-        machines: the parts of a file that describe one machine each.
-        addresses, names: the options of such a part that give that machine's address, and its name.
-        lists: the other machines that a file names.
+        release: returns the line of the program's output that states its version.
+        machines: yields the sections of a file that describe one machine each.
+        addresses, names: the options in such a section that give the machine's address and name.
+        lists: yields the other machines that a file lists.
         block: its key in a design.
-        locate: adds its instances to the inventory, if the files are there.
+        locate: adds its instances to the inventory, if the deployment has its files.
         add: adds its block to a draft, for the instances in the inventory.
         written: converts its blocks for one data store ('' for none) back to files, for the rules.
         store: the kind of data store whose servers its files name, as a block of a design.
-        listens: the addresses of these servers; for a proxy, its own.
-        groups: the candidates for primary in each replication group, by their names.
-        before: its backend servers of a kind of data store, list by list.
+        listens: yields the listen addresses of these servers; for a proxy, its own.
+        groups: yields the servers that can become primary in each replication group, by name.
+        before: yields each list of the servers that it fronts, for one kind of data store.
         tuned: the timeouts that ``sengu tune`` can write to its files.
-        edits: the changes to its files that give a path of the design a value.
-        commands: the shell commands that apply such values at runtime; # begins a comment.
+        edits: yields the file edits that set a path of the design to a value.
+        commands: yields the shell commands that apply such values at runtime; # begins a comment.
     """
 
     name: str
@@ -118,16 +118,16 @@ class ConfiguredProgram:
 
     @property
     def telling(self) -> re.Pattern[str]:
-        """The same as ``signature``."""
+        """An alias of ``signature``."""
         return self.signature
 
     @property
     def not_simulated(self) -> Mapping[str, tuple[str, ...]]:
-        """The options that are known to matter, each with the values that change nothing."""
+        """The options that can change a result, each with its harmless values."""
         return self.known_options.defaults if self.known_options else {}
 
     def that_matters(self, one: Directive) -> str:
-        """Return the name of an option that is known to change a result; else an empty string."""
+        """Return the name of an option if its value can change a result; otherwise empty."""
         name, *values = one.words[one.words[:1] == ("sentinel",) :] or ("",)
         options = self.known_options
         return name if options and options.is_significant(name, values) else ""

@@ -1,7 +1,7 @@
-"""Count the servers of a data store, and match the files and lists that name each.
+"""Count the servers of a data store by matching the files and server lists that mention them.
 
-Each server's own file counts as one server. Lists of servers come from HAProxy, Sentinel and
-applications' URLs.
+Each server's own file counts as one server. Server lists come from HAProxy, Sentinel and the URLs
+of applications.
 """
 
 from __future__ import annotations
@@ -27,10 +27,10 @@ class Server:
     """A database server, merged from the files that mention it.
 
     Attributes:
-        called: the names and addresses of its machine.
+        aliases: the names and addresses of its machine.
         lines: the directives that name it.
         port: its port, if a file sets it.
-        first: whether it is the first primary, as far as that is known.
+        first: whether it is the initial primary; None if that is unknown.
         settings: the options of its own file, if it has one.
     """
 
@@ -57,7 +57,7 @@ class Roster:
         self.servers: list[Server] = []
         self._listed: set[int] = set()
         self._unknown: set[str] = set()
-        servers = [(server, self._declare(server)) for server in from_files]
+        servers = [(server, self._match_declared(server)) for server in from_files]
         self.closed = sum(is_declared for _, is_declared in servers) > 1
         for entry, is_declared in servers:
             if self.closed and not is_declared:
@@ -75,20 +75,22 @@ class Roster:
             else:
                 self.servers.append(entry)
 
-    def _declare(self, server: Server) -> bool:
-        """Return whether it is a declared container or host; its name then counts as an address."""
+    def _match_declared(self, server: Server) -> bool:
+        """Return whether a server is a declared container or host; if so, add that name as an
+        address.
+        """
         names = [name for name in server.called.names if name in self.inventory.instances]
         if names:
             server.lines.insert(0, Directive((), self.inventory.instances[names[0]].mark))
             server.called = server.called._replace(addresses=(*server.addresses, *names))
         return bool(names)
 
-    def _find_same(self, server: Server, among: Iterable[Server]) -> Server | None:
+    def _find_same(self, server: Server, servers: Iterable[Server]) -> Server | None:
         """Return the known server that is certainly the same as this one."""
         name = self.inventory.machines.find(server.called)
         candidates = [
             other
-            for other in among
+            for other in servers
             if self.inventory.machines.find(other.called) == name
             and (name or _may_be_same(server, other))
         ]
@@ -117,19 +119,21 @@ class Roster:
             elif known is None:
                 new.append(entry)
             else:
-                self._join(known, entry)
+                self._merge(known, entry)
                 matched.append(known)
         size = len(matched) + len(new)
         for entry in new:
             unmatched = [other for other in self.servers if other not in matched]
-            compatible = next((other for other in unmatched if not _differ(entry, other)), None)
+            compatible = next(
+                (other for other in unmatched if not _are_distinct(entry, other)), None
+            )
             if compatible is None and self.closed:
                 self._report_unknown(entry, size)
             elif compatible is None:
                 self.servers.append(entry)
             else:
                 self._report_match(compatible, entry)
-                self._join(compatible, entry)
+                self._merge(compatible, entry)
             matched.append(compatible or entry)
 
     def _report_unknown(self, listed: Server, size: int) -> None:
@@ -143,7 +147,7 @@ class Roster:
             level = self.inventory.uncertain if is_longer else self.inventory.guesses
             level.append(f"that {name} ({place}) is not an additional server")
 
-    def _join(self, known: Server, entry: Server) -> None:
+    def _merge(self, known: Server, entry: Server) -> None:
         names = [
             name
             for server in (entry, known)
@@ -151,7 +155,7 @@ class Roster:
         ]
         if not any(map(is_placeholder, names)):
             self.inventory.machines.join(*names)
-        elif entry.addresses:  # an own file that leaves its address open takes the listed one
+        elif entry.addresses:  # a server whose own file has no address takes the listed one
             known.called = known.called._replace(addresses=(), names=())
         self._listed.add(id(known))
         known.lines += entry.lines
@@ -163,7 +167,7 @@ class Roster:
         )
 
     def _report_match(self, known: Server, listed: Server) -> None:
-        """Report two names that were assumed to be one server."""
+        """Report the guess that two differently named entries are the same server."""
         names = [self.inventory.machines.find(server.called) for server in (known, listed)]
         is_named = all(names) and not any(map(is_placeholder, names))
         if is_named and known.lines and listed.lines:
@@ -220,7 +224,8 @@ class Roster:
 ROLE: Final = re.compile(
     r"((?<![a-z])(?:master|primary|source))|slave|replica|standby|secondary", re.IGNORECASE
 )
-"""Role words in the names of files and hosts; the last one wins."""
+"""Words for a replication role in file and host names. If a name has several, the last one counts.
+"""
 
 
 def server_configs(inventory: Inventory, configs: Sequence[Config]) -> Iterator[Config]:
@@ -244,12 +249,12 @@ def _role_order(server: Server) -> tuple[int, int]:
 
 
 def _may_be_same(server: Server, other: Server) -> bool:
-    """Return whether two servers without addresses may be one; not if their names differ."""
+    """Return whether two servers without addresses may be the same, judging by their names."""
     names, other_names = server.called.names, other.called.names
     return not (names and other_names) or bool({*names} & {*other_names})
 
 
-def _differ(first: Server, other: Server) -> bool:
+def _are_distinct(first: Server, other: Server) -> bool:
     """Return whether two servers certainly differ, by address, name or role."""
     kinds = [{is_address(word) for word in server.addresses} for server in (first, other)]
     roles = {first.first, other.first} == {True, False}

@@ -11,7 +11,7 @@ Values = Mapping[tuple[str, ...], str]
 """Timeouts by their paths in a design, such as ``("patroni", "pg", "ttl")``."""
 
 MOST_HOSTS: Final = 500
-"""The limit of hosts in a drafted design; more indicate a wrong number in the files."""
+"""The maximum number of hosts in a draft. More than this suggests a wrong number in the files."""
 
 ASSUMED: Final = "assumed"
 PLACED: Final = "--place"
@@ -36,11 +36,13 @@ class Sourced:
 
 
 def describe_reading(read: Iterable[str], guessed: Iterable[str]) -> str:
-    """Format the line that opens every answer made from files: "Read as: ... Guessed: ..."."""
+    """Format the "Read as: ... Guessed: ..." line that opens every result based on configuration
+    files.
+    """
     programs, guesses = "; ".join(read) or "no server of a data store", "; ".join(guessed)
     return f"Read as: {programs}." + f" Guessed: {guesses}." * bool(guesses)
 
 
 def as_name(word: str) -> str:
-    """Sanitise a word to a valid name in a design: letters, digits and a few signs."""
+    """Convert a word to a valid name in a design: letters, digits, ``_``, ``.`` and ``-``."""
     return re.sub(r"[^A-Za-z0-9_.-]", "-", word).strip("-._") or "unnamed"

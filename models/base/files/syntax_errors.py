@@ -15,7 +15,7 @@ from ruamel.yaml.events import ScalarEvent
 from sengu.models.base.files.errors import Mark, SpecError
 
 MAX_CHARACTERS = 1_000_000
-"""The limit of a YAML file, with its aliases expanded."""
+"""The maximum size of a YAML file, with its aliases expanded."""
 
 _CONTROL = re.compile("[\x00-\x08\x0b\x0c\x0e-\x1f\x7f\ud800-\udfff\ufffe\uffff]")
 
@@ -31,9 +31,9 @@ _INDENT = "not valid here; check the indentation, and quote text that holds spec
 
 def check_text(text: str, name: str) -> None:
     """Raise `SpecError` at the first control character, such as NUL."""
-    if bad := _CONTROL.search(text):
-        line, column = _line_and_column(text, bad.start())
-        message = f"character U+{ord(bad.group()):04X} is not allowed in a file"
+    if match := _CONTROL.search(text):
+        line, column = _line_and_column(text, match.start())
+        message = f"character U+{ord(match.group()):04X} is not allowed in a file"
         raise SpecError(name, line, column, message)
 
 
@@ -92,7 +92,7 @@ def _describe_unclosed(context: str, problem: str, mark: Any) -> str:
         return "this quote is never closed"
     if context.startswith("while parsing a flow"):
         bracket = "[" if "sequence" in context else "{"
-        return f"this {bracket} is not closed where it should be, before {_place(mark)}"
+        return f"this {bracket} is not closed where it should be, before {_format_position(mark)}"
     return ""
 
 
@@ -112,7 +112,7 @@ def _describe_problem(problem: str) -> str:
     return f"not valid YAML: {_one_line(problem)}"
 
 
-def _place(mark: Any) -> str:
+def _format_position(mark: Any) -> str:
     return f"{mark.line + 1}:{mark.column + 1}"
 
 

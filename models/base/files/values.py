@@ -14,7 +14,7 @@ from sengu.sim.clock import format_duration, from_seconds, parse_duration
 _SECONDS: Final = {"us": 1e-6, "ms": 1e-3, "s": 1.0, "m": 60.0, "h": 3600.0, "d": 86400.0}
 _INTEGER: Final = re.compile(r"(-?\d{1,18})(?:\.0+)?")
 _TEMPLATE_VALUE: Final = re.compile(r"<\w+>")
-"""A placeholder, to which ``{{ ttl }}`` of a template is reduced."""
+"""The placeholder that replaces a template expression such as ``{{ ttl }}``."""
 
 _TIME: Final = re.compile(r"(\d+(?:\.\d+)?)\s*([a-z]*)")
 

@@ -35,7 +35,7 @@ def require_draft(deployment: Deployment) -> None:
 
 
 def require_places(deployment: Deployment) -> None:
-    """Raise SpecError if ``--place`` does not fit the files, also if no design can be drafted."""
+    """Raise SpecError if ``--place`` does not match the files, even if no design can be drafted."""
     errors = _build(deployment, outline=True).errors if deployment.places else []
     for error in errors:
         if error.file.startswith(PLACED):
@@ -43,7 +43,7 @@ def require_places(deployment: Deployment) -> None:
 
 
 def sited(deployment: Deployment) -> str:
-    """Return the source of the design's sites; empty if the user gave them."""
+    """Return a note on how the design's sites were inferred; empty if the user specified them."""
     sites_of(draft := _build(deployment, outline=True))
     return draft.sited
 
@@ -55,13 +55,13 @@ def left_out(deployment: Deployment) -> list[str]:
 
 
 def summarise(deployment: Deployment) -> Summary:
-    """Return how the files were read, also if no design can be drafted from them."""
+    """Return a summary of how the files were read, even if no design can be drafted from them."""
     # Only the options' specs show whether the design uses an uncertain line.
     return Summary(_build(deployment, outline=not deployment.has_uncertain_lines))
 
 
 def unused_options(deployment: Deployment) -> list[str]:
-    """List the options that a design would not have; specs are loaded only if there may be any."""
+    """List the options that the draft does not simulate. Specs are loaded only if needed."""
     outline = _build(deployment, outline=True)
     if outline.errors or not (outline.stores or outline.called) or not outline.unused_options():
         return []
@@ -71,7 +71,7 @@ def unused_options(deployment: Deployment) -> list[str]:
 @lru_cache(maxsize=2)  # a command uses several parts of one draft
 def _build(deployment: Deployment, *, outline: bool) -> Draft:
     with warnings.catch_warnings():
-        warnings.simplefilter("ignore")  # the rules warn of the same values
+        warnings.simplefilter("ignore")  # the rules already warn about these values
         return Draft(deployment, outline=outline)
 
 
@@ -82,14 +82,14 @@ def _format(draft: Draft) -> str:
     read = [config for config in configs if config.root.inside or config.program.store] or configs
     programs = [*dict.fromkeys(config.program.name for config in read)]
     if not draft.stores and not draft.called:
-        wanted = ", ".join(program.name for program in OF_STORES if program.name not in programs)
+        missing = ", ".join(program.name for program in OF_STORES if program.name not in programs)
         causes = (*draft.deployment.unread, *Summary(draft).uncertain)
-        wanted += "".join([f". Note: {cause}" for cause in causes if not NOISE.search(cause)][:1])
+        missing += "".join([f". Note: {cause}" for cause in causes if not NOISE.search(cause)][:1])
         subject = f"{' and '.join(programs)} alone"
         if any(connection.is_near for connection in connections(draft.deployment)):
             subject = "an application beside its database, in one file of Docker Compose,"
         raise SpecError(
-            configs[0].name, 0, 0, f"{subject} cannot be simulated; add a file of {wanted}"
+            configs[0].name, 0, 0, f"{subject} cannot be simulated; add a file of {missing}"
         )
     # These two have their options in the files of MySQL.
     programs += (

@@ -23,7 +23,7 @@ from sengu.models.base.files.servers import ROLE
 from sengu.models.base.files.sourced import ASSUMED, ASSUMED_HOSTS, as_name
 from sengu.models.base.spec.host_ranges import natural_key
 
-_ASSUMED_APART: Final = re.compile(r"(?:proxy|control-plane-)[0-9]+")
+_SPREAD_HOSTS: Final = re.compile(r"(?:proxy|control-plane-)[0-9]+")
 """Names of assumed hosts that are spread over the sites."""
 
 
@@ -44,21 +44,21 @@ def sites_of(draft: Draft) -> dict[str, str]:
         stated = _extend_by_subnet(draft, directories | stated, words, "directories of your files")
     elif not sites and (networks := _store_subnets(draft, words)):
         stated = _extend_by_subnet(draft, networks, words, "networks of your servers")
-    beside = _sites_by_directory(files, stated)
+    by_directory = _sites_by_directory(files, stated)
     named = {
-        host: stated.get(host, beside.get(host, "site1"))
+        host: stated.get(host, by_directory.get(host, "site1"))
         for host, origin in draft.hosts.items()
-        if host in stated or host in beside or origin != ASSUMED
+        if host in stated or host in by_directory or origin != ASSUMED
     }
     known = [*dict.fromkeys(named.values())] or ["site1"]
     # Redundant load balancers are spread, too: they exist to survive the loss of a site.
-    apart = [
-        host for host in sorted(draft.hosts, key=natural_key) if _ASSUMED_APART.fullmatch(host)
+    spread_hosts = [
+        host for host in sorted(draft.hosts, key=natural_key) if _SPREAD_HOSTS.fullmatch(host)
     ]
     spread = {
-        host: known[place % len(known)]
-        for group in (ASSUMED_HOSTS, apart)
-        for place, host in enumerate(group)
+        host: known[index % len(known)]
+        for group in (ASSUMED_HOSTS, spread_hosts)
+        for index, host in enumerate(group)
     }
     return {host: known[0] for host in draft.hosts} | spread | named
 
@@ -132,22 +132,22 @@ def _store_subnets(draft: Draft, words: Mapping[str, tuple[str, ...]]) -> dict[s
 
 
 def _extend_by_subnet(
-    draft: Draft, known: Mapping[str, str], words: Mapping[str, tuple[str, ...]], source: str
+    draft: Draft, known_sites: Mapping[str, str], words: Mapping[str, tuple[str, ...]], source: str
 ) -> dict[str, str]:
     """Extend the known sites to the other hosts in the files, by subnet."""
     networks: dict[str, set[str]] = {}
-    for host, site in known.items():
+    for host, site in known_sites.items():
         for network in _networks(words[host]):
             networks.setdefault(network, set()).add(site)
-    site_of, unknown = dict(known), []
+    site_of, unknown = dict(known_sites), []
     for host in (host for host, origin in draft.hosts.items() if origin != ASSUMED):
         if host not in site_of:
             candidates = {
                 site for subnet in _networks(words[host]) for site in networks.get(subnet, ())
             }
             unknown += [host] * (len(candidates) != 1)
-            # Assume the worse case: a witness of unknown site is not at a third one.
-            site_of[host] = min(candidates or {*known.values()})
+            # Assume the worse case: a witness whose site is unknown is not at a third site.
+            site_of[host] = min(candidates or {*known_sites.values()})
     sites = sorted({*site_of.values()})
     draft.sited = f"sites are the {source}: {', '.join(sites)}"
     if unknown:

@@ -27,7 +27,7 @@ _MAX_INLINE: Final = 60
 """The maximum width of an inline mapping, and of a line that comments are aligned to."""
 
 _PLAIN: Final = re.compile(r"[&*]?[A-Za-z0-9][\w./%@ -]*")
-"""Text that needs no quotes, if it is no number; & and * are YAML's anchor and alias."""
+"""Text that needs no quotes unless it is a number. & and * are YAML's anchor and alias."""
 
 _HEADER: Final = """\
 # Made from {names}. Save it as my-design.yaml, then run:
@@ -93,13 +93,13 @@ def _proxy_hosts(draft: Draft) -> list[str]:
 
 def _assumptions(draft: Draft) -> dict[str, Any]:
     """Return the assumed blocks: sites, delays, and an application that uses each store."""
-    beside = zip(ASSUMED_HOSTS, _proxy_hosts(draft) or ASSUMED_HOSTS, strict=False)
-    homes = draft.client_hosts or [draft.host(host) for _, host in beside]
-    instances = {f"app{number}": host for number, host in enumerate(homes, 1)}
+    client_hosts = zip(ASSUMED_HOSTS, _proxy_hosts(draft) or ASSUMED_HOSTS, strict=False)
+    app_hosts = draft.client_hosts or [draft.host(host) for _, host in client_hosts]
+    instances = {f"app{number}": host for number, host in enumerate(app_hosts, 1)}
     sites = sites_of(draft)
     pods = {
-        host: {"pod": "yes", **({"hands-over": way} if way else {})}
-        for host, way in draft.pods.items()
+        host: {"pod": "yes", **({"hands-over": handover} if handover else {})}
+        for host, handover in draft.pods.items()
     }
     hosts = {
         host: {"site": sites[host], "boot": BOOT, **pods.get(host, {}), **_aliases(draft, host)}
@@ -115,7 +115,7 @@ def _assumptions(draft: Draft) -> dict[str, Any]:
     }
     if draft.stores:
         uses = {
-            name: _USE | ({} if "client" in use else _TIMEOUTS) | use
+            name: _DEFAULT_STORE_OPTIONS | ({} if "client" in use else _TIMEOUTS) | use
             for name, use in draft.stores.items()
         }
         applications["app"]["stores"] = uses
@@ -124,8 +124,8 @@ def _assumptions(draft: Draft) -> dict[str, Any]:
             name: {"resolver": "consul", **draft.ways.get(name, {}), "request-rate": RATE}
             for name in draft.called
         }
-    for name, places in draft.called.items():
-        instances = {f"{name}{number}": place for number, place in enumerate(places, 1)}
+    for name, service_hosts in draft.called.items():
+        instances = {f"{name}{number}": host for number, host in enumerate(service_hosts, 1)}
         applications[name] = {"instances": instances, "traffic": "internal", "restart": RESTART}
     return {
         "hosts": compress_table(marked, MIN_RANGE_HOSTS),
@@ -142,7 +142,7 @@ def _aliases(draft: Draft, host: str) -> dict[str, list[str]]:
     return {"also": others} if others else {}
 
 
-_USE: Final = {
+_DEFAULT_STORE_OPTIONS: Final = {
     "resolver": "fixed",
     "write-rate": RATE,
 }
@@ -155,7 +155,7 @@ def _format_blocks(blocks: Mapping[str, Any]) -> str:
     """Format blocks as YAML, with the comments of each block aligned."""
     text = ""
     for key, block in blocks.items():
-        lines = [*_lines(key, block, "")]
+        lines = [*_format_lines(key, block, "")]
         ends = [len(line) for line, origin in lines if origin and len(line) <= _MAX_INLINE]
         column = max(ends, default=0)
         for line, origin in lines:
@@ -163,14 +163,14 @@ def _format_blocks(blocks: Mapping[str, Any]) -> str:
     return text
 
 
-def _lines(key: str, item: Any, indent: str) -> Iterator[tuple[str, str]]:
+def _format_lines(key: str, item: Any, indent: str) -> Iterator[tuple[str, str]]:
     """Yield each line with its comment."""
     sourced = item if isinstance(item, Sourced) else Sourced(item, "")
     value = sourced.value
     if isinstance(value, Mapping) and (not indent or (not sourced.origin and _is_large(value))):
         yield f"{indent}{_format_inline(key)}:", sourced.origin
         for inner, child in value.items():
-            yield from _lines(inner, child, f"{indent}  ")
+            yield from _format_lines(inner, child, f"{indent}  ")
     else:
         yield f"{indent}{_format_inline(key)}: {_format_inline(value)}", sourced.origin
 
@@ -201,5 +201,5 @@ def _is_plain(value: str) -> bool:
     """Return whether YAML reads a value as text without quotes."""
     try:
         return _PLAIN.fullmatch(value) is not None and isinstance(unquoted(value), str)
-    except ValueError:  # 010, which is 8 to some readers
+    except ValueError:  # such as 010, which some YAML parsers read as octal
         return False

@@ -38,9 +38,9 @@ def _combine(*tables: Any, recursive: bool = False) -> dict[Any, Any]:
     return combined
 
 
-def _version(value: object, other: object, sign: str = "eq", **named: Any) -> Any:
+def _version(value: object, other: object, sign: str = "eq", **kwargs: Any) -> Any:
     signs = {"<": "lt", "<=": "le", ">": "gt", ">=": "ge", "==": "eq", "=": "eq", "!=": "ne"}
-    sign = named.get("operator", sign)
+    sign = kwargs.get("operator", sign)
     numbers = ([*map(int, re.findall(r"\d+", str(text)))] for text in (value, other))
     return getattr(operator, sign if sign in signs.values() else signs[sign])(*numbers)
 
@@ -74,7 +74,7 @@ FILTERS: Final[dict[str, Callable[..., Any]]] = {
     "extract": lambda key, table, keys=None: reduce(operator.getitem, listed(keys), table[key]),
     "regex_escape": lambda value: re.escape(str(value)),
     "regex_replace": lambda value, old, new="": re.sub(old, new.translate(_GROUPS), str(value)),
-    "regex_search": lambda value, pattern: (found := re.search(pattern, str(value))) and found[0],
+    "regex_search": lambda value, pattern: (match := re.search(pattern, str(value))) and match[0],
     "dict2items": lambda table: [{"key": key, "value": value} for key, value in table.items()],
     "union": lambda first, second: [*first, *(item for item in second if item not in first)],
     "difference": lambda first, second: [item for item in first if item not in second],

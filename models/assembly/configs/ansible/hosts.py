@@ -26,17 +26,17 @@ _HOST: Final = re.compile(r"[\w.:\[\]-]+(?:\s+\w+ ?=.*)?")
 """A line such as ``db[1:3] port=3306``."""
 
 _SUBSCRIPT: Final = re.compile(r"(?P<first>-?\d{1,9}|)(?P<colon>:?)(?P<last>\d{0,9})")
-_USUALLY_TWO: Final = re.compile("slave|replica|standby|proxy|lb|balanc|keepal")
-_SINGLE: Final = re.compile(r"(?:\d|[-_][a-c]|master|primary|leader)$|\.", re.IGNORECASE)
+_TWO_HOST_GROUP: Final = re.compile("slave|replica|standby|proxy|lb|balanc|keepal")
+_HOST_NAME: Final = re.compile(r"(?:\d|[-_][a-c]|master|primary|leader)$|\.", re.IGNORECASE)
 """A name that looks like a host rather than a group."""
 
 _MAX_HOSTS: Final = 5_000
-"""The limit of an inventory. Most of its hosts are usually not part of the design."""
+"""The maximum number of hosts in an inventory. Usually, most of them are not part of the design."""
 
 
 @dataclass
 class Hosts:
-    """An inventory.
+    """An Ansible inventory.
 
     Attributes:
         assumed: the groups whose size no file states.
@@ -61,25 +61,27 @@ class Hosts:
             self.host_vars.setdefault(host, {}).update(variables)
 
     def assume(self, names: list[str], servers: int = 3) -> None:
-        """Add assumed hosts for the names in plays.
+        """Add assumed hosts for the host patterns of plays, when there is no inventory.
 
-        A name is a single host, a group of similarly named hosts, or a group of the usual size.
+        Each name becomes a single host, a group of similarly named hosts, or a group of a typical
+        size.
         """
         for name in names:
-            hosts = [other for other in names if _SINGLE.search(other) and other[:5] == name[:5]]
+            hosts = [other for other in names if _HOST_NAME.search(other) and other[:5] == name[:5]]
             if name in hosts:
                 hosts = [name]
             elif len(hosts) < 2:
-                size = 2 if _USUALLY_TWO.search(name) else servers
+                size = 2 if _TWO_HOST_GROUP.search(name) else servers
                 hosts = [f"{'node' if name == 'all' else name}[1:{size}]"]
                 self.assumed.append(name)
             for host in hosts:
                 self.add(name, host, {})
 
     def absorb(self, other: Hosts, *, is_part: bool = False) -> bool:
-        """Add a later file of the same inventory; return False if it is an alternative.
+        """Merge in a later file of the same inventory; return False if it is a separate inventory.
 
-        Without ``is_part``, it must be in the same inventory directory and have other groups.
+        Without ``is_part``, the file must be in the same inventory directory and define other
+        groups.
         """
         directory = Path(self.file).parent
         is_beside = directory == Path(other.file).parent and directory.name.startswith("inventor")
@@ -98,7 +100,7 @@ class Hosts:
         return True
 
     def by_precedence(self) -> list[str]:
-        """Return the groups but ``all``, weakest first: by depth, then priority, then name."""
+        """Return the groups except ``all``, lowest precedence first: by depth, priority, name."""
         depths = dict.fromkeys(self.groups(), 1)
         for _ in range(min(len(depths), 50)):
             for parent, children in self.children.items():
@@ -165,7 +167,7 @@ def read_hosts(file: str, text: str, terraform: str = "", *, is_part: bool = Fal
     inventory = Hosts(file)
     try:
         if file.endswith("Vagrantfile"):
-            _add_machines(inventory, text)
+            _add_vagrant_machines(inventory, text)
         elif is_resolved(text):
             _add_resolved(inventory, text)
         elif re.search(r"(?m)^\s+\"?(?:hosts|children)\"?:", text):
@@ -174,15 +176,15 @@ def read_hosts(file: str, text: str, terraform: str = "", *, is_part: bool = Fal
             for group, content in mapping(load_yaml(text, file)).items():
                 _add_group(inventory, str(group), mapping(content), numbers)
         else:
-            _add_lines(inventory, text, terraform)
+            _add_ini(inventory, text, terraform)
     except (ValueError, RecursionError):
         return None
     # A role's test has only localhost.
     hosts = [host for host in inventory.marks if not names_nobody(host)]
     if len(hosts) > _MAX_HOSTS:
-        place = f"it has {len(hosts):,} hosts; the limit is {_MAX_HOSTS:,}"
+        reason = f"it has {len(hosts):,} hosts; the limit is {_MAX_HOSTS:,}"
         report_gap(
-            Gap(f"the hosts of {file}", place, "pass an inventory of the data store's hosts")
+            Gap(f"the hosts of {file}", reason, "pass an inventory of the data store's hosts")
         )
         return None
     return (
@@ -218,7 +220,7 @@ def _add_group(inventory: Hosts, group: str, content: Variables, lines: dict[str
         _add_group(inventory, str(child), mapping(inner), lines)
 
 
-def _add_lines(inventory: Hosts, text: str, terraform: str) -> None:
+def _add_ini(inventory: Hosts, text: str, terraform: str) -> None:
     """Read the INI format; raises ValueError for a line that no inventory has."""
     group, kind, loop = "ungrouped", None, ""
     for number, raw in enumerate(text.split("\n"), 1):
@@ -233,7 +235,7 @@ def _add_lines(inventory: Hosts, text: str, terraform: str) -> None:
         elif kind == "children":
             inventory.children.setdefault(group, []).append(line)
         elif "<terraform>" in line.split()[0]:
-            names = [*_instances(f"{loop} {raw}", terraform)]
+            names = [*_terraform_hosts(f"{loop} {raw}", terraform)]
             for name in names:
                 inventory.add(group, name, _parse_variables(shlex.split(line)[1:]), number)
             if not names:
@@ -255,7 +257,7 @@ def _parse_variables(pairs: Iterable[str]) -> Variables:
     return variables
 
 
-def _instances(words: str, terraform: str) -> Iterator[str]:
+def _terraform_hosts(words: str, terraform: str) -> Iterator[str]:
     """Yield the machines of the resource that a line of a Terraform template refers to."""
     variable = re.search(r"(?: in |\$\{)\s*(\w+)", words)  # "for x in NAME", or "${NAME"
     if not variable:
@@ -275,7 +277,7 @@ def _instances(words: str, terraform: str) -> Iterator[str]:
         yield name if re.fullmatch(r"[\w.-]+", name) else f"{label}{index + 1}"
 
 
-def _add_machines(inventory: Hosts, text: str) -> None:
+def _add_vagrant_machines(inventory: Hosts, text: str) -> None:
     """Read the literal ``vm.define``, ``groups`` and ``host_vars`` of a Vagrantfile."""
     text = re.sub(r"(?m)^\s*#.*", "", text)
     parts = text.split(".vm.define")[1:]

@@ -32,7 +32,7 @@ from sengu.models.base.files.gaps import Gap, unevaluated, with_gap
 from sengu.models.base.files.shell.files import Span, Text, lines_at, tainted
 
 _LINE: Final = re.compile("\x1e(\\d+)\x1f")
-"""The marker of a template's line. Input never has control characters, so it is unambiguous."""
+"""A marker with a template's line number. It is unambiguous, as input has no control characters."""
 
 _EXPRESSION: Final = re.compile(r"\{\{-?((?:(?!\{\{|\}\}).)*?)-?\}\}\n?", re.DOTALL)
 """A template that is a single ``{{ expression }}``."""
@@ -42,7 +42,7 @@ _FAILURES: Final = (
     *(RecursionError, AttributeError, re.error),
 )
 _INTERFACE: Final = re.compile(r"(ansible_)?(?:(?:eth|en[ops]|bond)\d\w*|(?(1)<\w+>|(?!)))")
-"""The facts of a network interface, which is taken to have the host's address."""
+"""The facts of a network interface, which is assumed to have the host's address."""
 
 _AT_RUN_TIME: Final = "defined, but known only at run time"
 _SECRET: Final = re.compile("(?i)pass|secret|token|user")
@@ -62,7 +62,7 @@ class Renderer:
     Attributes:
         undefined: the names of the placeholders that were printed or tested.
         lacking: the tested variables that are neither facts nor defined in any file.
-        answers: the truth values that placeholders take, in turn.
+        answers: the sequence of truth values that placeholders evaluate to.
         work: a measure of the time spent; compiling counts as twenty evaluations.
         gaps: the gaps of the values that were read since the caller cleared this list.
         mark: the position of the current task.
@@ -93,8 +93,8 @@ class Renderer:
         environment.budget = budget
         del environment.filters["random"], environment.globals["lipsum"]
         tables: Any = (environment.filters, FILTERS), (environment.tests, TESTS)
-        for table, of_ansible in tables:
-            for name, function in (table | of_ansible).items():
+        for table, ansible_functions in tables:
+            for name, function in (table | ansible_functions).items():
                 is_aware = name in ("defined", "undefined")
                 table[name] = (
                     function if is_aware else _propagate_undefined(budget.bounded(name, function))
@@ -112,16 +112,18 @@ class Renderer:
     def _default(self, value: Any, default: Any = "", boolean: bool = False) -> Any:
         if not isinstance(value, Undefined):
             return default if boolean and not value else value
-        self._note_if_set(value, str(default))
+        self._record_runtime_value(value, str(default))
         return default
 
     def _is_missing(self, value: Any) -> bool:
         if isinstance(value, Undefined):
-            self._note_if_set(value, "")
+            self._record_runtime_value(value, "")
         return _is_undefined(value)
 
-    def _note_if_set(self, value: Undefined, replacement: str) -> None:
-        """Note a gap if Ansible may know a value that is undefined here: a fact, or a lookup."""
+    def _record_runtime_value(self, value: Undefined, replacement: str) -> None:
+        """Record a gap if a value that is undefined here may be known to Ansible: a fact or a
+        lookup.
+        """
         name = str(value._undefined_name)
         is_fact = name.startswith("ansible_") or (
             isinstance(value._undefined_obj, Scope) and "os_family" in value._undefined_obj
@@ -187,7 +189,7 @@ class Renderer:
 
 
 class Scope(Mapping[str, Any]):
-    """Layers of variables, strongest first. Templates in them are evaluated on access."""
+    """Layers of variables, highest precedence first. Templates in them are evaluated on access."""
 
     def __init__(self, renderer: Renderer, *layers: dict[str, Any]) -> None:
         self._renderer = renderer
@@ -234,22 +236,24 @@ class Scope(Mapping[str, Any]):
             return self._renderer.unknown("value")
 
     def evaluate_condition(self, condition: object) -> bool | None:
-        """Evaluate a ``when``; None if it is true only for some values of what is unknown."""
+        """Evaluate a ``when`` condition; return None if the result depends on unknown values."""
         renderer = self._renderer
         text = str(self.value(condition))
         for answers in product((True, False), repeat=3):
             renderer.undefined, renderer.answers = {}, chain(answers, repeat(True))
             result = self.value(f"{{{{ {text} }}}}")
-            holds = is_true(result) if str(result).lower() in ("no", "false") else bool(result)
-            if holds or not renderer.undefined:
+            is_met = is_true(result) if str(result).lower() in ("no", "false") else bool(result)
+            if is_met or not renderer.undefined:
                 break
         renderer.answers = repeat(False)
-        if re.fullmatch(r"<\w+>", text) or (holds and renderer.undefined):
+        if re.fullmatch(r"<\w+>", text) or (is_met and renderer.undefined):
             return None
-        return holds
+        return is_met
 
     def render(self, template: str, file: str) -> tuple[Text, Text, list[str]]:
-        """Render a file with unknown conditions false, and true; also list what is undefined."""
+        """Render a template twice, with unknown conditions false and true; also list undefined
+        names.
+        """
         renderer, texts = self._renderer, []
         renderer.undefined, renderer.file, self._known = {}, file, {}
         first_gap = len(renderer.gaps)
@@ -280,7 +284,7 @@ class Scope(Mapping[str, Any]):
 
 
 def taint_uses(lines: Text, gap: Gap) -> Text:
-    """Attach a variable's gap to the lines that show its value; to all if none does."""
+    """Attach a variable's gap to the lines that contain its value, or to all lines if none does."""
     word = re.compile(rf"(?<![\w.]){re.escape(gap.value)}(?![\w.])")
     uses = {line for line in lines if gap.value and word.search(line.text)}
     return tuple(
@@ -331,9 +335,9 @@ def _propagate_undefined(function: Callable[..., Any]) -> Callable[..., Any]:
     """Wrap a filter or test, so that an undefined argument becomes its result."""
 
     @wraps(function)
-    def call(*arguments: Any, **named: Any) -> Any:
+    def call(*arguments: Any, **kwargs: Any) -> Any:
         unknown = [value for value in arguments if isinstance(value, Undefined)]
-        return unknown[0] if unknown else function(*arguments, **named)
+        return unknown[0] if unknown else function(*arguments, **kwargs)
 
     return call
 

@@ -74,27 +74,29 @@ def _copy(call: Call) -> None:
     elif is_true(call.text("remote_src")):
         call.run("cp", source, target)
     elif file := call.sources.find(source, call.directories):
-        # A name that is unknown is taken for a directory, too: else two files would share it.
+        # An unknown name is also treated as a directory; otherwise two files would share it.
         directory = r"(?:/|\.d|>)$" if call.module == "template" else r"(?:/[^.]*|\.d)$"
         is_directory = re.search(directory, target)
-        shell.write(f"{target}/{Path(file).name}" if is_directory else target, _content(call, file))
+        shell.write(
+            f"{target}/{Path(file).name}" if is_directory else target, _file_content(call, file)
+        )
     else:
         if target.endswith((".cnf", ".conf", ".cfg", ".yml")):
             call.host.unread.append(target)
         for file in call.sources.glob(f"{source}/*", call.directories):
             call.sources.used.add(file)
-            shell.write(f"{target}/{Path(file).name}", _content(call, file))
+            shell.write(f"{target}/{Path(file).name}", _file_content(call, file))
 
 
-def _content(call: Call, file: str) -> Text:
+def _file_content(call: Call, file: str) -> Text:
     if call.module != "template":
         return lines_at(call.sources.text(file), Mark(file, 1, 1), numbered=True)
-    certain, perhaps, undefined = call.scope.render(call.sources.text(file), file)
-    call.host.rendered[certain] = perhaps, undefined
+    certain, with_conditionals, undefined = call.scope.render(call.sources.text(file), file)
+    call.host.rendered[certain] = with_conditionals, undefined
     return certain
 
 
-def _editor(edit: Callable[[Call, list[Span]], None]) -> Callable[[Call], None]:
+def _editing_module(edit: Callable[[Call, list[Span]], None]) -> Callable[[Call], None]:
     """Build a module that edits a file in place. A package's file is unknown, and starts empty."""
 
     def module(call: Call) -> None:
@@ -109,7 +111,7 @@ def _editor(edit: Callable[[Call, list[Span]], None]) -> Callable[[Call], None]:
     return module
 
 
-def _matches(pattern: str, lines: list[Span]) -> list[int]:
+def _matching_indexes(pattern: str, lines: list[Span]) -> list[int]:
     return [index for index, line in enumerate(lines) if pattern and re.search(pattern, line.text)]
 
 
@@ -122,7 +124,7 @@ def _line_in_file(call: Call, lines: list[Span]) -> None:
     """Apply ``lineinfile``, or ``blockinfile``, whose block replaces no line."""
     new = call.text("line", "value", "block", "content")
     pattern = call.text("regexp", "regex") or re.escape(call.text("search_string"))
-    matching = _matches(pattern, lines) or _matches(f"^{re.escape(new)}$", lines)
+    matching = _matching_indexes(pattern, lines) or _matching_indexes(f"^{re.escape(new)}$", lines)
     if call.text("state") == "absent":
         lines[1:] = [line for index, line in enumerate(lines) if index and index not in matching]
     elif matching:
@@ -131,10 +133,10 @@ def _line_in_file(call: Call, lines: list[Span]) -> None:
             match.expand(new) if match else new, call.mark
         )
     elif not is_true(call.text("backrefs")) or (_is_package_file(call, lines) and "\\" not in new):
-        after = [index + 1 for index in _matches(call.text("insertafter"), lines)]
-        before = _matches(call.text("insertbefore"), lines)
-        place = (before or after or [len(lines)])[-1]
-        lines[place:place] = lines_at(new, call.mark)
+        after = [index + 1 for index in _matching_indexes(call.text("insertafter"), lines)]
+        before = _matching_indexes(call.text("insertbefore"), lines)
+        index = (before or after or [len(lines)])[-1]
+        lines[index:index] = lines_at(new, call.mark)
 
 
 def _replace(call: Call, lines: list[Span]) -> None:
@@ -142,7 +144,7 @@ def _replace(call: Call, lines: list[Span]) -> None:
     texts = pattern.sub(new, joined(tuple(lines))).split("\n")
     if len(texts) != len(lines):
         lines[:] = [Span(text, lines[0].mark) for text in texts]
-    elif _is_package_file(call, lines) and not _matches(pattern.pattern, lines):
+    elif _is_package_file(call, lines) and not _matching_indexes(pattern.pattern, lines):
         lines += lines_at(re.sub("^", new, ""), call.mark)
     else:
         lines[:] = [Span(text, line.mark) for text, line in zip(texts, lines, strict=True)]
@@ -154,11 +156,11 @@ def _ini_file(call: Call, lines: list[Span]) -> None:
         lines += lines_at(text, call.mark)
 
 
-def _shell(call: Call) -> None:
+def _run_shell(call: Call) -> None:
     shell, script = call.host.shell, call.text("cmd", "free_form")
     if call.module == "script":
         name, _, rest = script.partition(" ")
-        shell.write("/task.sh", _content(call, call.sources.find(name, call.directories)))
+        shell.write("/task.sh", _file_content(call, call.sources.find(name, call.directories)))
         script = f"sh /task.sh {rest}"
     shell.directory = posixpath.join("/", call.text("chdir"))
     if words := listed(call.arguments.get("argv")):
@@ -167,7 +169,7 @@ def _shell(call: Call) -> None:
     shell.run(lines_at(re.sub(r"<(\w+)>", r"${\1}", script), call.mark))
 
 
-def _container(call: Call) -> None:
+def _run_container(call: Call) -> None:
     if call.text("state") in ("absent", "stopped") or not call.text("image"):
         return
     arguments, command = call.arguments, call.arguments.get("command")
@@ -177,7 +179,7 @@ def _container(call: Call) -> None:
     call.run("docker", "run", "--name", call.text("name"), *options, call.text("image"), *words)
 
 
-def _sql(call: Call) -> None:
+def _run_sql(call: Call) -> None:
     """Run the statement that a module of MySQL or ProxySQL sends."""
     statement = ";".join(map(str, listed(call.arguments.get("query"))))
     if call.text("mode") in ("changemaster", "changeprimary"):
@@ -207,10 +209,10 @@ _TABLES: Final = {
 
 MODULES: Final[dict[str, Callable[[Call], None]]] = {
     **dict.fromkeys(("template", "copy"), _copy),
-    **dict.fromkeys(("lineinfile", "blockinfile"), _editor(_line_in_file)),
-    **{"replace": _editor(_replace), "ini_file": _editor(_ini_file)},
-    **dict.fromkeys(("shell", "command", "raw", "script"), _shell),
-    "docker_container": _container,
-    **dict.fromkeys(("mysql_replication", "mysql_variables", "mysql_query"), _sql),
-    **dict.fromkeys(("proxysql_global_variables", *_TABLES), _sql),
+    **dict.fromkeys(("lineinfile", "blockinfile"), _editing_module(_line_in_file)),
+    **{"replace": _editing_module(_replace), "ini_file": _editing_module(_ini_file)},
+    **dict.fromkeys(("shell", "command", "raw", "script"), _run_shell),
+    "docker_container": _run_container,
+    **dict.fromkeys(("mysql_replication", "mysql_variables", "mysql_query"), _run_sql),
+    **dict.fromkeys(("proxysql_global_variables", *_TABLES), _run_sql),
 }

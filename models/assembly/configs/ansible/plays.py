@@ -49,14 +49,14 @@ _RELEVANT_MODULE: Final = (
 )
 """Task files without any of these modules are not loaded."""
 
-_STORE: Final = re.compile(r"(?:my|server|mysqld)\.cnf$|(?:redis|sentinel)\.conf$")
-_CHOICE: Final = re.compile("template|import|include")
+_STORE_FILE: Final = re.compile(r"(?:my|server|mysqld)\.cnf$|(?:redis|sentinel)\.conf$")
+_SELECTING_MODULE: Final = re.compile("template|import|include")
 """Modules whose condition decides which configuration a host gets."""
 
 _PAIR: Final = re.compile(r"""(\w+)=("[^"]*"|'[^']*'|(?:\{\{.*?\}\}|\S)*)""")
 """An argument ``name=value``; the value may have spaces inside quotes or ``{{ }}``."""
 
-_ASKS_ADDRESS: Final = re.compile(r"hostname -[iI]|\bifconfig|\bip (?:-\w+ )*(?:a|addr|route)\b")
+_PRINTS_ADDRESS: Final = re.compile(r"hostname -[iI]|\bifconfig|\bip (?:-\w+ )*(?:a|addr|route)\b")
 
 
 class Run(State):
@@ -89,7 +89,7 @@ class Run(State):
             (name, path): text[0].mark.source
             for name, host in self.hosts.items()
             for path, text in host.shell.files.written.items()
-            if text and _STORE.search(path)
+            if text and _STORE_FILE.search(path)
         }
 
     @property
@@ -172,7 +172,7 @@ class Run(State):
         """Register a task's result, which is unknown unless it is the host's address."""
         for name in hosts:
             host = self.hosts[name]
-            if _ASKS_ADDRESS.search(command):
+            if _PRINTS_ADDRESS.search(command):
                 host.facts[variable] = {"stdout": host.names[:2][-1]}
             else:
                 host.facts[variable] = self.renderer.unknown(variable)
@@ -193,13 +193,16 @@ class Run(State):
             for number, (inner, scope) in enumerate(self._iterations(task, host, frame)):
                 self.renderer.gaps.clear()
                 arguments = {} if module == "block" else _arguments(task, key, scope)
-                if module in (*_INCLUDES, "block"):  # hosts that include the same stay in step
-                    same = (
+                if module in (
+                    *_INCLUDES,
+                    "block",
+                ):  # hosts that include the same file run it together
+                    include_key = (
                         repr(arguments),
                         inner.gap,
                         inner.parameters is frame.parameters or (host, number),
                     )
-                    included.setdefault(same, (arguments, inner, []))[2].append(host)
+                    included.setdefault(include_key, (arguments, inner, []))[2].append(host)
                     continue
                 target = self.hosts[host]
                 if "delegate_to" in task and module in MODULES:
@@ -215,7 +218,7 @@ class Run(State):
                     self._set_variables(call, task, inner.gap)
         for arguments, inner, members in included.values():
             if module == "block":
-                # A failed check often starts the set-up.
+                # A rescue block often holds the set-up that follows a failed check.
                 rescue = unevaluated("a rescue block", self.renderer.mark, REMEDY)
                 for part, gap in ((key, inner.gap), ("rescue", rescue), ("always", inner.gap)):
                     self._run_tasks(task.get(part), members, inner._replace(gap=gap))
@@ -230,8 +233,10 @@ class Run(State):
         MODULES[call.module](call)
         unknown = unknown_arguments(call.module, call.arguments)
         for path in [path for path in written if written[path] is not before.get(path)]:
-            keeps = path in before and "force" in call.arguments and not is_true(call.text("force"))
-            if unknown or keeps:
+            keeps_existing = (
+                path in before and "force" in call.arguments and not is_true(call.text("force"))
+            )
+            if unknown or keeps_existing:
                 subject = f"{(*unknown, 'force')[0]} of {call.module}"
                 written[path] = tainted(
                     written[path], unevaluated(subject, call.mark, REMEDY, hides_lines=True)
@@ -271,7 +276,7 @@ class Run(State):
             )
             possible = [*takewhile(lambda result: result is not False, results)]
             if not self.is_exhausted and len(possible) == len(listed(task.get("when"))):
-                if self.renderer.lacking and _CHOICE.search(str([*task])):
+                if self.renderer.lacking and _SELECTING_MODULE.search(str([*task])):
                     self.lacking |= self.renderer.lacking
                 gap = inner.gap or next(iter(self.renderer.gaps), None)
                 if None in possible:

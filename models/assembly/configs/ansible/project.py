@@ -43,7 +43,7 @@ _PATTERN: Final = re.compile(r"(?m)^ {0,2}(?:- +|  )hosts: *(?:\n *- )?[\"']?([^
 """The literal value of a play's ``hosts``."""
 
 _YAML_LIST: Final = re.compile(r"(?:\s|#.*|---)*+- ")
-_LIST: Final = "ansible-inventory --list | sengu check . -"
+_LIST_COMMAND: Final = "ansible-inventory --list | sengu check . -"
 _IMPORT: Final = re.compile(r"(?m)^[^#\n]*(?:_playbook|include): *[\"']?(?:\S*/)?([\w.-]+)")
 _MAIN: Final = re.compile(r"site|main|deploy|install|setup|playbook|provision")
 _MAINTENANCE: Final = re.compile(
@@ -70,11 +70,11 @@ class Project:
 def read_project(files: Sequence[str], parse: Parser) -> Project:
     """Read what the playbooks among some files deploy; empty if that is no known data store."""
     sources = Sources(files)
-    playbooks = _playbooks(sources)
-    inventories = _inventories(sources, playbooks)
+    playbooks = _find_playbooks(sources)
+    inventories = _find_inventories(sources, playbooks)
     ansible_files = {file for file in sources.files if _ANSIBLE_PATH.search(file)}
     skipped: dict[str, str] = {}
-    for inventory, plays in _attempts(sources, inventories, playbooks):
+    for inventory, plays in _candidates(sources, inventories, playbooks):
         from sengu.models.assembly.configs.ansible.plays import Run  # Jinja is slow to import
 
         run = Run(inventory, sources, plays)
@@ -85,7 +85,7 @@ def read_project(files: Sequence[str], parse: Parser) -> Project:
         programs = (config.program for config in configs)
         if any(program.store or program in (CONSUL_FILES, LISTED_FILES) for program in programs):
             _report_gaps(run, inventories)
-            project = _project(run, configs, inventories, ansible_files | {*playbooks})
+            project = _build_project(run, configs, inventories, ansible_files | {*playbooks})
             broken = (file for file in playbooks if sources.load(file) is None)
             project.skipped |= dict.fromkeys(broken, "a playbook that is not valid YAML")
             return project
@@ -112,11 +112,16 @@ def _report_gaps(run: Run, inventories: list[Hosts]) -> None:
     gaps = [*run.gaps, *sources.gaps.values()]
     for file in (file for file in sources.files if file.endswith("ansible.cfg")):
         settings = unknown_settings(sources.text(file))
-        gaps += (unevaluated(name, Mark(file, line, 1), _LIST) for name, line in settings)
+        gaps += (unevaluated(name, Mark(file, line, 1), _LIST_COMMAND) for name, line in settings)
     others = (other for other in inventories if not sources.is_test(other.file))
     if not chosen.is_resolved and any(other.file != chosen.file for other in others):
         gaps.append(
-            Gap(f"that the inventory is {chosen.file}", "there are several", _LIST, is_minor=True)
+            Gap(
+                f"that the inventory is {chosen.file}",
+                "there are several",
+                _LIST_COMMAND,
+                is_minor=True,
+            )
         )
     if run.renderer.reads_os:
         gaps.append(Gap(f"that the hosts run {run.family}", "ansible_os_family", is_minor=True))
@@ -141,7 +146,9 @@ def _configured_inventory(sources: Sources) -> Hosts | None:
         parts = {file: read_hosts(file, sources.text(file), is_part=True) for file in files}
         for file in (file for file, part in parts.items() if part is None):
             if re.search(r"(?m)\A#!|^plugin:", sources.text(file)):
-                sources.gaps[file] = unevaluated("a dynamic inventory", Mark(file, 1, 1), _LIST)
+                sources.gaps[file] = unevaluated(
+                    "a dynamic inventory", Mark(file, 1, 1), _LIST_COMMAND
+                )
         if len(valid := [part for part in parts.values() if part]) > 1:
             for part in valid[1:]:
                 valid[0].absorb(part, is_part=True)
@@ -151,8 +158,8 @@ def _configured_inventory(sources: Sources) -> Hosts | None:
     return None
 
 
-def _playbooks(sources: Sources) -> list[str]:
-    """List the playbooks that set hosts up and that no other imports, the main ones first."""
+def _find_playbooks(sources: Sources) -> list[str]:
+    """List the top-level playbooks that set up hosts, starting with the main ones."""
     files = (file for file in sources.yaml if _PLAYBOOK.search(sources.text(file)))
     playbooks = [file for file in files if _YAML_LIST.match(sources.text(file))]
     playbooks = [file for file in playbooks if "tasks" not in Path(file).parts[-3:]]
@@ -168,7 +175,7 @@ def _playbooks(sources: Sources) -> list[str]:
     return sorted(playbooks, key=lambda file: not _MAIN.search(Path(file).stem))
 
 
-def _patterns(sources: Sources) -> list[str]:
+def _host_patterns(sources: Sources) -> list[str]:
     """List the hosts and groups that plays name."""
     patterns = (
         pattern for file in sources.yaml for pattern in _PATTERN.findall(sources.text(file))
@@ -177,16 +184,16 @@ def _patterns(sources: Sources) -> list[str]:
     return [*dict.fromkeys(name for name in names if name not in ("", "all", "localhost"))]
 
 
-def _inventories(sources: Sources, playbooks: list[str]) -> list[Hosts]:
-    """Parse and rank the inventories. The best has the plays' groups and is for production."""
-    names = _patterns(sources) if playbooks else []
+def _find_inventories(sources: Sources, playbooks: list[str]) -> list[Hosts]:
+    """Parse and rank the inventories, preferring production ones with the plays' groups."""
+    names = _host_patterns(sources) if playbooks else []
     # An inventory of any name has a connection variable, YAML's "hosts:", or a group of the plays.
     headings = (rf"^\[{re.escape(name)}\]" for name in names)
-    signs = "|".join((r"ansible_\w+=|\A[^-]*?^ +hosts:", *headings))
+    signature = "|".join((r"ansible_\w+=|\A[^-]*?^ +hosts:", *headings))
     settings = "\n".join(sources.text(cfg) for cfg in sources.files if cfg.endswith("ansible.cfg"))
     default = [os.path.normpath(name) for name in re.findall(r"(?m)^inventory *= *(\S+)", settings)]
-    homes = (directory for playbook in playbooks for directory in Path(playbook).parents[:2])
-    vagrant = dict.fromkeys(str(home / "Vagrantfile") for home in homes)
+    directories = (directory for playbook in playbooks for directory in Path(playbook).parents[:2])
+    vagrant = dict.fromkeys(str(directory / "Vagrantfile") for directory in directories)
     inventories: list[Hosts] = [*filter(None, [_configured_inventory(sources)])]
     for file in (
         *production_first({*sources.files} - {*vagrant, *sources.inventory_parts}),
@@ -197,10 +204,14 @@ def _inventories(sources: Sources, playbooks: list[str]) -> list[Hosts]:
         text = sources.text(file) if is_plain or is_json or _INVENTORY.search(file) else ""
         is_likely = _INVENTORY.search(file) or file in vagrant or is_resolved(text)
         if not _ANSIBLE_PATH.search(file) and (
-            is_likely or (not is_json and re.search(signs, text.lstrip("-"), re.M))
+            is_likely or (not is_json and re.search(signature, text.lstrip("-"), re.M))
         ):
-            codes = (code for home in Path(file).parents[:2] for code in sorted(home.glob("*.tf")))
-            terraform = "\n".join(map(sources.text, codes)) if "${" in text else ""
+            terraform_files = (
+                tf_file
+                for directory in Path(file).parents[:2]
+                for tf_file in sorted(directory.glob("*.tf"))
+            )
+            terraform = "\n".join(map(sources.text, terraform_files)) if "${" in text else ""
             if hosts := read_hosts(file, text, terraform):
                 if inventories and inventories[-1].absorb(hosts):
                     sources.used.add(file)
@@ -216,13 +227,14 @@ def _inventories(sources: Sources, playbooks: list[str]) -> list[Hosts]:
     return sorted(inventories, key=rank)
 
 
-def _attempts(
+def _candidates(
     sources: Sources, inventories: list[Hosts], playbooks: list[str]
 ) -> Iterator[tuple[Hosts, Variables]]:
     """Yield inventories with their playbooks, the most likely first and the fallbacks last."""
-    rivals = [other.file for other in inventories[:20] if not sources.is_test(other.file)]
+    inventory_files = [other.file for other in inventories[:20] if not sources.is_test(other.file)]
     best = {
-        file: max((closeness(file, other) for other in rivals), default=0) for file in playbooks
+        file: max((closeness(file, other) for other in inventory_files), default=0)
+        for file in playbooks
     }
     for inventory in inventories[:3]:  # of several projects, a playbook belongs to the nearest
         nearest = [
@@ -231,7 +243,7 @@ def _attempts(
             if closeness(file, inventory.file) >= best[file] or inventory.is_resolved
         ]
         yield inventory, {file: sources.load(file) for file in nearest or playbooks}
-    names = _patterns(sources) if playbooks else []
+    names = _host_patterns(sources) if playbooks else []
     if playbooks and not (inventories and all(map(inventories[0].matching, names))):
         assumed = Hosts(playbooks[0])
         is_sharded = any("--cluster-replicas" in sources.text(file) for file in sources.yaml)
@@ -245,7 +257,7 @@ def _attempts(
         yield replace(inventory, guesses=(guess,)), plays
 
 
-def _templates(sources: Sources) -> Iterator[tuple[str, str]]:
+def _find_templates(sources: Sources) -> Iterator[tuple[str, str]]:
     """Yield each template of a known program, with a pattern of the groups that run it."""
     for file in filter(_TEMPLATE.search, sources.files):
         program = program_of(strip_template(sources.text(file), perhaps=True).text, file)
@@ -254,7 +266,7 @@ def _templates(sources: Sources) -> Iterator[tuple[str, str]]:
 
 
 def _template_plays(sources: Sources, inventory: Hosts) -> Iterator[Variables]:
-    for file, pattern in (pair for pair in _templates(sources) if pair[0] not in sources.used):
+    for file, pattern in (pair for pair in _find_templates(sources) if pair[0] not in sources.used):
         task = {"template": {"src": f"/{file}", "dest": f"/etc/{file.removesuffix('.j2')}"}}
         roles = (role for role in sources.roles if Path(file).is_relative_to(role))
         files = [f"/{role}/{kind}/main" for role in roles for kind in ("defaults", "vars")]
@@ -264,19 +276,21 @@ def _template_plays(sources: Sources, inventory: Hosts) -> Iterator[Variables]:
         yield {"hosts": groups, "vars_files": files, "tasks": [task]}
 
 
-def _project(run: Run, configs: list[Config], inventories: list[Hosts], used: set[str]) -> Project:
+def _build_project(
+    run: Run, configs: list[Config], inventories: list[Hosts], used: set[str]
+) -> Project:
     sources, (uncertain, guesses) = run.sources, doubts(run, configs)
     reported: set[str] = set()
-    for place, config in enumerate(configs):  # a note on a template is made once, not for each host
+    for index, config in enumerate(configs):  # report each note once, not once per host
         instance = config.instance
         if instance:
             instance = replace(instance, uncertain=uncertain, guesses=guesses)
         notes = tuple(note for note in config.unread if note not in reported)
-        configs[place] = replace(config, unread=notes, instance=instance)
+        configs[index] = replace(config, unread=notes, instance=instance)
         reported |= {*notes}
     others = {inventory.file for inventory in inventories} & {*sources.files} - {run.inventory.file}
     skipped = dict.fromkeys(sorted(others), "another inventory of Ansible")
-    unused = (file for file, _ in _templates(sources) if file not in sources.used)
+    unused = (file for file, _ in _find_templates(sources) if file not in sources.used)
     skipped |= dict.fromkeys(unused, "no task installs it")
     templates = (file for file in sources.files if file.endswith(".j2"))
     used |= {*sources.used, run.inventory.file, *templates}

@@ -35,7 +35,8 @@ PART: Final = re.compile(
     r"(?i)(haproxy|keepalived|proxysql|etcd|maxscale|pgbouncer)|mysql|maria|galera|percona|pxc"
     r"|redis|sentinel|valkey|patroni|postgres|orchestrator|consul"
 )
-"""Role names that matter. Those in the capture group do not affect the data store itself."""
+"""Role names of cluster components. Those in the capture group do not affect the data store itself.
+"""
 
 _ROLES: Final = (
     ("galera|xtradb.cluster|pxc", MYSQL_FILES, "[mysqld]\nwsrep_on=ON"),
@@ -66,7 +67,7 @@ def configs_of(run: Run, parse: Parser) -> list[Config]:
         replace(command, host=name)
         for name, host in run.hosts.items()
         for command in host.shell.commands
-        if not _rows(command)
+        if not _proxysql_rows(command)
     ]
     return [*dict.fromkeys(configs), *scripted(commands)]
 
@@ -92,7 +93,7 @@ def _missing_role_configs(run: Run, known: list[Config]) -> list[Config]:
     return [*configs.values()]
 
 
-def _rows(command: Command) -> tuple[Directive, ...]:
+def _proxysql_rows(command: Command) -> tuple[Directive, ...]:
     """Return the rows that a command inserts into a ProxySQL on its own host."""
     is_local = names_nobody(command.option("-h", "--host"))
     return (*ADMIN_SQL.in_script(command),) if is_local else ()
@@ -145,7 +146,7 @@ def _configs_on(host: Host, instance: Instance, parse: Parser) -> list[Config]:
     files = [*_parse_files(host, parse)]
     with_file = {config.program for config in files}
     started = [config for config in _flag_configs(host, files) if config.program not in with_file]
-    if rows := [row for command in host.shell.commands for row in _rows(command)]:
+    if rows := [row for command in host.shell.commands for row in _proxysql_rows(command)]:
         root = Directive((), rows[0].mark, (*rows,))
         started.append(Config(PROXYSQL_FILES, root.mark.source, root, instance=instance))
     for path, lines in host.shell.files.written.items():
@@ -188,7 +189,9 @@ def _assign_host(config: Config, host: Host, instance: Instance, on_host: list[C
 
 
 def _parse_files(host: Host, parse: Parser) -> Iterator[Config]:
-    """Parse the written files. Those in a directory such as ``conf.d`` override, so come last."""
+    """Parse the written files. Files in a directory such as ``conf.d`` come last, since they
+    override.
+    """
     written = host.shell.files.written
     for path in sorted(written, key=lambda path: path if ".d/" in path else ""):
         if _IGNORED_PATH.search(path) or joined(lines := written[path]).startswith("#!"):
@@ -205,8 +208,8 @@ def _parse_files(host: Host, parse: Parser) -> Iterator[Config]:
                 if undefined:
                     missing = ", ".join(undefined[:5])
                     notes.append(f"{config.name}: the files do not define {missing}")
-                variants = _try_parse(other, path, parse) if other != lines else None
-                perhaps = variants[0].root if variants else config.perhaps
+                full_configs = _try_parse(other, path, parse) if other != lines else None
+                perhaps = full_configs[0].root if full_configs else config.perhaps
                 yield replace(config, unread=tuple(notes), perhaps=perhaps)
 
 

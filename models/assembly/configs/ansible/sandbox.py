@@ -19,10 +19,10 @@ from jinja2.visitor import NodeTransformer
 from sengu.models.base.files.formats.mappings import expanded_size
 
 MAX_SIZE: Final = 1_000_000
-"""The limit of one value, in characters and items."""
+"""The maximum size of one value, in characters and items."""
 
 _MAX_STEPS: Final = 3_000_000
-"""The limit for all templates of a repository; it takes about a second."""
+"""The step limit for all templates of a repository; reaching it takes about a second."""
 
 _SIZED_BY_NUMBER: Final = {
     *("center", "ljust", "rjust", "zfill", "expandtabs", "to_bytes", "indent", "batch", "slice"),
@@ -39,7 +39,7 @@ class LimitExceeded(Exception):
 
 
 class Budget:
-    """The steps that templates may still take."""
+    """A counter that limits the evaluation steps of all templates."""
 
     def __init__(self) -> None:
         self._steps = 0
@@ -90,15 +90,15 @@ class Budget:
         """Wrap a filter or test, so that its arguments and its result are checked."""
 
         @wraps(function)
-        def call(*arguments: Any, **named: Any) -> Any:
-            self.check_call(name, (*arguments, *named.values()))
-            return self.measure(function(*arguments, **named))
+        def call(*arguments: Any, **kwargs: Any) -> Any:
+            self.check_call(name, (*arguments, *kwargs.values()))
+            return self.measure(function(*arguments, **kwargs))
 
         return call
 
 
 class BoundedEnvironment(SandboxedEnvironment):
-    """A sandbox whose operators and calls draw on a budget."""
+    """A Jinja sandbox that charges each operator and call to a budget."""
 
     intercepted_binops = frozenset(("+", "*", "**", "%"))
     budget: Budget
@@ -119,13 +119,13 @@ class BoundedEnvironment(SandboxedEnvironment):
             self.budget.check_call("format", (left,))
         return self.budget.measure(super().call_binop(context, operator, left, right))
 
-    def call(self, context: Context, function: Any, /, *arguments: Any, **named: Any) -> Any:
+    def call(self, context: Context, function: Any, /, *arguments: Any, **kwargs: Any) -> Any:
         """Call a function, unless its arguments or its result exceed the limits."""
-        # The sandbox wraps str.format, and a placeholder answers to any attribute.
+        # The sandbox wraps str.format, and a placeholder has every attribute.
         owner = getattr(getattr(function, "__wrapped__", function), "__self__", None)
         name = str(getattr(function, "__name__", ""))
-        self.budget.check_call(name, (owner, *arguments, *named.values()))
-        result = super().call(context, function, *arguments, **named)
+        self.budget.check_call(name, (owner, *arguments, *kwargs.values()))
+        result = super().call(context, function, *arguments, **kwargs)
         self.budget.measure(owner if name in ("extend", "append", "update") else result)
         return result
 
@@ -133,16 +133,16 @@ class BoundedEnvironment(SandboxedEnvironment):
 class Instrumenter(NodeTransformer):
     """Route loops through the filter ``_iterate``, and new containers through ``_measure``."""
 
-    def generic_visit(self, node: nodes.Node, *arguments: Any, **named: Any) -> nodes.Node:
+    def generic_visit(self, node: nodes.Node, *arguments: Any, **kwargs: Any) -> nodes.Node:
         """Instrument a node after its children."""
-        node = super().generic_visit(node, *arguments, **named)
+        node = super().generic_visit(node, *arguments, **kwargs)
         if isinstance(node, nodes.For):
-            node.iter = _through("_iterate", node.iter)
+            node.iter = _wrap_in_filter("_iterate", node.iter)
         is_built = isinstance(node, nodes.Concat | nodes.List | nodes.Dict)
         if is_built or (isinstance(node, nodes.Tuple) and node.ctx == "load"):
-            return _through("_measure", node)
+            return _wrap_in_filter("_measure", node)
         return node
 
 
-def _through(name: str, node: nodes.Node) -> nodes.Filter:
+def _wrap_in_filter(name: str, node: nodes.Node) -> nodes.Filter:
     return nodes.Filter(node, name, [], [], None, None, lineno=node.lineno)

@@ -33,7 +33,7 @@ def mapping(value: object) -> Variables:
 
 
 def listed(value: object) -> list[Any]:
-    """Return a list as it is, and any other value as a list of one."""
+    """Return a list unchanged, None as an empty list, and any other value as a one-item list."""
     if value is None:
         return []
     return value if isinstance(value, list) else [value]
@@ -44,7 +44,7 @@ class Sources:
 
     Attributes:
         roles: the directories that have ``tasks`` or ``meta``.
-        used: the files that were found or loaded; ``loaded``: the characters of the latter.
+        used: the files that were found or loaded; ``loaded`` is the total length of the latter.
         gaps: the files of variables that were unreadable, or are only examples.
         inventory_parts: the files that ``ansible.cfg`` combines into one inventory.
     """
@@ -73,7 +73,7 @@ class Sources:
         ]
 
     def is_test(self, file: str) -> bool:
-        """Return whether a file is in a directory of tests, below the one that was given."""
+        """Return whether a file is in a test directory below the directory that the user passed."""
         return bool({"test", "tests", "molecule"} & {*Path(file).parts[self._depth : -1]})
 
     def load(self, file: str, needed: str = "") -> Any:
@@ -83,9 +83,9 @@ class Sources:
             self._content[file], self.loaded = load_yaml(text, file), self.loaded + len(text)
         return self._content.get(file)
 
-    def variables(self, place: Path) -> Variables:
+    def variables(self, path: Path) -> Variables:
         """Return the variables in a file with any suffix, or in the files below a directory."""
-        name = os.path.normpath(place)
+        name = os.path.normpath(path)
         if name in self._directories:
             files = sorted(file for file in self.files if file.startswith(f"{name}/"))
             files = [file for file in files if Path(file).suffix in ("", ".yml", ".yaml", ".json")]

@@ -32,8 +32,8 @@ class Frame(NamedTuple):
     """The context of a task.
 
     Attributes:
-        directories: those of its roles and of its playbook.
-        parameters: loop items and the parameters of roles and includes, which beat all others.
+        directories: the directories of its roles and its playbook.
+        parameters: loop items and the parameters of roles and includes, which override all others.
         variables: those of the play and its roles.
         task_variables: those of blocks and tasks.
         gap: set if it is uncertain whether the task runs.
@@ -50,16 +50,18 @@ class Frame(NamedTuple):
 
     def search(self, *kinds: str) -> list[Path]:
         """Return the search path for a kind of file, such as ``templates``."""
-        homes = (*self.directories[:-1], Path(self.file).parent, self.directories[-1])
-        return [home / kind for home in homes for kind in (*kinds, "")]
+        bases = (*self.directories[:-1], Path(self.file).parent, self.directories[-1])
+        return [base / kind for base in bases for kind in (*kinds, "")]
 
 
 class State:
-    """The hosts of an inventory with their variables; ``homes`` may have ``group_vars`` beside
+    """The hosts of an inventory, with their variables.
+
+    ``source_files`` are the inventory and playbook files, which may have ``group_vars`` beside
     them.
     """
 
-    def __init__(self, inventory: Hosts, sources: Sources, homes: Iterable[str]) -> None:
+    def __init__(self, inventory: Hosts, sources: Sources, source_files: Iterable[str]) -> None:
         self.inventory, self.sources, self.renderer = inventory, sources, Renderer(sources.included)
         self.groups, self.hostvars = inventory.groups(), dict[str, Scope]()
         self.special: Variables = {"groups": self.groups, "hostvars": self.hostvars, "omit": None}
@@ -72,27 +74,32 @@ class State:
             (group, {*self.groups.get(group, ())}) for group in inventory.by_precedence()
         ]
         self._variables_at = cache(sources.variables)
-        directories = [*dict.fromkeys(Path(file).parent for file in homes)]
+        directories = [*dict.fromkeys(Path(file).parent for file in source_files)]
         declared = {
-            name: self._declared(name, directories) for name in ("localhost", *inventory.marks)
+            name: self._declared_variables(name, directories)
+            for name in ("localhost", *inventory.marks)
         }
         addresses = {name: self._addresses(values) for name, values in declared.items()}
         counts = Counter(address for candidates in addresses.values() for address in candidates)
         self.hosts: dict[str, Host] = {}
         for name, values in declared.items():
             unique = (address for address in addresses[name] if counts[address] == 1)
-            self._gather((name, *unique), values)
+            self._gather_facts((name, *unique), values)
 
-    def _declared(self, host: str, homes: Sequence[Path]) -> Variables:
+    def _declared_variables(self, host: str, directories: Sequence[Path]) -> Variables:
         """Merge the variables of the inventory and of ``group_vars`` and ``host_vars``."""
         groups = [group for group, hosts in self._members if host in hosts]
         layers = [self.inventory.group_vars.get(group, {}) for group in ("all", *groups)]
-        layers += (self._variables_at(home / "group_vars" / "all") for home in homes)
-        for home in homes:
-            layers += (self._variables_at(home / "group_vars" / group) for group in groups)
+        layers += (
+            self._variables_at(directory / "group_vars" / "all") for directory in directories
+        )
+        for directory in directories:
+            layers += (self._variables_at(directory / "group_vars" / group) for group in groups)
         layers.append(self.inventory.host_vars.get(host, {}))
         if not self.inventory.is_resolved:
-            layers += (self.sources.variables(home / "host_vars" / host) for home in homes)
+            layers += (
+                self.sources.variables(directory / "host_vars" / host) for directory in directories
+            )
         layers.append({"group_names": sorted(groups)})
         return {key: value for layer in layers for key, value in layer.items()}
 
@@ -102,8 +109,8 @@ class State:
         usable = (text for text in values if re.fullmatch(r"[\w.-]+", text))
         return [*dict.fromkeys(text for text in usable if not names_nobody(text))]
 
-    def _gather(self, names: tuple[str, ...], variables: Variables) -> None:
-        """Gather the facts that name a host; its address is that by which Ansible reaches it."""
+    def _gather_facts(self, names: tuple[str, ...], variables: Variables) -> None:
+        """Gather the facts that identify a host. Its address is the one Ansible connects to."""
         name, address = names[0], names[:2][-1]
         facts: Variables = dict.fromkeys(("hostname", "fqdn", "nodename"), name)
         facts |= {"default_ipv4": {"address": address}, "all_ipv4_addresses": [address]}
@@ -165,7 +172,7 @@ class State:
         return self.renderer.environment.undefined("a lookup", name=f"lookup_{kind}")
 
     def find(self, name: object, directories: Sequence[Path]) -> str:
-        """Find a file of tasks or variables, whose name may have the distribution in it."""
+        """Find a task or variable file whose name may contain the Linux distribution."""
         systems = (self._system, self._system.lower(), "*")
         names = (re.sub(r"<\w*distribution>", system, str(name)) for system in systems)
         patterns = (re.sub(r"<\w*(?:version|release)>", "*", text) for text in names)

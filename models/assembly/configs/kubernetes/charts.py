@@ -91,21 +91,21 @@ def _bitnami_pods(name: str, section: Directive, key: str, default: int) -> PodS
     pods = pods_named("redis", name, section, key, default)
     preset = section.last("podAntiAffinityPreset")
     presets: dict[str, Spread] = {"soft": PREFERS_NODES, "hard": ((NODE, "required"),)}
-    apart = (
+    anti_affinity = (
         () if section.inside_of("affinity") else presets.get(preset.value if preset else "soft", ())
     )
     persistence = section.at("persistence", "enabled")
     return replace(
         pods,
         called=rf"(?:.+-)?{pods.called}",
-        apart=(*pods.apart, *apart),
+        apart=(*pods.apart, *anti_affinity),
         remedy="podAntiAffinityPreset: hard, and no affinity beside it",
         budget=section.last("pdb"),
         unsimulated=(_VOLATILE,) if persistence is not None and not on(persistence) else (),
     )
 
 
-def _bitnami_redis(values: Directive, release: str) -> Iterator[PodFile]:
+def _bitnami_redis_files(values: Directive, release: str) -> Iterator[PodFile]:
     sentinel, is_valkey = values.section("sentinel"), values.last("primary") is not None
     chart, first = ("valkey", "primary") if is_valkey else ("redis", "master")
     name, replica = _full_name(values, release, chart), values.section("replica")
@@ -143,7 +143,7 @@ def _bitnami_redis(values: Directive, release: str) -> Iterator[PodFile]:
     yield from pod_files.sentinels(pods, pods.pods[0], master_name, options)
 
 
-def _bitnami_redis_cluster(values: Directive, release: str) -> Iterator[PodFile]:
+def _bitnami_redis_cluster_files(values: Directive, release: str) -> Iterator[PodFile]:
     cluster, name = values.section("cluster"), _full_name(values, release, "redis-cluster")
     count, replicas = (
         pod_count(cluster.last("nodes"), 6),
@@ -153,7 +153,7 @@ def _bitnami_redis_cluster(values: Directive, release: str) -> Iterator[PodFile]
     yield pod_files.redis_cluster(pods, max(count // (replicas + 1), 1))
 
 
-def _redis_ha(values: Directive, release: str) -> Iterator[PodFile]:
+def _redis_ha_files(values: Directive, release: str) -> Iterator[PodFile]:
     """Yield the files of the chart ``redis-ha``, whose master rejects writes without a replica."""
     mark, hard = values.mark, values.last("hardAntiAffinity")
     servers = replace(
@@ -199,7 +199,7 @@ def _redis_ha(values: Directive, release: str) -> Iterator[PodFile]:
     yield from pod_files.sentinels(pods, pods.pods[0], master_name, options)
 
 
-def _cloudnative_pg(values: Directive, release: str) -> Iterator[PodFile]:
+def _cloudnative_pg_files(values: Directive, release: str) -> Iterator[PodFile]:
     """Yield the resources of the chart ``cluster``, which passes on only some keys of ``spec``."""
     cluster = values.section("cluster")
     mark = cluster.mark
@@ -226,21 +226,21 @@ def _cloudnative_pg(values: Directive, release: str) -> Iterator[PodFile]:
             yield pooler(entry, "instances", 1)
 
 
-def _bitnami_galera(values: Directive, release: str) -> Iterator[PodFile]:
+def _bitnami_galera_files(values: Directive, release: str) -> Iterator[PodFile]:
     pods = _bitnami_pods(_full_name(values, release, "mariadb-galera"), values, "replicaCount", 3)
     unknown = unknown_keys(values, r"replicaCount|galera|db|rootUser|mariadbConfiguration")
     pods = replace(pods, store="mysql", unsimulated=(*pods.unsimulated, *unknown))
     return mysql_operators.galera(pods, values.last("mariadbConfiguration"))
 
 
-def _repmgr(values: Directive, release: str) -> Iterator[PodFile]:
+def _refuse_repmgr(values: Directive, release: str) -> Iterator[PodFile]:
     raise values.mark.error(
         "repmgr and Pgpool are not simulated. With one pod of Pgpool (replicaCount), the loss of "
         "its node ends all writes for 6 min, whatever repmgr does"
     )
 
 
-def _bitnami_mysql(values: Directive, release: str) -> Iterator[PodFile]:
+def _bitnami_mysql_files(values: Directive, release: str) -> Iterator[PodFile]:
     """Yield the files of a primary and its replicas; the chart ``mariadb`` has the same values."""
     name, primary = _full_name(values, release, "mysql"), values.section("primary")
     first = _bitnami_pods(f"{name}-primary", primary, "", 1)
@@ -253,7 +253,7 @@ def _bitnami_mysql(values: Directive, release: str) -> Iterator[PodFile]:
     yield from [*pod_files.mysql(pods, options, source_option)][1:]
 
 
-def _without_failover(values: Directive, release: str) -> Iterator[PodFile]:
+def _refuse_without_failover(values: Directive, release: str) -> Iterator[PodFile]:
     raise values.mark.error(
         "nothing promotes a replica of this chart: if the node or the zone of the primary is lost, "
         "nobody can write until it is back, or an operator acts"
@@ -261,16 +261,16 @@ def _without_failover(values: Directive, release: str) -> Iterator[PodFile]:
 
 
 _BY_NAME: Final[dict[str, Chart]] = {
-    "redis": _bitnami_redis,
-    "valkey": _bitnami_redis,
-    "redis-cluster": _bitnami_redis_cluster,
-    "redis-ha": _redis_ha,
-    "postgresql-ha": _repmgr,
-    "mariadb-galera": _bitnami_galera,
+    "redis": _bitnami_redis_files,
+    "valkey": _bitnami_redis_files,
+    "redis-cluster": _bitnami_redis_cluster_files,
+    "redis-ha": _redis_ha_files,
+    "postgresql-ha": _refuse_repmgr,
+    "mariadb-galera": _bitnami_galera_files,
 }
 
 
-def _chart_of(values: Directive) -> Chart | None:
+def _detect_chart(values: Directive) -> Chart | None:
     """Detect the chart that these values belong to. A subchart's values are under its name."""
     name, keys = "".join(values.words[:1]), {line.words[0] for line in values.inside}
     cluster = {line.words[0] for line in values.inside_of("cluster")}
@@ -278,38 +278,38 @@ def _chart_of(values: Directive) -> Chart | None:
     is_sql = login or keys & {"readReplicas", "secondary"} or re.match("postgres|mysql|maria", name)
     is_bitnami = values.values("architecture") in (("replication",), ("standalone",))
     is_redis = {"master", "replica", "sentinel"} & keys or name in ("redis", "valkey")
-    signs: dict[Chart, object] = {
-        _cloudnative_pg: cluster & {"instances", "postgresql"},
-        _repmgr: "pgpool" in keys,
-        _bitnami_galera: name == "mariadb-galera"
+    evidence: dict[Chart, object] = {
+        _cloudnative_pg_files: cluster & {"instances", "postgresql"},
+        _refuse_repmgr: "pgpool" in keys,
+        _bitnami_galera_files: name == "mariadb-galera"
         or values.at("galera", "mariabackup")
         or {"galera", "rootUser"} <= keys,
         # An application's settings list the nodes; the chart counts them.
-        _bitnami_redis_cluster: values.text("cluster", "nodes").isdecimal()
+        _bitnami_redis_cluster_files: values.text("cluster", "nodes").isdecimal()
         or (cluster - {"nodes"} and "redis" in keys),
-        _bitnami_mysql: values.text("architecture") == "replication"
+        _bitnami_mysql_files: values.text("architecture") == "replication"
         and (
             "secondary" in keys
             or re.match("mysql|maria", name)
             or values.at("auth", "rootPassword")
         ),
-        _without_failover: is_sql and is_bitnami,
-        _redis_ha: name == "redis-ha"
+        _refuse_without_failover: is_sql and is_bitnami,
+        _redis_ha_files: name == "redis-ha"
         or "hardAntiAffinity" in keys
         or values.at("redis", "masterGroupName")
         or ("replicas" in keys and values.at("sentinel", "config")),
-        _bitnami_redis: values.at("sentinel", "enabled")
+        _bitnami_redis_files: values.at("sentinel", "enabled")
         or values.at("replica", "replicaCount")
         or (is_bitnami and (is_redis or values.values("architecture") == ("replication",))),
     }
-    return next((chart for chart, is_evident in signs.items() if is_evident), None)
+    return next((chart for chart, is_evident in evidence.items() if is_evident), None)
 
 
 def charts_in(values: Directive, name: str = "") -> Iterator[tuple[Chart, Directive]]:
     """Yield each known Helm chart with its values; ``name`` is the chart's name, if given."""
     if (enabled := values.last("enabled")) is not None and not on(enabled):
         return
-    if chart := _chart_of(values) or _BY_NAME.get(name):
+    if chart := _detect_chart(values) or _BY_NAME.get(name):
         yield chart, values
         return
     for line in values.inside:
@@ -328,15 +328,17 @@ def charts_of_release(resource: Directive) -> Iterator[tuple[str, Directive]]:
         if values is not None and values.value:
             texts = read_documents(values.value, values.mark.source, values.mark.line)
             values = next(iter(texts), None)
-        files = [root for name in helm.values("valueFiles") for root in _value_file(name, helm)]
+        files = [
+            root for name in helm.values("valueFiles") for root in _read_values_file(name, helm)
+        ]
         if files:
             values = reduce(overlaid, [*files, *filter(None, [values])])
         if chart or values is not None:
             yield chart.rpartition("/")[2], values or directive(source.mark)
 
 
-def _value_file(name: str, section: Directive) -> list[Directive]:
-    """Read ``$values/path`` of Argo CD: the path starts at the root of the repository."""
+def _read_values_file(name: str, section: Directive) -> list[Directive]:
+    """Read a ``$values/path`` file of Argo CD, whose path is relative to the repository root."""
     directories = (
         Path(section.mark.source).parents if name.startswith("$") and ".." not in name else ()
     )

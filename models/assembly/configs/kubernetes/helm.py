@@ -73,9 +73,9 @@ def is_values_file(path: str) -> bool:
 
 
 def render(text: str, path: str, *, reports: bool = True) -> Text | None:
-    """Return the output of a template, each line with its origin; None if it is no template.
+    """Return the output of a template, each line with its origin; None if it is not a template.
 
-    Without ``reports``, actions that fail are not reported as gaps.
+    If ``reports`` is false, actions that fail are not reported as gaps.
     """
     if (directory := chart_of(path)) is None:
         return None
@@ -87,7 +87,7 @@ def render(text: str, path: str, *, reports: bool = True) -> Text | None:
     chart, lines, number = _Chart(files), [], 1
     try:
         for line in chart.run(_parse(text, marked=True)).split("\n"):
-            number = int(place[1]) if (place := _LINE_MARKER.search(line)) else number
+            number = int(marker[1]) if (marker := _LINE_MARKER.search(line)) else number
             lines.append(Span(_LINE_MARKER.sub("", line), Mark(path, number, 1)))
     except RecursionError:
         chart.skip("a template that includes itself")
@@ -103,9 +103,9 @@ def _parse(text: str, *, marked: bool = False) -> list[_Node]:
     # The open blocks, each with the branch that is being filled.
     blocks: list[tuple[list[_Node], _Node | None]] = [(top, None)]
     parts, number = [*_TAG.split(text), "", ""], 1  # the last text has no tag after it
-    for place in range(0, len(parts), 4):
-        before, trims, action = parts[place : place + 3]
-        plain = before.lstrip() if place and parts[place - 1] else before
+    for position in range(0, len(parts), 4):
+        before, trims, action = parts[position : position + 3]
+        plain = before.lstrip() if position and parts[position - 1] else before
         first_line = number + before.count("\n") - plain.count("\n")
         if trims:
             plain = plain.rstrip()
@@ -145,7 +145,7 @@ class _Chart:
     """The evaluator of a chart's templates.
 
     Attributes:
-        skipped: each construct that was not evaluated, with the line that leads to it.
+        skipped: each construct that was not evaluated, with the line that uses it.
     """
 
     def __init__(self, files: ChartFiles) -> None:
@@ -195,7 +195,7 @@ class _Chart:
         return text_or_nothing(file) if file.is_relative_to(self.directory.resolve()) else ""
 
     def _include(self, name: str, dot: Any = None) -> str:
-        if name not in self.named and name.endswith("name"):  # of a library that is not here
+        if name not in self.named and name.endswith("name"):  # defined by a missing library chart
             return as_text(self.root["Release"]["Name"])
         if name not in self.named:
             raise _UnsupportedError(f"the template {name}")
@@ -204,10 +204,12 @@ class _Chart:
     def run(self, nodes: list[_Node], dot: Any = None) -> str:
         """Return the output of a template."""
         dot = self.root if dot is None else dot
-        return "".join(self._output(nodes, dot, ChainMap({"$": dot})))
+        return "".join(self._render_nodes(nodes, dot, ChainMap({"$": dot})))
 
-    def _output(self, nodes: list[_Node], dot: Any, variables: ChainMap[str, Any]) -> Iterator[str]:
-        for place, node in enumerate(nodes):
+    def _render_nodes(
+        self, nodes: list[_Node], dot: Any, variables: ChainMap[str, Any]
+    ) -> Iterator[str]:
+        for position, node in enumerate(nodes):
             self.steps += 1 + len(node.text) // 100
             if self.steps >= _MAX_STEPS:
                 self.skip("the rest of a template that takes too many steps")
@@ -218,7 +220,7 @@ class _Chart:
             keyword, rest = _split_keyword(node.action)
             is_block = keyword in _BLOCKS
             source = rest if is_block else node.action
-            before = nodes[place - 1].text
+            before = nodes[position - 1].text
             if node.line:
                 last_line = before.rpartition("\n")[2]
                 self._line, self._is_cosmetic = (
@@ -244,24 +246,26 @@ class _Chart:
             if keyword == "define":
                 self.named[as_text(value)] = node.body
             elif keyword == "range" and value:
-                for pair in self._pairs(value):
+                for pair in self._range_items(value):
                     inner.update(zip(reversed(names), reversed(pair), strict=False))
-                    yield from self._output(node.body, pair[1], inner.new_child())
+                    yield from self._render_nodes(node.body, pair[1], inner.new_child())
             elif is_block:
                 subject = value if value and keyword == "with" else dot
-                yield from self._output(node.body if value else node.otherwise, subject, inner)
+                yield from self._render_nodes(
+                    node.body if value else node.otherwise, subject, inner
+                )
             elif not names:
                 yield self._format(value)
 
     def _evaluate(self, source: str, dot: Any, variables: ChainMap[str, Any], fallback: str) -> Any:
         try:
-            return self._pipeline(_TOKEN.findall(source)[::-1], dot, variables)
+            return self._evaluate_pipeline(_TOKEN.findall(source)[::-1], dot, variables)
         except _ERRORS as error:
             is_named = isinstance(error, _UnsupportedError)
             self.skip(str(error) if is_named else "an action that fails")
             return fallback
 
-    def _pairs(self, value: Any) -> list[tuple[Any, Any]]:
+    def _range_items(self, value: Any) -> list[tuple[Any, Any]]:
         """Return the keys and items of ``range``; Go visits a mapping in the order of its keys."""
         if isinstance(value, dict):
             return sorted(value.items(), key=lambda pair: str(pair[0]))
@@ -277,7 +281,7 @@ class _Chart:
         self.steps += len(text) // 1000
         return text
 
-    def _pipeline(self, tokens: list[str], dot: Any, variables: ChainMap[str, Any]) -> Any:
+    def _evaluate_pipeline(self, tokens: list[str], dot: Any, variables: ChainMap[str, Any]) -> Any:
         """Evaluate tokens, the last one first, up to a closing parenthesis."""
         piped: list[Any] = []
         while True:
@@ -288,9 +292,9 @@ class _Chart:
             prints_values = len(tokens) > 1 and tokens[-2].startswith(".Values")
             while tokens and not (end := tokens.pop()).startswith(("|", ")")):
                 if end == "(":
-                    words.append(self._pipeline(tokens, dot, variables))
+                    words.append(self._evaluate_pipeline(tokens, dot, variables))
                 else:
-                    words.append(self._operand(end, dot, variables))
+                    words.append(self._evaluate_operand(end, dot, variables))
             if function is FUNCTIONS["printf"] and prints_values and "%d" in str(words[:1]):
                 self.skip("%d with a number from the values, which is a float")
             (value,) = [function(*words, *piped)] if function else words
@@ -300,7 +304,7 @@ class _Chart:
                 return index(value, *end.split(".")[1:]) if end.startswith(")") else value
             piped = [value]
 
-    def _operand(self, word: str, dot: Any, variables: ChainMap[str, Any]) -> Any:
+    def _evaluate_operand(self, word: str, dot: Any, variables: ChainMap[str, Any]) -> Any:
         """Evaluate a literal, a field such as ``.Values.name``, or a variable."""
         if word == "nil":
             return None

@@ -25,7 +25,7 @@ PROGRAM_NAMES: Final = re.compile(
     "|maxscale|pgbouncer|pgpool|StatefulSet",
     re.IGNORECASE,
 )
-"""Words by which a manifest may belong to a data store."""
+"""Names that suggest that a manifest belongs to a data store."""
 
 _PRODUCTION: Final = re.compile(r"(?<![a-z])(?<!pre-)(?<!non-)prod(?:uction)?(?![a-z])")
 _KNOWN_REPOSITORIES: Final = re.compile("bitnami|dandydeveloper|cloudnative-pg")
@@ -87,7 +87,9 @@ class ChartFiles:
         self._report_dependencies()
 
     def skip(self, subject: str, mark: Mark, affects: str = "") -> None:
-        """Report a construct that is not evaluated; ``affects`` is by default its own file."""
+        """Report a construct that is not evaluated. ``affects`` defaults to the file that contains
+        it.
+        """
         gap = unevaluated(subject, mark, self.remedy)
         report_gap(replace(gap, scope=(str(self.top),), affects=(affects or mark.source,)))
 

@@ -21,7 +21,7 @@ _SCIENTIFIC_FROM: Final = 1_000_000
 """Helm loads the numbers in values as floats, and Go prints one million as ``1e+06``."""
 
 MAX_SIZE: Final = 1_000_000
-"""The limit of one value, in characters and items."""
+"""The maximum size of one value, in characters and items."""
 
 
 def load_values(text: str, name: str = "a Helm template") -> dict[str, Any]:
@@ -29,16 +29,16 @@ def load_values(text: str, name: str = "a Helm template") -> dict[str, Any]:
     from sengu.models.base.files.formats.yaml_1_1 import load  # ruamel is slow to import
 
     values = load(text, name)
-    return _plain(values, float) if isinstance(values, dict) else {}
+    return _plain_copy(values, float) if isinstance(values, dict) else {}
 
 
-def _plain(value: Any, large: Callable[[Any], Any] = lambda number: number) -> Any:
+def _plain_copy(value: Any, large: Callable[[Any], Any] = lambda number: number) -> Any:
     """Copy a value without aliases and with text as keys; ``large`` converts large integers."""
     if isinstance(value, int | float) and _SCIENTIFIC_FROM <= value < 2**53 and value % 1 == 0:
         return large(value)
     if isinstance(value, dict):
-        return {as_text(key): _plain(item, large) for key, item in value.items()}
-    return [_plain(item, large) for item in value] if isinstance(value, list) else value
+        return {as_text(key): _plain_copy(item, large) for key, item in value.items()}
+    return [_plain_copy(item, large) for item in value] if isinstance(value, list) else value
 
 
 def _dump(value: Any) -> str:
@@ -46,7 +46,7 @@ def _dump(value: Any) -> str:
 
     yaml, stream = YAML(typ="safe", pure=True), io.StringIO()
     yaml.default_flow_style = False
-    yaml.dump(_plain(value, int), stream)
+    yaml.dump(_plain_copy(value, int), stream)
     return stream.getvalue().removesuffix("...\n").strip()
 
 
@@ -83,8 +83,8 @@ def _merge(target: dict[str, Any], *sources: dict[str, Any]) -> dict[str, Any]:
         if isinstance(value, dict) and isinstance(target.get(key), dict):
             _merge(target[key], value)
         elif not target.get(key):
-            target[key] = _plain(value)
-    return _bounded(target)  # type: ignore[no-any-return]
+            target[key] = _plain_copy(value)
+    return _check_size(target)  # type: ignore[no-any-return]
 
 
 def _required(message: str, value: Any) -> Any:
@@ -99,13 +99,13 @@ def _replace(old: str, new: str, text: str) -> str:
     return text.replace(old, new)
 
 
-def _join(glue: str, items: list[Any]) -> str:
-    if len(glue) * len(items) > MAX_SIZE:
+def _join(separator: str, items: list[Any]) -> str:
+    if len(separator) * len(items) > MAX_SIZE:
         raise ValueError
-    return glue.join(map(as_text, items))
+    return separator.join(map(as_text, items))
 
 
-def _bounded(value: Any) -> Any:
+def _check_size(value: Any) -> Any:
     if expanded_size(value, MAX_SIZE // 10) > MAX_SIZE // 10:
         raise ValueError
     return value
@@ -137,7 +137,7 @@ FUNCTIONS: Final[dict[str, Callable[..., Any]]] = {
     **dict.fromkeys(("or", "coalesce"), lambda *values: next(filter(None, values), values[-1])),
     "and": lambda *values: next((value for value in values if not value), values[-1]),
     **dict.fromkeys(("not", "empty"), lambda value: not value),
-    "ternary": lambda yes, no, holds: yes if holds else no,
+    "ternary": lambda yes, no, condition: yes if condition else no,
     "eq": lambda a, *others: a in others, "ne": lambda a, b: a != b,
     "lt": lambda a, b: a < b, "le": lambda a, b: a <= b,
     "gt": lambda a, b: a > b, "ge": lambda a, b: a >= b,
@@ -152,16 +152,16 @@ FUNCTIONS: Final[dict[str, Callable[..., Any]]] = {
     "quote": lambda value: json.dumps(as_text(value)),
     "squote": lambda value: f"'{as_text(value)}'",
     "toYaml": _dump,
-    "toJson": lambda value: json.dumps(_plain(value, int)), "fromYaml": load_values,
+    "toJson": lambda value: json.dumps(_plain_copy(value, int)), "fromYaml": load_values,
     "indent": _indent, "nindent": lambda count, text: "\n" + _indent(count, text),
     "lower": str.lower, "upper": str.upper, "trim": str.strip,
     "trunc": lambda count, text: text[:count] if count >= 0 else text[count:],
     "trimSuffix": lambda end, text: text.removesuffix(end), "contains": lambda a, b: a in b,
     "replace": _replace,
     "b64enc": lambda text: base64.b64encode(as_text(text).encode()).decode(),
-    "list": lambda *items: _bounded([*items]), "len": len, "merge": _merge,
-    "append": lambda items, item: _bounded([*items, item]),
-    "dict": lambda *items: _bounded(dict(zip(items[::2], items[1::2], strict=False))),
+    "list": lambda *items: _check_size([*items]), "len": len, "merge": _merge,
+    "append": lambda items, item: _check_size([*items, item]),
+    "dict": lambda *items: _check_size(dict(zip(items[::2], items[1::2], strict=False))),
     **dict.fromkeys(("typeIs", "kindIs"), _has_kind),
     "omit": lambda mapping, *keys: {key: mapping[key] for key in mapping if key not in keys},
     "pick": lambda mapping, *keys: {key: mapping[key] for key in mapping if key in keys},

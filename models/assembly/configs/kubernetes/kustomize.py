@@ -51,8 +51,8 @@ class Overlays:
     """The result of reading all kustomizations among some files.
 
     Attributes:
-        patches: those of each resource file, in their order.
-        used: kustomizations and patch files, which are no resources themselves.
+        patches: the patches of each resource file, in order.
+        used: kustomizations and patch files, which are not resources themselves.
         skipped: kustomizations that were not applied, and why.
     """
 
@@ -126,16 +126,21 @@ class _Build:
 
     def report_gaps(self, files: Sequence[str]) -> None:
         """Report what was skipped, and the manifests beside it that no kustomization lists."""
-        homes = {os.path.dirname(file) for file in self.used if Path(file).name in _NAMES}
+        directories = {os.path.dirname(file) for file in self.used if Path(file).name in _NAMES}
         for file in files:
-            if os.path.dirname(file) in homes and file not in self.resources:
+            if os.path.dirname(file) in directories and file not in self.resources:
                 text = text_or_nothing(file)
                 if re.search(r"(?m)^kind:", text) and PROGRAM_NAMES.search(text):
                     self.skipped.append(
                         ("a manifest that no kustomization lists", Mark(file, 1, 1))
                     )
         for subject, mark in self.skipped:
-            skip(subject, mark, self.top, (*self.resources, *sorted(home or "." for home in homes)))
+            skip(
+                subject,
+                mark,
+                self.top,
+                (*self.resources, *sorted(directory or "." for directory in directories)),
+            )
 
 
 def read_overlays(files: Sequence[str]) -> Overlays:
@@ -155,18 +160,18 @@ def read_overlays(files: Sequence[str]) -> Overlays:
     chosen: dict[str, _Build] = {}
     for file in production_first(builds.keys() - included):
         build = builds[file]
-        rivals = [chosen[name] for name in build.resources if name in chosen]
-        if rivals and (
+        conflicting = [chosen[name] for name in build.resources if name in chosen]
+        if conflicting and (
             build.skipped
             or any(
                 build.resources.get(name) or patches
-                for name, patches in rivals[0].resources.items()
+                for name, patches in conflicting[0].resources.items()
             )
         ):
             overlays.skipped[file] = (
                 "another overlay of the same resources; give its directory alone"
             )
-            guess = f"that the overlay {Path(rivals[0].top).parent} is deployed"
+            guess = f"that the overlay {Path(conflicting[0].top).parent} is deployed"
             report_gap(
                 Gap(guess, "pass one overlay to choose", scope=(*build.resources,), is_minor=True)
             )
@@ -183,7 +188,7 @@ def read_overlays(files: Sequence[str]) -> Overlays:
 
 
 def apply_patches(resource: Directive, patches: Sequence[Patch]) -> Directive:
-    """Return a resource with those of the patches that select it."""
+    """Apply the patches that select a resource, and return the result."""
     kind, name = resource.text("kind"), resource.text("metadata", "name")
     for patch in patches:
         if patch.kind not in ("", kind) or patch.name not in ("", ".*", name):
@@ -199,14 +204,14 @@ def apply_patches(resource: Directive, patches: Sequence[Patch]) -> Directive:
                     patch.overlay,
                     (resource.mark.source,),
                 )
-            resource = _merged(resource, body)
+            resource = _merge_patch(resource, body)
         for operation in patch.body.each("ops"):
             resource = _apply_operation(resource, operation.text("path").split("/")[1:], operation)
     return resource
 
 
 def _ambiguous_lists(base: Directive, patch: Directive, *, is_custom: bool) -> Iterator[Directive]:
-    """Yield the lists of mappings that Kustomize does not merge by ``name``, as `_merged` does."""
+    """Yield the lists that `_merge_patch` merges by ``name`` but Kustomize does not."""
     for key in dict.fromkeys(line.words[0] for line in patch.inside):
         old, new = [*base.each(key)], [*patch.each(key)]
         if not old or not all(line.inside for line in (*old, *new)):
@@ -224,7 +229,7 @@ def _ambiguous_lists(base: Directive, patch: Directive, *, is_custom: bool) -> I
             yield from _ambiguous_lists(old[0], new[0], is_custom=is_custom)
 
 
-def _merged(base: Directive, patch: Directive) -> Directive:
+def _merge_patch(base: Directive, patch: Directive) -> Directive:
     """Apply a merge patch: mappings by key, list items by ``name``. Anything else is replaced."""
     inside = [*base.inside]
     for key in dict.fromkeys(line.words[0] for line in patch.inside):
@@ -236,7 +241,7 @@ def _merged(base: Directive, patch: Directive) -> Directive:
                 name = (
                     line.text("name") if len(old) != 1 or line.last("name") else next(iter(items))
                 )
-                items[name] = _merged(items[name], line) if name in items else line
+                items[name] = _merge_patch(items[name], line) if name in items else line
             new = [*items.values()]
         inside += (line for line in new if line.value not in ("null", "~"))
     return replace(base, inside=tuple(inside))

@@ -29,7 +29,7 @@ from sengu.models.kubernetes.config import MANIFESTS
 IS_MANIFEST: Final = re.compile(r"^kind *: *['\"]?(\w+)", re.MULTILINE)
 _DOCUMENT_START: Final = re.compile(r"^(?=---(?:\s|$))", re.MULTILINE)
 
-_PLUMBING: Final = re.compile(
+_IRRELEVANT_KINDS: Final = re.compile(
     r"CustomResourceDefinition|Namespace|ServiceAccount|(?:Cluster)?Role(?:Binding)?|NetworkPolicy"
     r"|\w+WebhookConfiguration|Endpoints|Ingress|PersistentVolume(?:Claim)?|StorageClass"
     r"|PriorityClass|ResourceQuota|LimitRange|HorizontalPodAutoscaler|(?:Pod|Service)Monitor"
@@ -38,7 +38,7 @@ _PLUMBING: Final = re.compile(
 )
 """Kinds that do not affect a simulated failover."""
 
-_HOLDERS: Final = re.compile(
+_SEARCHED_KINDS: Final = re.compile(
     r"ConfigMap|Secret|\w*List|Pod|(?:Cron)?Job|Deployment|DaemonSet|PodDisruptionBudget"
     r"|OperatorConfiguration|StatefulSet|Pooler|Service|DeploymentConfig|Replica(?:Set|tionController)"
 )
@@ -81,10 +81,12 @@ def pod_manifests(resources: Iterable[Directive], name: str, text: str) -> list[
 def rendered_documents(
     text: str, name: str, unread: list[SpecError]
 ) -> tuple[list[Directive], int | None]:
-    """Return the documents of a file, and the first line of a template that stays unfilled."""
+    """Return the documents of a file, and the line number of the first unresolved template tag."""
     errors: list[SpecError] = []
     kinds = IS_MANIFEST.findall(text)
-    if output := render(text, name, reports=not (kinds and all(map(_PLUMBING.fullmatch, kinds)))):
+    if output := render(
+        text, name, reports=not (kinds and all(map(_IRRELEVANT_KINDS.fullmatch, kinds)))
+    ):
         documents = [
             _with_source_lines(part, output) for part in documents_in(joined(output), name, errors)
         ]
@@ -132,7 +134,7 @@ def documents_in(text: str, name: str, unread: list[SpecError]) -> Iterator[Dire
     offset = 0
     for part in _DOCUMENT_START.split(text):
         kind = IS_MANIFEST.search(part)
-        if kind is not None and _PLUMBING.fullmatch(kind[1]):
+        if kind is not None and _IRRELEVANT_KINDS.fullmatch(kind[1]):
             yield _stub(Mark(name, offset + 1, 1), kind[1])
         else:
             try:
@@ -143,7 +145,7 @@ def documents_in(text: str, name: str, unread: list[SpecError]) -> Iterator[Dire
 
 
 def files_of_pods(resource: Directive) -> Iterator[PodFile]:
-    """Yield the files of a resource's pods, or the resource if it governs other pods."""
+    """Yield the files of a resource's pods, or the resource itself if it configures other pods."""
     yield from pods_of(resource)
     kind, words = kind_of(resource)[1], [line.words for line in resource.everywhere() if line.words]
     release = resource.text("spec", "releaseName") or name_of(resource)
@@ -175,7 +177,9 @@ def unknown_kinds(documents: Iterable[Directive]) -> list[str]:
             if not any(_charts(document)):
                 kinds[f"{kind}s of charts that sengu does not know"] = None
         elif not (
-            kind_of(document) in RESOURCES or _PLUMBING.fullmatch(kind) or _HOLDERS.fullmatch(kind)
+            kind_of(document) in RESOURCES
+            or _IRRELEVANT_KINDS.fullmatch(kind)
+            or _SEARCHED_KINDS.fullmatch(kind)
         ):
             kinds[kind] = None
         kinds |= dict.fromkeys(unknown_kinds(document.each("items")))

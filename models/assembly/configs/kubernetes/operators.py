@@ -87,22 +87,22 @@ def cloudnative_pg(resource: Directive, spec: Directive, name: str) -> Iterator[
     yield PodFile(CLOUDNATIVE_PG_FILES, resource, pods)
 
 
-def _patroni(pods: PodSet, dynamic: list[Directive]) -> Iterator[PodFile]:
+def _patroni_files(pods: PodSet, dynamic: list[Directive]) -> Iterator[PodFile]:
     """Yield Patroni's files. All three operators enable ``pg_rewind``."""
     mark = pods.mark
     postgresql = [
         line for section in dynamic if section.words[0] == "postgresql" for line in section.inside
     ]
-    rewinds = directive(
+    postgresql_section = directive(
         mark, "postgresql", inside=[directive(mark, "use_pg_rewind", "true"), *postgresql]
     )
-    dcs = directive(mark, "dcs", inside=[*dynamic, rewinds])
+    dcs = directive(mark, "dcs", inside=[*dynamic, postgresql_section])
     return pod_files.patroni(
         pods, [directive(mark, "kubernetes"), directive(mark, "bootstrap", inside=[dcs])]
     )
 
 
-def _zalando(resource: Directive, spec: Directive, name: str) -> Iterator[PodFile]:
+def _zalando_files(resource: Directive, spec: Directive, name: str) -> Iterator[PodFile]:
     pods = replace(
         pods_named("postgresql", name, spec, "numberOfInstances", 1),
         remedy=ZALANDO_APART,
@@ -112,21 +112,21 @@ def _zalando(resource: Directive, spec: Directive, name: str) -> Iterator[PodFil
     )
     # ``TEMPLATE`` in Spilo's ``configure_spilo.py``; Patroni's own default is 1 MiB.
     lag = directive(pods.mark, "maximum_lag_on_failover", 32 * 2**20)
-    yield from _patroni(pods, [lag, *spec.inside_of("patroni"), *spec.each("postgresql")])
+    yield from _patroni_files(pods, [lag, *spec.inside_of("patroni"), *spec.each("postgresql")])
     switch, section = spec.last("enableConnectionPooler"), spec.last("connectionPooler")
     if on(switch) or (switch is None and section is not None):
         yield pooler(section or switch or spec, "numberOfInstances", 2)
 
 
 def pooler(section: Directive, key: str, default: int) -> PodFile:
-    """Return PgBouncer in the form of CloudNativePG's ``Pooler``."""
+    """Return a PgBouncer deployment as a CloudNativePG ``Pooler`` resource."""
     mark = (section.last(key) or section).mark
     count = directive(mark, "instances", number(section.last(key), default))
     inside = directive(mark, "kind", "Pooler"), directive(mark, "spec", inside=[count])
     return PodFile(MANIFESTS, directive(mark, inside=inside))
 
 
-def _crunchy(resource: Directive, spec: Directive, name: str) -> Iterator[PodFile]:
+def _crunchy_files(resource: Directive, spec: Directive, name: str) -> Iterator[PodFile]:
     """Yield pods for each entry of ``instances``; the operator sets ``ttl`` and ``loop_wait``."""
     sets = [*spec.each("instances")] or [spec]
     overwritten = {"ttl": "leaderLeaseDurationSeconds", "loop_wait": "syncPeriodSeconds"}
@@ -163,12 +163,12 @@ def _crunchy(resource: Directive, spec: Directive, name: str) -> Iterator[PodFil
             ),
         ),
     )
-    yield from _patroni(pods, dynamic)
+    yield from _patroni_files(pods, dynamic)
     if section := spec.at("proxy", "pgBouncer"):
         yield pooler(section, "replicas", 1)
 
 
-def _spotahome(resource: Directive, spec: Directive, name: str) -> Iterator[PodFile]:
+def _spotahome_files(resource: Directive, spec: Directive, name: str) -> Iterator[PodFile]:
     """Yield Redis and Sentinel. The operator's timers apply only if ``customConfig`` is empty."""
 
     def pods_of(section: Directive, prefix: str) -> PodSet:
@@ -180,19 +180,21 @@ def _spotahome(resource: Directive, spec: Directive, name: str) -> Iterator[PodF
     servers = replace(pods_of(redis, "rfr"), hands_over="plain")
     saves = [directive(servers.mark, "save", *rule) for rule in ((900, 1), (300, 10))]
     yield from pod_files.redis(servers, [*saves, *lines_in(*redis.each("customConfig"))])
-    watchers = replace(pods_of(sentinel, "rfs"), called=rf"rfs-{re.escape(name)}-\w+-\w+", more="")
+    sentinel_pods = replace(
+        pods_of(sentinel, "rfs"), called=rf"rfs-{re.escape(name)}-\w+-\w+", more=""
+    )
     custom = {line.words[0]: line for line in lines_in(*sentinel.each("customConfig"))}
     down_ms, failover_ms = (1000, 3000) if custom else (5000, 10000)
     options: dict[str, Directive | int] = {
-        "quorum": len(watchers.pods) // 2 + 1,
+        "quorum": len(sentinel_pods.pods) // 2 + 1,
         "down-after-milliseconds": down_ms,
         "failover-timeout": failover_ms,
         **custom,
     }
-    yield from pod_files.sentinels(watchers, servers.pods[0], "mymaster", options)
+    yield from pod_files.sentinels(sentinel_pods, servers.pods[0], "mymaster", options)
 
 
-def _opstree_redis(resource: Directive, spec: Directive, name: str) -> Iterator[PodFile]:
+def _opstree_redis_files(resource: Directive, spec: Directive, name: str) -> Iterator[PodFile]:
     """Yield Redis. A master fails over before its pod stops only if the resource has Sentinels."""
     sentinel = spec.last("sentinel")
     servers = replace(spec, inside=tuple(line for line in spec.inside if line is not sentinel))
@@ -204,18 +206,20 @@ def _opstree_redis(resource: Directive, spec: Directive, name: str) -> Iterator[
     )
     yield from pod_files.redis(pods, ())
     if sentinel is not None:
-        watchers = pods_named("redis", f"{name}-s", sentinel, "size", 3)
-        yield from _opstree_watch(watchers, name, "mymaster", sentinel)
+        sentinel_pods = pods_named("redis", f"{name}-s", sentinel, "size", 3)
+        yield from _opstree_sentinel_config(sentinel_pods, name, "mymaster", sentinel)
 
 
-def _opstree_sentinel(resource: Directive, spec: Directive, name: str) -> Iterator[PodFile]:
+def _opstree_sentinel_files(resource: Directive, spec: Directive, name: str) -> Iterator[PodFile]:
     config = spec.section("redisSentinelConfig")
     pods = pods_named("redis", f"{name}-sentinel", spec, "clusterSize", 3)
     replication = as_name(config.text("redisReplicationName") or name)
-    return _opstree_watch(pods, replication, config.text("masterGroupName") or "myMaster", config)
+    return _opstree_sentinel_config(
+        pods, replication, config.text("masterGroupName") or "myMaster", config
+    )
 
 
-def _opstree_watch(
+def _opstree_sentinel_config(
     pods: PodSet, replication: str, name: str, config: Directive
 ) -> Iterator[PodFile]:
     options = {
@@ -228,7 +232,7 @@ def _opstree_watch(
     )
 
 
-def _opstree_cluster(resource: Directive, spec: Directive, name: str) -> Iterator[PodFile]:
+def _opstree_cluster_files(resource: Directive, spec: Directive, name: str) -> Iterator[PodFile]:
     size = pod_count(spec.last("clusterSize"), 3)
     leaders, followers = (
         pod_names(f"{name}-{role.lower()}", pod_count(spec.at(f"redis{role}", "replicas"), size))
@@ -243,14 +247,14 @@ _OPSTREE: Final = "redis.redis.opstreelabs.in"
 
 RESOURCES: Final[Mapping[tuple[str, str], Pods]] = {
     ("postgresql.cnpg.io", "Cluster"): cloudnative_pg,
-    ("acid.zalan.do", "postgresql"): _zalando,
-    ("postgres-operator.crunchydata.com", "PostgresCluster"): _crunchy,
-    ("pgv2.percona.com", "PerconaPGCluster"): _crunchy,
-    ("databases.spotahome.com", "RedisFailover"): _spotahome,
-    (_OPSTREE, "Redis"): _opstree_redis,
-    (_OPSTREE, "RedisReplication"): _opstree_redis,
-    (_OPSTREE, "RedisSentinel"): _opstree_sentinel,
-    (_OPSTREE, "RedisCluster"): _opstree_cluster,
+    ("acid.zalan.do", "postgresql"): _zalando_files,
+    ("postgres-operator.crunchydata.com", "PostgresCluster"): _crunchy_files,
+    ("pgv2.percona.com", "PerconaPGCluster"): _crunchy_files,
+    ("databases.spotahome.com", "RedisFailover"): _spotahome_files,
+    (_OPSTREE, "Redis"): _opstree_redis_files,
+    (_OPSTREE, "RedisReplication"): _opstree_redis_files,
+    (_OPSTREE, "RedisSentinel"): _opstree_sentinel_files,
+    (_OPSTREE, "RedisCluster"): _opstree_cluster_files,
     ("pxc.percona.com", "PerconaXtraDBCluster"): mysql_operators.percona,
     ("mysql.oracle.com", "InnoDBCluster"): mysql_operators.innodb_cluster,
     ("k8s.mariadb.com", "MariaDB"): mysql_operators.mariadb,

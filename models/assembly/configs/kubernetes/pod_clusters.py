@@ -51,12 +51,12 @@ _HOOKS: Final = {"safely": re.compile(r"prestop-(?:redis|valkey)"), "plain": re.
 
 
 def with_pods(configs: Sequence[Config], files: Sequence[str] = ()) -> list[Config]:
-    """Replace manifests by the configurations of their pods; ``files``: those of the repository."""
+    """Replace manifests with the configurations of their pods; ``files`` lists the repository."""
     manifests = [config for config in configs if isinstance(config, Manifest)]
     others = [config for config in configs if not isinstance(config, Manifest)]
     if not (workloads := [*_workloads(manifests, files)]):
         return others
-    # The values of a home-made chart may look like those of a well-known one.
+    # The values of a custom chart may look like those of a well-known one.
     paths = (
         workload.source.rpartition("templates/") for workload in workloads if store_of(workload)
     )
@@ -64,17 +64,21 @@ def with_pods(configs: Sequence[Config], files: Sequence[str] = ()) -> list[Conf
     others = [config for config in others if not config.name.startswith(values)]
     clusters = [*choose_clusters(clusters_of(workloads), others)]
     servers = [workload for cluster, _ in clusters for workload in cluster]
-    beside = beside_servers([workload for workload in workloads if not store_of(workload)], servers)
+    auxiliary = beside_servers(
+        [workload for workload in workloads if not store_of(workload)], servers
+    )
     containers = [
-        started.container for workload in (*servers, *beside) for started in workload.first
+        started.container for workload in (*servers, *auxiliary) for started in workload.first
     ]
-    pod_configs = [config for workload in beside for config in _files_beside(workload, others)]
+    pod_configs = [
+        config for workload in auxiliary for config in _auxiliary_configs(workload, others)
+    ]
     others += scripted([command for container in containers for command in container.commands])
     for cluster, guesses in clusters:
         pod_configs[:0] = _cluster_files(cluster, others, guesses)
     unread = tuple(
         workload.name
-        for workload in beside
+        for workload in auxiliary
         if not workload.programs and _UNREAD.search(workload.image)
     )
     if pod_configs and pod_configs[0].instance:
@@ -94,12 +98,12 @@ def with_pods(configs: Sequence[Config], files: Sequence[str] = ()) -> list[Conf
         if config.program in (running if config.name in sources else placed) - {MANIFESTS}
     }
     pod_configs += (config for config in others if id(config) not in spare)
-    names = pods_by_name([*servers, *beside], manifests)
+    names = pods_by_name([*servers, *auxiliary], manifests)
     resolved = [replace(config, root=with_pod_names(config.root, names)) for config in pod_configs]
     return with_notes(resolved, chain(*spare.values()))
 
 
-def _files_beside(workload: Workload, others: Sequence[Config]) -> list[Config]:
+def _auxiliary_configs(workload: Workload, others: Sequence[Config]) -> list[Config]:
     if "pgbouncer" in workload.image:
         return [pod_config(pooler(workload.root.section("spec"), "replicas", 1))]
     return [*_with_nearest_files(workload, others)]
@@ -108,7 +112,7 @@ def _files_beside(workload: Workload, others: Sequence[Config]) -> list[Config]:
 def _workloads(manifests: Sequence[Manifest], files: Sequence[str]) -> Iterator[Workload]:
     """Yield the workloads that mention a known program; production first."""
     names = production_first({manifest.name for manifest in manifests})
-    order = {name: place for place, name in enumerate(names)}
+    order = {name: index for index, name in enumerate(names)}
     by_key: dict[tuple[str, str], list[Manifest]] = {}
     for manifest in manifests:
         by_key.setdefault(manifest.key, []).append(manifest)
@@ -133,7 +137,7 @@ def _with_nearest_files(workload: Workload, others: Sequence[Config]) -> Iterato
             for file in others
             if file.program is config.program
             and is_loose(file)
-            and not _is_of_container(file, workload)
+            and not _is_container_setting(file, workload)
         ]
         best = None if config.instance.files else max(map(rank, loose), default=None)
         # A manifest among its files would hide the other resources in it.
@@ -147,12 +151,12 @@ def _with_nearest_files(workload: Workload, others: Sequence[Config]) -> Iterato
         yield adopted
 
 
-def _is_of_container(file: Config, workload: Workload) -> bool:
+def _is_container_setting(file: Config, workload: Workload) -> bool:
     """Return whether a loose configuration is only the command or environment of a container."""
     return file.root.mark in workload.container_marks
 
 
-def _pod_set(workloads: Sequence[Workload], guesses: tuple[str, ...]) -> PodSet:
+def _merge_pod_sets(workloads: Sequence[Workload], guesses: tuple[str, ...]) -> PodSet:
     """Merge the pods of several workloads. Pods pinned to different nodes count as anti-affine."""
     sets = [workload.pod_set for workload in workloads]
     hooks = (line for line in workloads[0].spec.everywhere() if line.words == ("preStop",))
@@ -170,7 +174,9 @@ def _pod_set(workloads: Sequence[Workload], guesses: tuple[str, ...]) -> PodSet:
         called="|".join(pod_set.called for pod_set in sets),
         apart=(*(pair for pod_set in sets for pair in pod_set.apart), *pinned),
         zones=zones if all(pod_set.zones for pod_set in sets) else (),
-        hands_over=next((way for way, signature in _HOOKS.items() if signature.search(runs)), ""),
+        hands_over=next(
+            (handover for handover, signature in _HOOKS.items() if signature.search(runs)), ""
+        ),
         is_guess=any(pod_set.is_guess for pod_set in sets),
         guesses=guesses,
     )
@@ -181,18 +187,18 @@ def _cluster_files(
 ) -> Iterator[Config]:
     """Yield the files of a cluster's pods, with their roles at the first start."""
     configs = [config for workload in cluster for config in _with_nearest_files(workload, others)]
-    watchers = [config for config in configs if config.program is SENTINEL_FILES]
-    if watchers and not watchers[0].root.last("sentinel", "monitor"):
+    sentinels = [config for config in configs if config.program is SENTINEL_FILES]
+    if sentinels and not sentinels[0].root.last("sentinel", "monitor"):
         guesses += ("that the quorum of the Sentinels is a majority (no sentinel monitor found)",)
     servers = [member for member in cluster if not only_watches(member)]
-    pods = sentinel_pods = _pod_set(servers, guesses)
-    if watching := [*filter(only_watches, cluster)]:
-        sentinel_pods = replace(_pod_set(watching, ()), group=pods.group, more="")
+    pods = sentinel_pods = _merge_pod_sets(servers, guesses)
+    if sentinel_workloads := [*filter(only_watches, cluster)]:
+        sentinel_pods = replace(_merge_pod_sets(sentinel_workloads, ()), group=pods.group, more="")
     files: list[PodFile] = []
-    if watchers:
-        hosts = tuple(config.hosts[0] for config in watchers)
-        files += _sentinel_files(watchers, replace(sentinel_pods, pods=hosts), pods.pods[0])
-    has_source = watchers or any(master_line(config.root) for config in configs)
+    if sentinels:
+        hosts = tuple(config.hosts[0] for config in sentinels)
+        files += _sentinel_files(sentinels, replace(sentinel_pods, pods=hosts), pods.pods[0])
+    has_source = sentinels or any(master_line(config.root) for config in configs)
     is_created = not has_source and any(config.program is CLUSTER_NODES for config in others)
     is_sharded = is_created or runs_redis_cluster(cluster[0])
     if pods.store == "redis" and pods.pods[1:] and not (has_source or is_sharded):

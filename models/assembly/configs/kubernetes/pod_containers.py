@@ -42,7 +42,7 @@ from sengu.models.sentinel.config import SENTINEL_FILES
 _SERVERS: Final = re.compile(r"(?:redis|valkey|mysql|mariadb)(?:-\w+)?|.*(?:patroni|spilo).*")
 """Images that run a data store even without any setting; others may only be named after one."""
 
-_SIGNS: Final = (
+_SIGNATURES: Final = (
     (SENTINEL_FILES, r"^(?:26379 |\d{4,5}(?<!6379) )?/(?:\S*-)?sentinel |^26379 /"),
     (REDIS_FILES, r"\b6379 /.*(?:redis|valkey)|^/(?:redis|valkey)(?:-server|-master|-slave)? "),
     (MYSQL_FILES, r"\b3306 .*(?:mysql|maria|galera)"),
@@ -111,7 +111,7 @@ class Workload:
     @cached_property
     def first(self) -> list[Processes]:
         """The containers of its first pod."""
-        return [*self._start(self.pods[0])]
+        return [*self._start_containers(self.pods[0])]
 
     @cached_property
     def programs(self) -> list[Config]:
@@ -120,7 +120,7 @@ class Workload:
 
     def configs(self) -> list[Config]:
         """Return the configuration of each program in each pod."""
-        further = (processes for pod in self.pods[1:] for processes in self._start(pod))
+        further = (processes for pod in self.pods[1:] for processes in self._start_containers(pod))
         configs = (config for processes in further for config in self._configs(processes))
         return [*self.programs, *configs]
 
@@ -134,9 +134,9 @@ class Workload:
         is_tool = TOOLS.search(label) or "operator" in name or is_web
         if entry.words != ("containers",) or is_tool or not image:
             return
-        signs = " ".join((*sorted(ports), f"/{entry.text('name')}", image))
+        signature = " ".join((*sorted(ports), f"/{entry.text('name')}", image))
         if not processes.inline_configs and all(program.store for program in processes.programs):
-            evident = [program for program, pattern in _SIGNS if re.search(pattern, signs)]
+            evident = [program for program, pattern in _SIGNATURES if re.search(pattern, signature)]
             is_proxy = re.search("proxy|router|scale", label)
             if evident and not is_proxy:
                 processes.programs = evident[:1]
@@ -149,8 +149,8 @@ class Workload:
                 report_gap(replace(gap, scope=(self.source,)))
             implied = "\n".join(
                 text
-                for program, sign, text in _IMPLIED
-                if program is config.program and re.search(sign, signs)
+                for program, pattern, text in _IMPLIED
+                if program is config.program and re.search(pattern, signature)
             )
             lines = parse_synthetic(config.program, implied, entry.mark) if implied else ()
             root = replace(config.root, inside=(*lines, *config.root.inside))
@@ -158,8 +158,8 @@ class Workload:
             if root.inside or is_server or not config.program.store:
                 yield replace(config, root=root)
 
-    def _start(self, pod: str) -> Iterator[Processes]:
-        """Evaluate the containers in their order; each sees what earlier ones wrote to volumes."""
+    def _start_containers(self, pod: str) -> Iterator[Processes]:
+        """Evaluate a pod's containers in order; each sees what earlier ones wrote to volumes."""
         volumes = {
             line.text("name"): dict(self._volume(line)) for line in self.spec.each("volumes")
         }
@@ -174,16 +174,16 @@ class Workload:
                 for line in entry.each("volumeMounts")
             ]
             for volume, inner, target in mounts:
-                image.files.written |= _moved(volume, inner, target)
+                image.files.written |= _move_files(volume, inner, target)
             container = self._container(entry, image, pod)
             processes = Processes(container, (pod,), self._lines)
             written = container.written()
             for volume, inner, target in mounts:
-                volume.update(_moved(written, target, inner))
+                volume.update(_move_files(written, target, inner))
             yield processes
 
     def _container(self, entry: Directive, image: Image, pod: str) -> Container:
-        variables = {"HOSTNAME": _line(entry, "HOSTNAME", pod)} | image.variables
+        variables = {"HOSTNAME": _directive_at(entry, "HOSTNAME", pod)} | image.variables
         for source in entry.each("envFrom"):
             if (reference := source.last("configMapRef")) and not self._manifest(reference):
                 subject = f"the ConfigMap {reference.text('name')}, which is not here"
@@ -192,9 +192,9 @@ class Workload:
             variables |= {source.text("prefix") + line.words[0]: line for line in lines}
         for line in entry.each("env"):
             name, value = line.text("name"), line.last("value") or self._value_from(line, pod)
-            variables[name] = _line(value, name, _expanded(value.value, variables))
+            variables[name] = _directive_at(value, name, _expand_variables(value.value, variables))
         command, arguments = (
-            [Span(_expanded(line.value, variables), line.mark) for line in entry.each(key)]
+            [Span(_expand_variables(line.value, variables), line.mark) for line in entry.each(key)]
             for key in ("command", "args")
         )
         start = [*command, *arguments]
@@ -214,7 +214,9 @@ class Workload:
         }
         unknown = "" if source is variable else f"${{{variable.text('name')}}}"
         entries = (line for line in self._data(source) if line.words[0] == source.text("key"))
-        return next(entries, _line(source, "value", fields.get(source.text("fieldPath"), unknown)))
+        return next(
+            entries, _directive_at(source, "value", fields.get(source.text("fieldPath"), unknown))
+        )
 
     def _manifest(self, reference: Directive) -> Manifest | None:
         """Return the nearest ConfigMap or Secret with the name in a reference."""
@@ -228,7 +230,9 @@ class Workload:
         return entries_of(manifest.root) if manifest else []
 
     def _volume(self, volume: Directive) -> Iterator[tuple[str, Text]]:
-        """Yield a volume's files; for an undefined ConfigMap, those that the workload names."""
+        """Yield a volume's files. For a missing ConfigMap, use repository files that the workload
+        names.
+        """
         parts = (volume, *volume.section("projected").each("sources"))
         sources = (part.last("configMap") or part.last("secret") for part in parts)
         for source in filter(None, sources):
@@ -247,20 +251,21 @@ class Workload:
     def _named_files(self) -> Iterator[tuple[str, Text]]:
         words = " ".join(line.value for line in self.spec.everywhere())
         names = {*re.findall(r"[\w-]+\.[\w.]+", words)}
-        for file in self._nearest(file for file in self._files if Path(file).name in names):
+        for file in self._sort_by_closeness(
+            file for file in self._files if Path(file).name in names
+        ):
             yield Path(file).name, lines_at(text_or_nothing(file), Mark(file, 1, 1), numbered=True)
 
-    def _nearest(self, files: Iterable[str]) -> list[str]:
+    def _sort_by_closeness(self, files: Iterable[str]) -> list[str]:
         """Sort files, the nearest last."""
         return sorted(files, key=lambda file: closeness(file, self.source))
 
     def _image(self, reference: str) -> Image:
-        """Return the image of the Dockerfile whose directory is the longest suffix of the image
-        name.
-        """
+        """Return the image built by the Dockerfile whose directory best matches the image name."""
         name = split_image(reference)[0]
         files = map(
-            Path, self._nearest(file for file in self._files if file.endswith("Dockerfile"))
+            Path,
+            self._sort_by_closeness(file for file in self._files if file.endswith("Dockerfile")),
         )
         matching = [file for file in files if name.endswith(file.absolute().parent.name.lower())]
         if matching:
@@ -271,17 +276,17 @@ class Workload:
         return Image()
 
 
-def _line(place: Directive, *words: str) -> Directive:
-    return Directive(words, place.mark)
+def _directive_at(source: Directive, *words: str) -> Directive:
+    return Directive(words, source.mark)
 
 
-def _moved(files: dict[str, Text], old: str, new: str) -> dict[str, Text]:
+def _move_files(files: dict[str, Text], old: str, new: str) -> dict[str, Text]:
     """Return the files at or below one path, moved to another."""
     below = (path for path in files if f"{path}/".startswith(f"{old}/"))
     return {new + path.removeprefix(old): files[path] for path in below}
 
 
-def _expanded(text: str, variables: dict[str, Directive]) -> str:
+def _expand_variables(text: str, variables: dict[str, Directive]) -> str:
     """Replace ``$(NAME)``, as the kubelet does."""
     return re.sub(
         r"\$\((\w+)\)",

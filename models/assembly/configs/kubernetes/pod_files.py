@@ -153,7 +153,7 @@ def sentinels(
         directive(entry.mark, "sentinel", key, name, entry.value) for key, entry in settings.items()
     )
     common += extra
-    ids = {entry: f"{place:040x}" for place, entry in enumerate(pods.pods, 1)}
+    ids = {entry: f"{index:040x}" for index, entry in enumerate(pods.pods, 1)}
     for pod, run_id in ids.items():
         others = (
             directive(mark, "sentinel", "known-sentinel", name, entry, 26379, known_as)

@@ -16,9 +16,9 @@ from sengu.models.redis.config import REDIS_FILES, master_line
 from sengu.models.redis_cluster.config import CLUSTER_NODES
 from sengu.models.sentinel.config import SENTINEL_FILES
 
-_LEADS: Final = re.compile("master|primary|source|leader|seed|bootstrap")
+_PRIMARY_NAME: Final = re.compile("master|primary|source|leader|seed|bootstrap")
 ROLE: Final = re.compile(
-    rf"(?:{_LEADS.pattern}|slave|replica|secondary|tertiary|follower|node|standby|read|write)s?|\d+|-[a-e]$"
+    rf"(?:{_PRIMARY_NAME.pattern}|slave|replica|secondary|tertiary|follower|node|standby|read|write)s?|\d+|-[a-e]$"
 )
 """The parts of a name that distinguish the members of one cluster."""
 
@@ -34,7 +34,7 @@ def is_loose(config: Config) -> bool:
     return not (config.hosts or config.pod_set or config.instance)
 
 
-def _runs(workload: Workload, program: object) -> bool:
+def _runs_program(workload: Workload, program: object) -> bool:
     return any(config.program is program for config in workload.programs)
 
 
@@ -47,30 +47,34 @@ def clusters_of(workloads: Sequence[Workload]) -> list[list[Workload]]:
     """Group servers that differ only in their role; Sentinels join the nearest cluster."""
     clusters: list[list[Workload]] = []
     servers = (workload for workload in workloads if store_of(workload))
-    ordered = sorted(servers, key=lambda new: (only_watches(new), not _LEADS.search(new.name)))
+    ordered = sorted(
+        servers, key=lambda new: (only_watches(new), not _PRIMARY_NAME.search(new.name))
+    )
     for new in ordered:
-        if fitting := [cluster for cluster in clusters if _belongs(new, cluster)]:
-            _nearest(fitting, new).append(new)
+        if fitting := [cluster for cluster in clusters if _belongs_to(new, cluster)]:
+            _nearest_cluster(fitting, new).append(new)
         elif not only_watches(new):
             clusters.append([new])
     return clusters
 
 
-def _nearest(clusters: Sequence[list[Workload]], new: Workload) -> list[Workload]:
-    return max(clusters, key=lambda other: (closeness(other[0].source, new.source), _size(other)))
+def _nearest_cluster(clusters: Sequence[list[Workload]], new: Workload) -> list[Workload]:
+    return max(
+        clusters, key=lambda other: (closeness(other[0].source, new.source), _pod_count(other))
+    )
 
 
 def only_watches(workload: Workload) -> bool:
     """Return whether a workload runs Sentinel without Redis."""
-    return _runs(workload, SENTINEL_FILES) and not _runs(workload, REDIS_FILES)
+    return _runs_program(workload, SENTINEL_FILES) and not _runs_program(workload, REDIS_FILES)
 
 
-def _belongs(new: Workload, cluster: Sequence[Workload]) -> bool:
-    def alike(*words: object) -> bool:
+def _belongs_to(new: Workload, cluster: Sequence[Workload]) -> bool:
+    def are_alike(*words: object) -> bool:
         return len({re.sub(r"[\W_]|sentinel", "", ROLE.sub("", str(word))) for word in words}) == 1
 
     first = cluster[0]
-    is_near = alike(PurePath(new.source).parent, PurePath(first.source).parent)
+    is_near = are_alike(PurePath(new.source).parent, PurePath(first.source).parent)
     if (
         new.name in (member.name for member in cluster)
         or len({new.namespace, first.namespace} - {""}) > 1
@@ -79,20 +83,22 @@ def _belongs(new: Workload, cluster: Sequence[Workload]) -> bool:
     if (store_of(new), runs_redis_cluster(new)) != (store_of(first), runs_redis_cluster(first)):
         return False
     if only_watches(new):
-        return is_near or not any(_runs(member, SENTINEL_FILES) for member in cluster)
+        return is_near or not any(_runs_program(member, SENTINEL_FILES) for member in cluster)
     is_replica = any(master_line(config.root) for config in new.programs)
-    if _runs(new, REDIS_FILES) and _LEADS.search(first.name):
-        is_near &= is_replica or ROLE.search(new.name) is not None  # else a Redis of its own
+    if _runs_program(new, REDIS_FILES) and _PRIMARY_NAME.search(first.name):
+        is_near &= is_replica or ROLE.search(new.name) is not None  # otherwise a separate Redis
     have_roles = all(ROLE.search(member.name) for member in (new, first))
-    return is_near and (alike(new.name, first.name) or have_roles)
+    return is_near and (are_alike(new.name, first.name) or have_roles)
 
 
-def _size(cluster: Sequence[Workload]) -> int:
+def _pod_count(cluster: Sequence[Workload]) -> int:
     return sum(len(workload.pods) + workload.pod_set.is_guess for workload in cluster)
 
 
-def _fails_over(cluster: Sequence[Workload]) -> bool:
-    return any(runs_redis_cluster(member) or _runs(member, SENTINEL_FILES) for member in cluster)
+def _can_fail_over(cluster: Sequence[Workload]) -> bool:
+    return any(
+        runs_redis_cluster(member) or _runs_program(member, SENTINEL_FILES) for member in cluster
+    )
 
 
 def choose_clusters(
@@ -108,10 +114,10 @@ def choose_clusters(
     for file in (file for file in others if is_loose(file) and not is_yaml(file.name)):
         if file.program is CLUSTER_NODES or file.root.last("sentinel", "known-sentinel"):
             taken.add("redis")
-    large = [cluster for cluster in clusters if _size(cluster) > 1]
-    small = [cluster for cluster in clusters if _size(cluster) == 1 and large]
+    large = [cluster for cluster in clusters if _pod_count(cluster) > 1]
+    small = [cluster for cluster in clusters if _pod_count(cluster) == 1 and large]
     single = [cluster for cluster in clusters if cluster[0].kind == "StatefulSet" and not taken]
-    ranked = sorted(large or single, key=_fails_over, reverse=True)
+    ranked = sorted(large or single, key=_can_fail_over, reverse=True)
     for store in dict.fromkeys(store_of(cluster[0]) for cluster in ranked):
         if store in taken:
             continue
@@ -122,7 +128,7 @@ def choose_clusters(
 
 
 def beside_servers(workloads: Sequence[Workload], servers: Sequence[Workload]) -> list[Workload]:
-    """Select proxies, etcd and Jobs; among equal names or images, the nearest to the servers."""
+    """Select the proxies, etcd members and Jobs. Of duplicates, keep the nearest to the servers."""
 
     def nearness(workload: Workload) -> int:
         directories = (str(PurePath(server.source).parent) for server in servers)

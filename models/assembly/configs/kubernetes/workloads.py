@@ -33,7 +33,7 @@ def first_clusters(configs: Sequence[Config]) -> tuple[list[Config], list[PodSet
     """
     sets = [*dict.fromkeys(config.pod_set for config in configs if config.pod_set)]
     files = production_first({pods.mark.source.rpartition(".")[0] for pods in sets})
-    order = {file: place for place, file in enumerate(files)}
+    order = {file: index for index, file in enumerate(files)}
     sets.sort(key=lambda pods: (len(pods.pods) < 2, order[pods.mark.source.rpartition(".")[0]]))
     first: dict[str, PodSet] = {}
     chosen: dict[tuple[str, str], PodSet] = {}
@@ -52,11 +52,11 @@ def _apply_zalando_settings(configs: list[Config]) -> list[Config]:
     keys = {line.words[0]: line for root in roots for line in root.everywhere() if line.value}
     key = keys.get("pod_antiaffinity_topology_key")
     is_soft = on(keys.get("pod_antiaffinity_preferred_during_scheduling"))
-    apart: Spread = ((key.value if key else NODE, "preferred" if is_soft else "required"),)
-    firm = "pod_antiaffinity_preferred_during_scheduling: false"
+    anti_affinity: Spread = ((key.value if key else NODE, "preferred" if is_soft else "required"),)
+    remedy = "pod_antiaffinity_preferred_during_scheduling: false"
     sets = {pods for config in configs if (pods := config.pod_set) and pods.remedy == ZALANDO_APART}
     changed = {
-        pod_set: replace(pod_set, apart=(*pod_set.apart, *apart), remedy=firm)
+        pod_set: replace(pod_set, apart=(*pod_set.apart, *anti_affinity), remedy=remedy)
         for pod_set in sets
         if on(keys.get("enable_pod_antiaffinity"))
     }
@@ -87,9 +87,10 @@ def _apply_pod_names(configs: list[Config]) -> list[Config]:
         by_name = {
             server.name: server for server in listed if re.fullmatch(pod_set.called, server.name)
         }
-        places = {pod: place for place, pod in enumerate(pod_set.pods)}
+        positions = {pod: index for index, pod in enumerate(pod_set.pods)}
         pods = sorted(
-            by_name, key=lambda entry: (not by_name[entry].leads, places.get(entry, len(places)))
+            by_name,
+            key=lambda entry: (not by_name[entry].leads, positions.get(entry, len(positions))),
         )
         if len(pods) == len(pod_set.pods):
             names |= zip(pod_set.pods, pods, strict=True)
@@ -97,7 +98,7 @@ def _apply_pod_names(configs: list[Config]) -> list[Config]:
     return [
         replace(
             config,
-            root=_renamed(config.root, names),
+            root=_rename_hosts(config.root, names),
             hosts=tuple(names.get(host, host) for host in config.hosts),
             pod_set=changed.get(config.pod_set, config.pod_set),
         )
@@ -107,7 +108,7 @@ def _apply_pod_names(configs: list[Config]) -> list[Config]:
     ]
 
 
-def _renamed(line: Directive, names: Mapping[str, str]) -> Directive:
+def _rename_hosts(line: Directive, names: Mapping[str, str]) -> Directive:
     parts = (word.partition(":") for word in line.words)
     words = tuple(names.get(host, host) + colon + port for host, colon, port in parts)
-    return Directive(words, line.mark, tuple(_renamed(inner, names) for inner in line.inside))
+    return Directive(words, line.mark, tuple(_rename_hosts(inner, names) for inner in line.inside))

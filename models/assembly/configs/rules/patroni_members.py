@@ -30,7 +30,7 @@ def _clusters(deployment: Deployment) -> Iterator[tuple[str, list[Config], int]]
         yield name, configs, len(group.known if group else configs)
 
 
-def _behind_proxy(deployment: Deployment) -> list[str]:
+def _haproxy_write_servers(deployment: Deployment) -> list[str]:
     """Return the servers to which HAProxy routes writes, as its file names them."""
     for backend in backends(deployment):
         if backend.store == "postgresql" and backend.check.passes == "leader":
@@ -47,11 +47,11 @@ def _behind_proxy(deployment: Deployment) -> list[str]:
 def nobody_may_take_over(deployment: Deployment) -> Iterator[Breach]:
     """Find clusters in which at most one known server lacks ``nofailover``."""
     for scope, members, count in _clusters(deployment):
-        barred = [config for config in members if never_leads(config)]
-        if barred and count - len(barred) < 2:
-            tags = barred[0].root.at("tags") or barred[0].root
+        excluded = [config for config in members if never_leads(config)]
+        if excluded and count - len(excluded) < 2:
+            tags = excluded[0].root.at("tags") or excluded[0].root
             tag = "nofailover: false" if tags.last("nofailover") else "failover_priority: 1"
-            values = f"{scope}: {count} servers, {len(barred)} with nofailover"
+            values = f"{scope}: {count} servers, {len(excluded)} with nofailover"
             yield Breach(tags.mark, values, tag)
 
 
@@ -83,8 +83,8 @@ def same_name(deployment: Deployment) -> Iterator[Breach]:
 )
 def server_at_localhost(deployment: Deployment) -> Iterator[Breach]:
     """Find a loopback ``connect_address`` while HAProxy has servers on other hosts."""
-    elsewhere = [words for words in _behind_proxy(deployment) if not is_local(words)]
-    for config in deployment.of(PATRONI_FILES) if len(elsewhere) > 1 else ():
+    remote_servers = [words for words in _haproxy_write_servers(deployment) if not is_local(words)]
+    for config in deployment.of(PATRONI_FILES) if len(remote_servers) > 1 else ():
         address = config.root.at("postgresql", "connect_address")
         if address is not None and is_local(address.value):
             values = f"connect_address {address.value}, and HAProxy has other hosts"

@@ -12,7 +12,7 @@ from sengu.models.base.files.findings import Breach, rule
 from sengu.models.base.files.placeholders import is_filled_in
 from sengu.models.sentinel.rules import emptied_by_restart
 
-_AFTER_A_CRASH: Final = ("always", "on-failure", "on-abnormal", "on-abort")
+_RESTARTING_POLICIES: Final = ("always", "on-failure", "on-abnormal", "on-abort")
 """The policies that restart a killed program (table 1 of systemd.service(5))."""
 
 
@@ -32,7 +32,7 @@ def nobody_restarts_it(deployment: Deployment) -> Iterator[Breach]:
         if service is None or not program or supervises_itself(config.root):
             continue
         restart, kind = service.last("restart"), service.last("type")
-        if (restart and restart.value in _AFTER_A_CRASH) or not is_filled_in(restart):
+        if (restart and restart.value in _RESTARTING_POLICIES) or not is_filled_in(restart):
             continue
         if kind and kind.value == "oneshot":
             continue

@@ -1,7 +1,7 @@
 """Parsers of configuration formats: each turns a text into a tree of directives.
 
-lines.py      a directive a line
-sections.py   headings, and lines below them
+lines.py      one directive per line
+sections.py   formats with sections, such as INI
 persisted.py  the variables saved by MySQL's ``SET PERSIST``
 hcl.py        HCL and JSON
 mappings.py   YAML as directives; yaml_1_1.py: as Python values, for Ansible and Helm

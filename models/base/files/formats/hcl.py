@@ -27,7 +27,7 @@ _TOKEN: Final = re.compile(
 )
 _MAX_DEPTH: Final = 50
 _MAX_TOKENS: Final = 200_000
-"""The limit of tokens in a file; parsing that many takes seconds."""
+"""The maximum number of tokens in a file; parsing that many takes seconds."""
 
 
 class _Token(NamedTuple):

@@ -15,7 +15,7 @@ from sengu.models.base.files.formats.hcl import read_hcl
 from sengu.models.base.files.gaps import refuse
 
 _MAX_VALUES: Final = 100_000
-"""The limit of values in a file. A few lines of aliases could otherwise exhaust memory."""
+"""The maximum number of values in a file. A few lines of aliases could otherwise exhaust memory."""
 
 _COMPOSE_TAGS: Final = ("!reset", "!override")
 
@@ -34,7 +34,9 @@ def read_yaml(text: str, name: str) -> Directive:
 
 
 def exceeds_limit(node: Any, name: str) -> bool:
-    """Return whether a YAML node has too many values with its aliases expanded, and refuse it."""
+    """Return whether a YAML node is too large once its aliases are expanded; if so, refuse the
+    file.
+    """
     pending, count = [node], 0
     while pending and count <= _MAX_VALUES:
         node = pending.pop()

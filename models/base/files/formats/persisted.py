@@ -1,7 +1,7 @@
 """Parse ``mysqld-auto.cnf``, the variables that ``SET PERSIST`` (or MySQL Shell) has saved.
 
-Source: ``sql/persisted_variable.cc``. Names and groups differ by release, and each value stands in
-a mapping with ``Value``.
+Source: ``sql/persisted_variable.cc``. Names and groups differ between releases; each variable is a
+mapping with the key ``Value``.
 """
 
 from __future__ import annotations

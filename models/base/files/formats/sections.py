@@ -28,7 +28,7 @@ def read_ini(text: str, name: str) -> Directive:
 
 
 def option_name(word: str) -> str:
-    """Normalise the name of an option of MySQL: ``loose_Sync_Binlog`` is ``sync-binlog``."""
+    """Normalise a MySQL option name: ``loose_Sync_Binlog`` becomes ``sync-binlog``."""
     return word.lower().replace("_", "-").removeprefix("loose-")
 
 

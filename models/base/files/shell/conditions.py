@@ -39,9 +39,9 @@ def evaluate(
 ) -> bool | None:
     """Evaluate the expanded operands of ``test``; ``=~`` sets ``BASH_REMATCH``."""
     for connectives, combine in ((("||", "-o"), either), (("&&", "-a"), both)):
-        for place, word in enumerate(words):
-            if place > 0 and word in connectives:
-                halves = words[:place], words[place + 1 :]
+        for index, word in enumerate(words):
+            if index > 0 and word in connectives:
+                halves = words[:index], words[index + 1 :]
                 return combine(*(evaluate(half, exists, variables) for half in halves))
     match words:
         case ["!", *rest]:
@@ -52,12 +52,14 @@ def evaluate(
             return None
         case ["-z" | "-n" as flag, *value]:
             return any(value) == (flag == "-n")
-        case [left, "=" | "==" | "!=" as sign, right]:
-            return fnmatchcase(left, right) == (sign != "!=")
+        case [left, "=" | "==" | "!=" as comparison, right]:
+            return fnmatchcase(left, right) == (comparison != "!=")
         case [left, "=~", pattern]:
             return _matches(left, pattern, variables)
-        case [left, sign, right] if sign in _NUMERIC and all(map(_NUMBER.fullmatch, (left, right))):
-            return bool(getattr(operator, sign[1:])(int(left), int(right)))
+        case [left, comparison, right] if comparison in _NUMERIC and all(
+            map(_NUMBER.fullmatch, (left, right))
+        ):
+            return bool(getattr(operator, comparison[1:])(int(left), int(right)))
     return any(words) if len(words) < 2 else None
 
 

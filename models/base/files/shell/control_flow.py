@@ -41,19 +41,19 @@ _LOOKUP: Final = re.compile(
     r"\s*(?:getent\s+\w+|dig(?:\s+\+\w+)*|nslookup|host|ping(?:\s+-\w\s*\d*)*"
     r"|(?:sudo\s+)?docker\s+inspect(?:\s+(?:-f|--format)[ =](?:'[^']*'|\"[^\"]*\"))?)\s+([^\s|]+)"
 )
-"""Commands that resolve a name. The name stands for its address."""
+"""Commands that resolve a host name. The name is used in place of its address."""
 
 _OWN_ADDRESS: Final = re.compile(r"\s*hostname\s+-[iI]")
 _ACCUMULATES: Final = re.compile(
     r"\b(?:read|getopts|shift|expr|let)\b|\(\(|\+=|>>|\b(\w+)=\S*\$\{?\1\b"
 )
-"""A loop whose result depends on the number of its rounds."""
+"""Signs that the result of a loop depends on the number of iterations."""
 
 _COMPARES_NUMBERS: Final = re.compile(r"-[lg][te]\b|\(\(")
 
 
 class Leave(Exception):
-    """``exit``, ``return``, ``break`` or ``continue``."""
+    """Raised to unwind the evaluation on ``exit``, ``return``, ``break`` or ``continue``."""
 
 
 @cache
@@ -74,7 +74,7 @@ def source_of(node: Node | None) -> str:
     return ((node and node.text) or b"").decode(errors="replace")
 
 
-def _truth(number: int | None) -> bool | None:
+def _to_bool(number: int | None) -> bool | None:
     return None if number is None else bool(number)
 
 
@@ -88,7 +88,7 @@ class ControlFlow:
         self.variables = {name: [value] for name, value in variables.items()}
         self.files = files
         self.directory: str = directory
-        self.expander: Expander = Expander(self.variables, self._substitution)
+        self.expander: Expander = Expander(self.variables, self._substitute_command)
         self._functions: dict[str, tuple[Node, Text]] = {}
         self._script: Text = ()
         self._mark = Mark("", 1, 1)
@@ -145,7 +145,7 @@ class ControlFlow:
         return posixpath.normpath(posixpath.join(self.directory, word))
 
     def run(self, script: Text, arguments: Sequence[str] | None = None) -> None:
-        """Evaluate a script; without ``arguments`` it has those of its caller."""
+        """Evaluate a script. Without ``arguments``, it inherits those of its caller."""
         self._enter(_parse(joined(script)), script, arguments)
 
     def _enter(self, node: Node, script: Text, arguments: Sequence[str] | None) -> bool | None:
@@ -160,7 +160,7 @@ class ControlFlow:
         if arguments is not None:
             self.variables["@"] = [*arguments]
         with contextlib.suppress(Leave, RecursionError):
-            self._node(node)
+            self._evaluate_node(node)
         self.variables.pop("@", None)
         if outer_arguments is not None:
             self.variables["@"] = outer_arguments
@@ -174,7 +174,9 @@ class ControlFlow:
         self._depth -= 1
         return None
 
-    def _captured(self, action: Callable[[], bool | None], stdin: Text) -> tuple[bool | None, Text]:
+    def _capture_output(
+        self, action: Callable[[], bool | None], stdin: Text
+    ) -> tuple[bool | None, Text]:
         """Call ``action`` with this input; return its result and its output."""
         before = self._stdin, self._stdout
         self._stdin, self._stdout = stdin, []
@@ -183,7 +185,7 @@ class ControlFlow:
         finally:
             self._stdin, self._stdout = before
 
-    def _substitution(self, source: str) -> str:
+    def _substitute_command(self, source: str) -> str:
         """Return the output of ``$(source)``."""
         if lookup := _LOOKUP.match(source):
             return self.expander.word(lookup[1])
@@ -191,13 +193,13 @@ class ControlFlow:
             return self.expander.word("$HOSTNAME")
         mark, outer_gap = self._mark, self.expander.gap
         with self.subshell():
-            _, output = self._captured(lambda: self.run(lines_at(source, mark)), ())
+            _, output = self._capture_output(lambda: self.run(lines_at(source, mark)), ())
         self._mark = self.expander.mark = mark
         gap = first_gap(output)
         self.expander.gap = gap if gap and not gap.hides_lines else outer_gap
         return joined(output) if output else "${output}"
 
-    def _node(self, node: Node) -> bool | None:
+    def _evaluate_node(self, node: Node) -> bool | None:
         """Evaluate a statement; return whether it succeeds, or None if that is unknown."""
         self._steps += 1 + len(self._stdout) // 1000
         if self._steps > _MAX_STEPS:
@@ -207,7 +209,7 @@ class ControlFlow:
         if node.type == "ERROR":
             self._jump_gaps["exit"] = self.skip("shell syntax that sengu cannot parse")
         method = getattr(self, f"_on_{node.type}", None)
-        return method(node) if method else self._sequence(node.named_children)
+        return method(node) if method else self._evaluate_sequence(node.named_children)
 
     def _taint_all(self, subject: str) -> None:
         gap = self.skip(subject, hides_lines=True)
@@ -216,7 +218,7 @@ class ControlFlow:
 
     def _on_subshell(self, node: Node) -> bool | None:
         with self.subshell():
-            return self._sequence(node.named_children)
+            return self._evaluate_sequence(node.named_children)
 
     def _on_declaration_command(self, node: Node) -> None:
         """Evaluate ``local``, ``declare``, ``readonly`` or ``export``."""
@@ -243,11 +245,11 @@ class ControlFlow:
     def _mark_of(self, node: Node) -> Mark:
         return self._script[min(node.start_point.row, len(self._script) - 1)].mark
 
-    def _sequence(self, nodes: Sequence[Node]) -> bool | None:
+    def _evaluate_sequence(self, nodes: Sequence[Node]) -> bool | None:
         result = None
         for node in nodes:
             if node.type != "comment":
-                result = self._node(node)
+                result = self._evaluate_node(node)
         return result
 
     def _run_unless_false(
@@ -259,7 +261,7 @@ class ControlFlow:
         outer_gap, self._branch_gap = self._branch_gap, self._branch_gap or gap
         self._uncertain_branches += condition is None
         try:
-            return self._sequence(nodes)
+            return self._evaluate_sequence(nodes)
         finally:
             self._uncertain_branches -= condition is None
             self._branch_gap = outer_gap
@@ -280,7 +282,7 @@ class ControlFlow:
         """Evaluate ``a && b`` or ``a || b``; ``last`` evaluates a redirected ``b``."""
         first, *_, second = node.named_children
         is_and = any(child.type == "&&" for child in node.children)
-        left = self._node(first)
+        left = self._evaluate_node(first)
         reached = left if is_and else negated(left)
         statement = (node.parent if last else None) or node  # with the redirection
         gap = self._gap_of(reached, first, second, *statement.named_children[1:])
@@ -296,13 +298,13 @@ class ControlFlow:
         return both(left, right) if is_and else either(left, right)
 
     def _on_negated_command(self, node: Node) -> bool | None:
-        return negated(self._sequence(node.named_children))
+        return negated(self._evaluate_sequence(node.named_children))
 
     def _on_pipeline(self, node: Node, stdin: Text | None = None) -> None:
         text = self._stdin if stdin is None else stdin
         for child in node.named_children:
             with self.subshell():
-                _, text = self._captured(partial(self._node, child), text)
+                _, text = self._capture_output(partial(self._evaluate_node, child), text)
         self._stdout += text
 
     def _on_if_statement(self, node: Node) -> None:
@@ -311,48 +313,52 @@ class ControlFlow:
         else_clauses = [child for child in node.named_children if child.type.endswith("_clause")]
         for clause in (node, *else_clauses):
             parts = [child for child in clause.children if not child.type.endswith("_clause")]
-            then = next((place for place, part in enumerate(parts) if part.type == "then"), 0)
+            then = next((index for index, part in enumerate(parts) if part.type == "then"), 0)
             tests = [part for part in parts[:then] if part.is_named]
             body = [part for part in parts[then:] if part.is_named]
-            holds = self._run_unless_false(reached, *tests) if then else True
+            condition = self._run_unless_false(reached, *tests) if then else True
             test = tests[-1] if tests else test
-            gap = self._gap_of(both(reached, holds), test, *body) or gap
-            self._run_unless_false(both(reached, holds), *body, gap=gap)
-            reached = both(reached, negated(holds))
+            gap = self._gap_of(both(reached, condition), test, *body) or gap
+            self._run_unless_false(both(reached, condition), *body, gap=gap)
+            reached = both(reached, negated(condition))
 
     def _on_case_statement(self, node: Node) -> None:
-        value = self._operand(node.child_by_field_name("value"))
+        value = self._expand_operand(node.child_by_field_name("value"))
         gap = self._gap_of(is_known(value) or None, node)
         if re.search(r";&", source_of(node)):
             gap = self.skip("a case that falls through", hides_lines=True)
         for item in (child for child in node.named_children if child.type == "case_item"):
             patterns = item.children_by_field_name("value")
-            fits = any(fnmatch.fnmatchcase(value, self._operand(pattern)) for pattern in patterns)
+            matches = any(
+                fnmatch.fnmatchcase(value, self._expand_operand(pattern)) for pattern in patterns
+            )
             body = (child for child in item.named_children if child not in patterns)
-            self._run_unless_false(fits if is_known(value) else None, *body, gap=gap)
-            if fits and is_known(value):
+            self._run_unless_false(matches if is_known(value) else None, *body, gap=gap)
+            if matches and is_known(value):
                 return
 
-    def _loop(self, node: Node, rounds: Iterator[bool | None], *, waits: bool = False) -> None:
-        """Run a loop's body in each round; a loop that only ``waits`` leaves no gap."""
-        for holds in rounds:
-            gap = None if waits else self._gap_of(holds, node)
+    def _run_loop(
+        self, node: Node, conditions: Iterator[bool | None], *, waits: bool = False
+    ) -> None:
+        """Run a loop's body once for each condition. A loop that only ``waits`` leaves no gap."""
+        for condition in conditions:
+            gap = None if waits else self._gap_of(condition, node)
             try:
-                self._run_unless_false(holds, *node.children_by_field_name("body"), gap=gap)
-            except Leave as leave:
-                if leave.args[0] == "break":
+                self._run_unless_false(condition, *node.children_by_field_name("body"), gap=gap)
+            except Leave as jump:
+                if jump.args[0] == "break":
                     break
-                if leave.args[0] != "continue":
+                if jump.args[0] != "continue":
                     raise
             self._jump_gaps.pop("continue", None)
-            if not holds:
+            if not condition:
                 break
         self._jump_gaps.pop("break", None)
 
     def _on_for_statement(self, node: Node) -> None:
-        def rounds() -> Iterator[bool | None]:
+        def iterations() -> Iterator[bool | None]:
             name = source_of(node.child_by_field_name("variable"))
-            spans = self._spans(node.children_by_field_name("value"))
+            spans = self._expand_words(node.children_by_field_name("value"))
             if all(child.type != "in" for child in node.children):
                 spans = [Span(word, self._mark) for word in self.variables.get("@", ())]
             for span in spans:
@@ -361,32 +367,34 @@ class ControlFlow:
                     self._condition_gap = self.skip("a loop over a list known only at run time")
                 yield True
 
-        self._loop(node, rounds())
+        self._run_loop(node, iterations())
 
     def _on_c_style_for_statement(self, node: Node) -> None:
         def part(name: str) -> int | None:
             return self.expander.arithmetic(source_of(node.child_by_field_name(name)))
 
-        def rounds() -> Iterator[bool | None]:
+        def iterations() -> Iterator[bool | None]:
             part("initializer")
             while True:
-                yield _truth(part("condition"))
+                yield _to_bool(part("condition"))
                 part("update")
 
-        self._loop(node, rounds())
+        self._run_loop(node, iterations())
 
     def _on_while_statement(self, node: Node) -> None:
         """Evaluate ``while`` or ``until``. A loop that waits rather than counts runs once."""
         tests = [child for child in node.children_by_field_name("condition") if child.is_named]
-        counts = any(_COMPARES_NUMBERS.search(source_of(test)) for test in tests)
+        is_counting = any(_COMPARES_NUMBERS.search(source_of(test)) for test in tests)
 
-        def rounds() -> Iterator[bool | None]:
+        def iterations() -> Iterator[bool | None]:
             for _ in range(100):
-                is_decidable = counts or self._sequence(tests) is False
-                holds = self._sequence(tests) if is_decidable else None
-                yield negated(holds) if node.children[0].type == "until" else holds
+                is_decidable = is_counting or self._evaluate_sequence(tests) is False
+                condition = self._evaluate_sequence(tests) if is_decidable else None
+                yield negated(condition) if node.children[0].type == "until" else condition
 
-        self._loop(node, rounds(), waits=not (counts or _ACCUMULATES.search(source_of(node))))
+        self._run_loop(
+            node, iterations(), waits=not (is_counting or _ACCUMULATES.search(source_of(node)))
+        )
 
     def _on_function_definition(self, node: Node) -> None:
         if body := node.child_by_field_name("body"):
@@ -394,8 +402,8 @@ class ControlFlow:
 
     def _on_compound_statement(self, node: Node) -> bool | None:
         if not source_of(node).startswith("(("):
-            return self._sequence(node.named_children)
-        return _truth(self._calculate(source_of(node)[2:-2]))
+            return self._evaluate_sequence(node.named_children)
+        return _to_bool(self._calculate(source_of(node)[2:-2]))
 
     def _calculate(self, source: str) -> int | None:
         """Evaluate arithmetic as a statement, whose assignments may be uncertain."""
@@ -413,7 +421,7 @@ class ControlFlow:
         before = self.variables.get(name, []) if node.children[1].type == "+=" else []
         self.expander.gap = self.expander.gaps.get(name) if before else None
         if value is not None and value.type == "array":
-            spans = self._spans(value.named_children)
+            spans = self._expand_words(value.named_children)
             self.assign(name, before + [span.text for span in spans], first_gap(spans))
         else:
             itself_without_default = rf"\$\{{?{re.escape(name)}\b(?!:?[-=?])"
@@ -424,7 +432,7 @@ class ControlFlow:
         if "[" in name:
             self.expander.gaps[name.partition("[")[0]] = self.skip("an assignment to an array item")
 
-    def _operand(self, node: Node | None) -> str:
+    def _expand_operand(self, node: Node | None) -> str:
         """Expand a word of a condition, where an unset variable is empty."""
         self.expander.in_condition = True
         self.expander.take_gap()
@@ -440,14 +448,14 @@ class ControlFlow:
                 if child.type.endswith("ary_expression"):
                     yield from operands(child)
                 elif child.type not in ("[", "]", "[[", "]]"):
-                    yield source_of(child) if child.type == "regex" else self._operand(child)
+                    yield source_of(child) if child.type == "regex" else self._expand_operand(child)
 
         return self._test([*operands(node)])
 
     def _test(self, words: Sequence[str]) -> bool | None:
         return evaluate(words, lambda file: bool(self.files.get(self.path(file))), self.variables)
 
-    def _spans(self, nodes: Sequence[Node]) -> list[Span]:
+    def _expand_words(self, nodes: Sequence[Node]) -> list[Span]:
         """Expand words and their wildcards."""
         spans: list[Span] = []
         for node in nodes:

@@ -19,7 +19,7 @@ from sengu.models.base.files.gaps import Gap, unevaluated
 from sengu.models.base.files.shell.files import SCRIPT_REMEDY
 
 MOST_WORDS: Final = 1000
-"""Limit of a range or a list of words."""
+"""The maximum length of a range or of a list of words."""
 
 _MAX_CHARACTERS: Final = 100_000
 
@@ -82,10 +82,10 @@ def unescape(text: str) -> str:
 
 def compile_pattern(pattern: str, *, extended: bool = True) -> re.Pattern[str] | None:
     """Translate a POSIX regular expression; None if it is invalid, or could take very long."""
-    # The dollar sign of a placeholder is no anchor.
+    # The dollar sign of a placeholder is not an anchor.
     pattern = re.sub(r"(?<!\\)\$(?=[\w{])", r"\\$", pattern.replace("[[:space:]]", r"\s"))
-    if not extended:  # in a basic one, a backslash makes these signs special
-        pattern = re.sub(r"\\?[(){}+?|]", lambda sign: sign[0][1:] or f"\\{sign[0]}", pattern)
+    if not extended:  # in a basic expression, these characters are special only if escaped
+        pattern = re.sub(r"\\?[(){}+?|]", lambda match: match[0][1:] or f"\\{match[0]}", pattern)
     repeats_group = re.search(r"\)[*+{]", pattern)
     wildcards = re.findall(r"\.[*+]", pattern)
     if repeats_group or len(wildcards) > 3 or re.search(r"\[:\w+:\]|\\[<>]", pattern):
@@ -115,7 +115,7 @@ class Expander:
     """Expands words with the variables of a shell.
 
     Attributes:
-        variables: each as a list, as any may be an array; ``@`` has the arguments.
+        variables: each value as a list, since it may be an array; ``@`` holds the arguments.
         output: returns what a script prints.
         in_condition: whether an unset variable expands to nothing, instead of a placeholder.
         mark: the position of the current statement.
@@ -138,7 +138,7 @@ class Expander:
         return gap
 
     def words(self, source: str) -> list[str]:
-        """Expand one word of a command to any number."""
+        """Expand one word of a command into zero or more words."""
         if (braces := _BRACES.search(source)) and not re.search("['\"]", source[: braces.start()]):
             if braces["items"]:
                 items = braces["items"].split(",")
@@ -148,14 +148,14 @@ class Expander:
             tails = self.words(source[braces.end() :]) or [""]
             head = self.word(source[: braces.start()])
             return [*islice((head + item + tail for item in items for tail in tails), MOST_WORDS)]
-        fields = "".join(self._parts(source)).split(_SEPARATOR)
+        fields = "".join(self._expand_parts(source)).split(_SEPARATOR)
         return [field.replace(_QUOTED, "") for field in fields if field][:MOST_WORDS]
 
     def word(self, source: str) -> str:
         """Expand a word that is not split, as in an assignment."""
-        return "".join(self._parts(source)).replace(_SEPARATOR, " ").replace(_QUOTED, "")
+        return "".join(self._expand_parts(source)).replace(_SEPARATOR, " ").replace(_QUOTED, "")
 
-    def _parts(self, source: str) -> Iterator[str]:
+    def _expand_parts(self, source: str) -> Iterator[str]:
         """Yield the expanded pieces of a word, marked up with ``_SEPARATOR`` and ``_QUOTED``."""
         for match in _IN_WORD.finditer(source):
             if match["single"] is not None:
@@ -163,7 +163,7 @@ class Expander:
             elif match["double"] in ("$@", "${@}") and self.variables.get("@") == []:
                 continue
             elif match["double"] is not None:
-                yield _QUOTED + self._text(match["double"], '$`\\"')
+                yield _QUOTED + self._expand_text(match["double"], '$`\\"')
             elif (plain := match["plain"] or match["escaped"]) is not None:
                 yield "" if match[0] == "\\\n" else plain
             else:
@@ -171,9 +171,9 @@ class Expander:
 
     def text(self, source: str) -> str:
         """Expand the body of a here-document."""
-        return self._text(source, "$`\\").replace(_SEPARATOR, " ")
+        return self._expand_text(source, "$`\\").replace(_SEPARATOR, " ")
 
-    def _text(self, source: str, escapable: str) -> str:
+    def _expand_text(self, source: str, escapable: str) -> str:
         def replacement(match: re.Match[str]) -> str:
             if (escaped := match["escaped"]) is None:
                 return self._substitute(match)
@@ -189,15 +189,15 @@ class Expander:
             return "${number}" if number is None else str(number)
         if group or match["command"] is not None:
             return self.output(group[1:-1] or match["command"] or "")
-        value = self._parameter(match["name"] or match["braced"] or "")
+        value = self._expand_parameter(match["name"] or match["braced"] or "")
         return value if len(value) < _MAX_CHARACTERS else "${value}"
 
-    def _parameter(self, source: str) -> str:
+    def _expand_parameter(self, source: str) -> str:
         """Expand the inside of ``${...}``."""
         if not (parts := _PARAMETER.fullmatch(source)):
             return "${value}"
         prefix, name, index, action, operand = parts.groups()
-        values = self._values(name, index)
+        values = self._select_values(name, index)
         self.gap = self.gaps.get("@" if name.isdecimal() else name, self.gap)
         if prefix and values is not None:
             if prefix == "#":
@@ -222,7 +222,7 @@ class Expander:
             self.gap = unevaluated(f"${{{name}{action}...}}", self.mark, SCRIPT_REMEDY)
         return self._apply_operator(value, action, operand) if is_known(value) else value
 
-    def _values(self, name: str, index: str | None) -> list[str] | None:
+    def _select_values(self, name: str, index: str | None) -> list[str] | None:
         """Return the selected items of a variable; None if it is not set."""
         if name.isdecimal() and name != "0":
             name, index = "@", str(int(name[:9]) - 1)
@@ -231,8 +231,8 @@ class Expander:
             return values
         if name == "#":
             return [str(len(values))]
-        place = self.arithmetic(index) if index else 0
-        return None if place is None else values[place:][:1]
+        position = self.arithmetic(index) if index else 0
+        return None if position is None else values[position:][:1]
 
     def _apply_operator(self, value: str, action: str, operand: str) -> str:
         """Apply ``#``, ``%``, ``/`` or a substring."""

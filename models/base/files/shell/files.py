@@ -116,13 +116,13 @@ class Files:
         return [*dict.fromkeys((*self._listed[count], *self.written))]
 
     def find(self, path: str) -> str:
-        """Return the path, or else the only one with its base name; empty if there is none.
+        """Return the path if it exists, or else the only path with the same base name, or else "".
 
         An image has links, a ``PATH`` and a working directory that the repository does not show.
         """
         if path in self.written or self._is_real_file(path):
             return path
-        namesakes = [other for other in self.paths() if other.endswith(path[path.rfind("/") :])]
-        if len({next(self.real(other), other) for other in namesakes}) == 1:
-            return namesakes[0]
+        same_name = [other for other in self.paths() if other.endswith(path[path.rfind("/") :])]
+        if len({next(self.real(other), other) for other in same_name}) == 1:
+            return same_name[0]
         return ""

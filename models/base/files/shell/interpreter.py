@@ -24,7 +24,7 @@ _SHELLS: Final = ("sh", "bash", "ash", "dash", "zsh", "su", "source", ".", "eval
 _FLAG_C: Final = re.compile(r"-\w*c\w*")
 """``-c``, also among other flags: ``bash -ec``."""
 
-_READERS: Final = re.compile(
+_READ_ONLY_COMMANDS: Final = re.compile(
     r"ch(?:mod|own|grp)|ls|stat|touch|mkdir|diff|head|tail|wc|sha\d+sum|md5sum|log\w*|wait.*"
     r"|docker.*|podman|kubectl|scp|systemctl|supervisor\w+|.*entrypoint.*|.*\.sh|(?:redis|valkey"
     r"|keydb|mysql|maria|patroni|postgres|psql|etcd|consul|haproxy|keepalived|proxysql|orchestrator"
@@ -74,9 +74,11 @@ class Shell(ControlFlow):
         redirects = [child for child in node.named_children if child.type.endswith("_redirect")]
         if body is not None and body.type == "command":
             return self._on_command(body, redirects)
-        return self._redirected(lambda: self._node(body) if body else None, redirects)
+        return self._run_redirected(lambda: self._evaluate_node(body) if body else None, redirects)
 
-    def _redirected(self, action: Callable[[], bool | None], redirects: list[Node]) -> bool | None:
+    def _run_redirected(
+        self, action: Callable[[], bool | None], redirects: list[Node]
+    ) -> bool | None:
         """Call ``action`` with its input and output redirected."""
         inner = [child for redirect in redirects for child in redirect.named_children]
         stdin, target, sign = self._stdin, "", ""
@@ -84,7 +86,7 @@ class Shell(ControlFlow):
         for redirect in (*redirects, *(child for child in inner if child.type == "file_redirect")):
             file = self.expander.word(source_of(redirect.child_by_field_name("destination")))
             if redirect.type == "heredoc_redirect":
-                stdin = self._here_document(redirect)
+                stdin = self._read_here_document(redirect)
             elif redirect.type == "herestring_redirect":
                 self.expander.gap = None
                 word = self.expander.word(source_of(redirect.children[-1]))
@@ -94,14 +96,14 @@ class Shell(ControlFlow):
             elif kind in (">", ">|", ">>", "&>", "&>>", ">&"):
                 target, sign = "/dev/fd" if kind == ">&" else file, kind
         outer, self._unknown_outputs = self._unknown_outputs, []
-        result, output = self._captured(action, stdin)
-        unknown, self._unknown_outputs = self._unknown_outputs, outer
-        self._unknown_outputs += [] if target else unknown[:1]
+        result, output = self._capture_output(action, stdin)
+        unknown_outputs, self._unknown_outputs = self._unknown_outputs, outer
+        self._unknown_outputs += [] if target else unknown_outputs[:1]
         if target:
             self.write(target, output, append=sign.endswith(">>"))
             if is_exec:
-                unknown.append(self.skip("exec with a redirection", hides_lines=True))
-            for gap in unknown[:1]:
+                unknown_outputs.append(self.skip("exec with a redirection", hides_lines=True))
+            for gap in unknown_outputs[:1]:
                 self.files.taint(self.path(target), gap)
         pipelines = [child for child in inner if child.type == "pipeline"]
         for pipeline in pipelines:
@@ -109,10 +111,10 @@ class Shell(ControlFlow):
         if not target and not pipelines:
             self._stdout += output
         for redirect in redirects:  # what follows `<<EOF &&`
-            self._sequence(redirect.children_by_field_name("right"))
+            self._evaluate_sequence(redirect.children_by_field_name("right"))
         return result
 
-    def _here_document(self, node: Node) -> Text:
+    def _read_here_document(self, node: Node) -> Text:
         parts = {child.type: child for child in node.children}
         body = parts.get("heredoc_body")
         if body is None:
@@ -149,12 +151,12 @@ class Shell(ControlFlow):
         for redirect in redirects:  # the grammar takes words after a file for further files
             words += redirect.children_by_field_name("argument")
             words += redirect.children_by_field_name("destination")[1:]
-        spans = self._spans(words)
-        self._sequence(assignments)
+        spans = self._expand_words(words)
+        self._evaluate_sequence(assignments)
         self._exported |= {source_of(child.child_by_field_name("name")) for child in assignments}
         all_redirects = [*node.children_by_field_name("redirect"), *redirects]
         return (
-            self._redirected(lambda: self.call(spans), all_redirects)
+            self._run_redirected(lambda: self.call(spans), all_redirects)
             if all_redirects
             else self.call(spans)
         )
@@ -174,13 +176,13 @@ class Shell(ControlFlow):
             return self._enter(*self._functions[command.name], command.arguments)
         if command.name in ("test", "true", "false", ":"):
             return self._test(command.arguments) if command.arguments else command.name != "false"
-        if self._builtin(command):
+        if self._try_builtin(command):
             return None
         values = {name: " ".join(values) for name, values in self.variables.items()}
         command = replace(command, variables=values)
         if command.name in UTILITIES:
             self._run_utility(command)
-        elif not self._start_script(command):
+        elif not self._try_script(command):
             self._record(command)
         if words[0].text == "exec":
             self._jump("exit")
@@ -198,7 +200,7 @@ class Shell(ControlFlow):
         command = replace(command, spans=(Span(first.text, with_gap(first.mark, gap)), *others))
         output = UTILITIES[command.name](self, command)
         if output is None:
-            self._note_unknown(command)
+            self._record_unknown_output(command)
             output = lines_at("${output}", command.mark)
         self._stdout += output
 
@@ -208,21 +210,21 @@ class Shell(ControlFlow):
         if command.name in ("source", "."):
             self.expander.unset_gap = self.skip("a sourced file that is not here")
             return
-        gap = self._note_unknown(command)
-        if not (command.host or _READERS.fullmatch(command.name)):
+        gap = self._record_unknown_output(command)
+        if not (command.host or _READ_ONLY_COMMANDS.fullmatch(command.name)):
             for path in map(self.path, command.operands):
                 if self.files.get(path):
                     self.files.taint(path, gap)
 
-    def _substitution(self, source: str) -> str:
+    def _substitute_command(self, source: str) -> str:
         # Unknown output becomes a placeholder here, and reaches no redirection outside.
         outer, self._unknown_outputs = self._unknown_outputs, []
-        text = super()._substitution(source)
+        text = super()._substitute_command(source)
         self._unknown_outputs = outer
         return text
 
-    def _note_unknown(self, command: Command) -> Gap:
-        """Note that the output of a command is unknown, and return that gap."""
+    def _record_unknown_output(self, command: Command) -> Gap:
+        """Record that the output of a command is unknown, and return the gap."""
         gap = self.skip(f"the command {command.name}", hides_lines=True)
         self._unknown_outputs.append(gap)
         if command.name == "awk" and "inplace" in command.operands:
@@ -236,11 +238,12 @@ class Shell(ControlFlow):
         if self._branch_gap:
             self._jump_gaps.setdefault(keyword, self._branch_gap)
 
-    def _builtin(self, command: Command) -> bool:
+    def _try_builtin(self, command: Command) -> bool:
         """Evaluate a builtin that changes the shell's state; return whether it is one."""
         match command.name, command.arguments:
             case "exit" | "return" | "break" | "continue", codes:
-                # A script that gives up lacks something that its real environment has.
+                # Ignore an exit with an error: the script lacks something here that its real
+                # environment has.
                 if codes in ([], ["0"]) or command.name != "exit":
                     self._jump(command.name)
             case "cd", [*_, directory]:
@@ -261,7 +264,7 @@ class Shell(ControlFlow):
                 return False
         return True
 
-    def _start_script(self, command: Command) -> bool:
+    def _try_script(self, command: Command) -> bool:
         """Evaluate ``sh -c``, ``source`` or a script among the files; return whether it is one."""
         if command.name.startswith("wait"):  # wait-for-it.sh: its arguments say what it starts
             return False
@@ -306,7 +309,7 @@ def _operator_of(redirect: Node) -> str:
 
 def _shell_operands(command: Command) -> tuple[tuple[Span, ...], Text | None]:
     """Return the operands of a shell, and its script; None if the first operand names the file."""
-    flags = (place for place, span in enumerate(command.spans) if _FLAG_C.fullmatch(span.text))
+    flags = (index for index, span in enumerate(command.spans) if _FLAG_C.fullmatch(span.text))
     inline_at = 0 if command.name == "eval" else next(flags, None)
     words = command.spans[(inline_at or 0) + 1 :]
     operands = tuple(span for span in words if not span.text.startswith("-"))

@@ -19,7 +19,7 @@ _FILE_TEST: Final = re.compile(r"(?:! *)?(?:\[\[?|test) +(?:! +)?-[defrs] +\"?([
 
 
 def is_action(node: Node) -> bool:
-    """Return whether a statement does something, rather than tests something."""
+    """Return whether a statement is run for its effect, as opposed to being a test."""
     match node.type:
         case "command":
             return _ACTIONS.match((node.text or b"").decode(errors="replace")) is not None

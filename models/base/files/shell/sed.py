@@ -78,7 +78,7 @@ def _apply_edit(text: Text, edit: re.Match[str], mark: Mark, *, extended: bool) 
     """Apply one edit to each line."""
     parts = edit.groupdict("")
     # In Python's notation: punctuation is not escaped, and \g<0> replaces &.
-    new = re.sub(r"\\(\W)|(&)", lambda sign: sign[1] or r"\g<0>", parts["new"])
+    new = re.sub(r"\\(\W)|(&)", lambda match: match[1] or r"\g<0>", parts["new"])
     address = compile_pattern(parts["address"], extended=extended)
     old = compile_pattern(parts["old"], extended=extended)
     # .* would match again at the end of the line.

@@ -27,7 +27,7 @@ class Command:
     """A command that a script starts, with its words expanded.
 
     Attributes:
-        spans: its words with their places.
+        spans: its words with their positions.
         stdin: what is piped or redirected into it.
         host: the container, pod or host of ``docker exec``, ``kubectl exec`` or ``ssh``.
         directory: its working directory.
@@ -47,7 +47,7 @@ class Command:
 
     @property
     def mark(self) -> Mark:
-        """The place of the command in the user's files."""
+        """The position of the command in the user's files."""
         return self.spans[0].mark
 
     @property
@@ -57,16 +57,16 @@ class Command:
 
     @property
     def operands(self) -> list[str]:
-        """The arguments that are no options."""
+        """The arguments that are not options."""
         return [word for word in self.arguments if not word.startswith("-")]
 
     def option(self, *names: str) -> str:
         """Return the value of ``-h HOST``, ``-hHOST``, ``--host HOST`` or ``--host=HOST``."""
         words = self.arguments
-        for word, after in zip(words, [*words[1:], ""], strict=False):
+        for word, next_word in zip(words, [*words[1:], ""], strict=False):
             for name in names:
                 if word == name:
-                    return after
+                    return next_word
                 prefix = name if len(name) == 2 else f"{name}="
                 if word.startswith(prefix):
                     return word.removeprefix(prefix)
@@ -120,8 +120,8 @@ def _printf(shell: Shell, command: Command) -> Text | None:
     for start in range(0, max(len(values), 1), max(len(prefixes), 1)):
         remaining = iter(values[start:])
         text += "".join(prefix + next(remaining, "") for prefix in prefixes) + ending
-    is_open = not text.endswith("\n") and "\n" not in text.strip()
-    gap = shell.skip("printf without a final newline", hides_lines=True) if is_open else None
+    lacks_newline = not text.endswith("\n") and "\n" not in text.strip()
+    gap = shell.skip("printf without a final newline", hides_lines=True) if lacks_newline else None
     return lines_at(text, with_gap(command.mark, command.mark.gap or gap))
 
 
@@ -228,4 +228,4 @@ UTILITIES: Final[Mapping[str, Callable[[Shell, Command], Text | None]]] = {
         posixpath.dirname("".join(command.operands[:1])) or ".", command.mark
     ),
 }
-"""Each returns its output; None if that is unknown."""
+"""The evaluator of each utility. It returns the output, or None if that is unknown."""
