@@ -11,18 +11,18 @@ from typing import TYPE_CHECKING, Any
 from sengu.experiments.api.arguments import ArgumentError, read_choice
 from sengu.experiments.api.display import html_table
 from sengu.experiments.spec.configs.drafts.sites import sites_of_directories
-from sengu.experiments.spec.configs.folders import read_files
-from sengu.experiments.spec.configs.reports import as_row, as_text, counted
+from sengu.experiments.spec.configs.file_set import read_files
+from sengu.experiments.spec.configs.reports import as_row, as_text, format_counts
 from sengu.models.application.config import APPLICATION_FILES, connections
 from sengu.models.assembly.configs.config import Config
 from sengu.models.assembly.configs.deployment import Deployment
 from sengu.models.assembly.configs.programs import PROGRAMS
 from sengu.models.assembly.configs.reading import ForeignFileError
-from sengu.models.assembly.configs.rules.every import RULES
+from sengu.models.assembly.configs.rules.registry import RULES
 from sengu.models.assembly.configs.text import MAX_BYTES
 from sengu.models.base.files.contents import read_bytes
 from sengu.models.base.files.errors import SpecError
-from sengu.models.base.files.findings import LEVELS, Finding, Level, Rule, find, place_of
+from sengu.models.base.files.findings import LEVELS, Finding, Level, Rule, find, finding_sort_key
 from sengu.models.base.spec.remarks import warn_once
 from sengu.sim.process_lock import exclusive
 
@@ -53,7 +53,7 @@ class Findings(Sequence[Finding]):
         return [as_row(finding) for finding in self]
 
     def __str__(self) -> str:
-        return "\n\n".join((*(as_text(finding, 100) for finding in self), counted(self)))
+        return "\n\n".join((*(as_text(finding, 100) for finding in self), format_counts(self)))
 
     __repr__ = __str__
 
@@ -69,7 +69,7 @@ class Findings(Sequence[Finding]):
             )
             for finding in self
         ]
-        return html_table(heads, rows, title=counted(self))
+        return html_table(heads, rows, title=format_counts(self))
 
 
 @exclusive
@@ -91,9 +91,9 @@ def draft(
     Raises SpecError as :func:`check` does, and if there is nothing in the files to simulate. Files
     of other programs are skipped, and listed in the design.
     """
-    from sengu.experiments.spec.configs.drafts.every import drafted
+    from sengu.experiments.spec.configs.drafts.build import draft_yaml
 
-    return drafted(deployment_of(files, sites, versions, clients, places))
+    return draft_yaml(deployment_of(files, sites, versions, clients, places))
 
 
 def deployment_of(
@@ -180,7 +180,7 @@ def check_design(design: Design, ignore: Iterable[str] = ()) -> Findings:
         for deployment in deployments_of(design.spec, lambda path: locate(completed, path).mark)
         for finding in find(rules, deployment)
     }
-    return Findings(sorted(findings.values(), key=place_of))
+    return Findings(sorted(findings.values(), key=finding_sort_key))
 
 
 def _select_rules(ignore: Iterable[str]) -> list[Rule]:

@@ -12,8 +12,8 @@ from sengu.experiments.api.configs import deployment_of, require_use
 from sengu.experiments.api.designs import Design, Profile, parse_design
 from sengu.experiments.api.provenance import report_provenance
 from sengu.experiments.spec.catalogue import split_overrides
-from sengu.experiments.spec.configs.drafts.every import drafted
-from sengu.experiments.spec.configs.folders import files_of
+from sengu.experiments.spec.configs.drafts.build import draft_yaml
+from sengu.experiments.spec.configs.file_set import files_of
 from sengu.experiments.spec.shipped import shipped
 from sengu.experiments.study.analysis.assumed_rates import infer_site_kind
 from sengu.models.assembly.configs.deployment import Deployment
@@ -54,7 +54,7 @@ class DesignInput:
         deployment = deployment_of(paths, sites, versions, clients, places)
         if copies is not None:
             deployment = replace(deployment, copies=copies, by_login=True)
-        design = Design.of(parse_design(drafted(deployment)), settings)
+        design = Design.of(parse_design(draft_yaml(deployment)), settings)
         report_provenance(design.spec.provenance)
         return cls(design, deployment)
 

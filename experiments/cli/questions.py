@@ -156,7 +156,7 @@ def _load_design(files: list[str], described: Mapping[str, list[str]]) -> object
     """Return the name of a design, or a design drafted from configuration files."""
     from sengu.experiments.api.design_input import DesignInput
     from sengu.experiments.api.designs import parse_design
-    from sengu.experiments.spec.configs.drafts.every import drafted
+    from sengu.experiments.spec.configs.drafts.build import draft_yaml
 
     words = [*files]
     for name, values in described.items():
@@ -167,7 +167,7 @@ def _load_design(files: list[str], described: Mapping[str, list[str]]) -> object
     deployment = DesignInput.of(files, **parsed).deployment
     assert deployment is not None  # these options are rejected with a design
     print_note(f"to see what was assumed, run: sengu design {join(words)} > {_DRAFT_NAME}")
-    return parse_design(drafted(deployment), _DRAFT_NAME).named("design")
+    return parse_design(draft_yaml(deployment), _DRAFT_NAME).named("design")
 
 
 def _print_answer(answer: Answer, view: str, printed: Sequence[Part]) -> None:

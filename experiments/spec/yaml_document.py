@@ -18,13 +18,13 @@ from ruamel.yaml import events as yaml
 from sengu.experiments.spec.nodes import Entry, ListNode, MappingNode, Node, ScalarNode, extent
 from sengu.experiments.spec.ranges import mask_ranges, unmask_ranges
 from sengu.experiments.spec.scalars import check_characters, join_surrogates, unquoted
-from sengu.models.base.files.contents import MAX_BYTES, read_bytes, too_big
+from sengu.models.base.files.contents import MAX_BYTES, read_bytes, size_error
 from sengu.models.base.files.errors import Mark, SpecError
 from sengu.models.base.files.syntax_errors import (
     MAX_CHARACTERS,
     check_text,
-    is_half_a_number,
-    odd_space,
+    is_split_by_decimal_comma,
+    no_break_space_error,
     syntax_error,
 )
 from sengu.models.base.spec.quantities import format_value
@@ -61,7 +61,7 @@ def parse_document(text: str, name: str) -> MappingNode:
         raise SpecError(name, 1, 1, "the file is empty")
     if not isinstance(node, MappingNode):
         kind = "a list" if isinstance(node, ListNode) else format_value(node.value)
-        if error := odd_space(text, name):
+        if error := no_break_space_error(text, name):
             raise error
         raise node.mark.error(f"expected 'key: value' at the top level, got {kind}")
     return node
@@ -75,7 +75,7 @@ def parse_value(text: str, name: str) -> Node | None:
     second to parse.
     """
     if len(text) > MAX_BYTES:
-        raise too_big(name, f"has {len(text):,} characters", MAX_BYTES)
+        raise size_error(name, f"has {len(text):,} characters", MAX_BYTES)
     text = text.removeprefix("\ufeff")
     check_text(text, name)
     builder = _Builder(name, YAML(typ="safe", pure=True).parse(mask_ranges(text)))
@@ -85,7 +85,7 @@ def parse_value(text: str, name: str) -> Node | None:
         raise
     # On hostile input ruamel also raises OverflowError, IndexError and others.
     except Exception as error:
-        raise odd_space(text, name) or syntax_error(error, builder.last, text) from None
+        raise no_break_space_error(text, name) or syntax_error(error, builder.last, text) from None
 
 
 class _Builder:
@@ -154,7 +154,7 @@ class _Builder:
             key_mark = self.mark(event)
             key_node = self.node(event, depth + 1)
             before, following = following, next(self.events)
-            if is_half_a_number(before, event, following):
+            if is_split_by_decimal_comma(before, event, following):
                 number = f"{before.value}.{event.value}"
                 raise key_mark.error(f"a comma ends a value in {{ }}; write {number}")
             key = self.key(key_node, key_mark)

@@ -15,7 +15,7 @@ from sengu.models.application.connections.reading import SIGNATURE, read_connect
 from sengu.models.base.files.addresses import address_of
 from sengu.models.base.files.directives import Directive
 from sengu.models.base.files.errors import Mark
-from sengu.models.base.files.hosts import host_of, is_local, names_nobody
+from sengu.models.base.files.hosts import host_of, is_generic_host, is_local
 from sengu.models.base.files.placeholders import is_placeholder
 from sengu.models.base.files.programs import ConfiguredProgram
 from sengu.models.base.files.sourced import ASSUMED, Sourced, as_name
@@ -108,7 +108,7 @@ class Connection:
         return any(limit is None or limit.value != "0" for limit in limits)
 
     @property
-    def default_times(self) -> Mapping[str, str]:
+    def default_timeouts(self) -> Mapping[str, str]:
         """The default timeouts of its driver, where they differ from those of its client.
 
         Connector/J has no default ``connectTimeout``. HikariCP passes its ``connectionTimeout`` as
@@ -121,7 +121,7 @@ class Connection:
         return {"connect-timeout": str(timeout or "30s")}
 
     @property
-    def in_code(self) -> bool:
+    def is_in_code(self) -> bool:
         """Whether it is in the code that creates its pool, where all options are visible."""
         return self.directive.words[3] in ("OPTIONS", "connect_args")
 
@@ -131,15 +131,15 @@ class Connection:
         return self.directive.inside[0].words[1:]
 
     @property
-    def is_near(self) -> bool:
+    def is_in_same_compose_file(self) -> bool:
         """Whether its data store is a container in the same Compose file."""
         return self.directive.last("near") is not None
 
     @property
-    def may_fall_silent(self) -> bool:
+    def is_remote(self) -> bool:
         """Whether the data store is on another machine, as far as the files show."""
-        return not self.is_near and any(
-            not (is_local(host) or names_nobody(host_of(host))) for host in self.hosts
+        return not self.is_in_same_compose_file and any(
+            not (is_local(host) or is_generic_host(host_of(host))) for host in self.hosts
         )
 
     def option(self, name: str) -> Directive | None:
@@ -174,16 +174,16 @@ class Connection:
             "workers": 1,
         }
         explicit = {key: value for key, (value, _) in self.values.items()}
-        return _pool_spec(tuple({**base, **self.default_times, **explicit}.items()))
+        return _pool_spec(tuple({**base, **self.default_timeouts, **explicit}.items()))
 
     @property
-    def waits(self) -> bool:
+    def lacks_read_timeout(self) -> bool:
         """Whether no option limits the wait for a reply."""
         timeouts = (name for name, option in self.options.items() if option.key in ENDS_SILENCE)
         return not any((line := self.option(name)) and line.value.strip("0") for name in timeouts)
 
     @property
-    def hangs_s(self) -> float:
+    def max_hang_s(self) -> float:
         """The longest time that a request waits for a silent server."""
         from sengu.models.application.silence import Silence
 
@@ -192,7 +192,7 @@ class Connection:
             return to_seconds(timeout_ns)
         return to_seconds(max(timeout_ns, Silence.of(self.spec, timeout_ns).ends_ns))
 
-    def written(self, options: Mapping[str, str]) -> str:
+    def format_options(self, options: Mapping[str, str]) -> str:
         """Format additional driver options in the syntax of this file."""
         form = self.directive.words[3]
         if form in ("OPTIONS", "connect_args"):
@@ -248,7 +248,7 @@ def _add(draft: Draft) -> None:
         relevant = [
             connection
             for connection in all_connections
-            if connection.client != "pgbouncer" or connection.may_fall_silent
+            if connection.client != "pgbouncer" or connection.is_remote
         ]
         relevant.sort(key=lambda connection: connection.client != "pgbouncer")
         blocks = (kind, "group-replication", "galera") if kind == "mysql" else (kind,)
@@ -318,7 +318,8 @@ def _client_options(draft: Draft, connection: Connection) -> dict[str, Sourced]:
     if connection.client:
         options["client"] = Sourced(connection.client, origin)
         options |= {
-            key: Sourced(value, connection.name) for key, value in connection.default_times.items()
+            key: Sourced(value, connection.name)
+            for key, value in connection.default_timeouts.items()
         }
     else:
         if connection.driver.store != "redis" or connection.driver.clients:

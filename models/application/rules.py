@@ -11,7 +11,7 @@ from sengu.models.application.connections.drivers import FALL_BACK, MULTI_HOST_M
 from sengu.models.base.files.addresses import address_of
 from sengu.models.base.files.errors import Mark
 from sengu.models.base.files.findings import Breach, rule
-from sengu.models.base.files.values import on, seconds
+from sengu.models.base.files.values import format_seconds, is_enabled
 from sengu.models.mysql.config import is_galera, mysql_servers
 from sengu.sim.clock import to_seconds
 
@@ -42,9 +42,9 @@ def _without_read_timeout(deployment: Deployment, *, java: bool) -> Iterator[Bre
     for connection in connections(deployment):
         if (
             connection.is_java is java
-            and connection.may_fall_silent
-            and connection.waits
-            and connection.hangs_s > _LONG_S
+            and connection.is_remote
+            and connection.lacks_read_timeout
+            and connection.max_hang_s > _LONG_S
         ):
             groups.setdefault(_describe_hang(connection), []).append(connection.mark)
     for (values, instead, source), marks in groups.items():
@@ -58,7 +58,7 @@ def _describe_hang(connection: Connection) -> tuple[str, str, str]:
     if driver.code:
         instead = f"{driver.code} {driver.where}"
     else:
-        instead = connection.written(driver.write)
+        instead = connection.format_options(driver.write)
         name = next(name for name in driver.write if connection.options[name].key in ENDS_SILENCE)
         unset = f", {name} not set"
     if driver.clients:
@@ -66,7 +66,7 @@ def _describe_hang(connection: Connection) -> tuple[str, str, str]:
     if KERNEL not in instead and "tcp_user_timeout" not in instead:
         instead += "; it ends slow queries too, so take 3 times your longest"
     return (
-        f"{connection.name}{unset}: up to {_format_minutes(connection.hangs_s)}",
+        f"{connection.name}{unset}: up to {_format_minutes(connection.max_hang_s)}",
         instead,
         driver.source,
     )
@@ -123,7 +123,7 @@ def timeout_in_seconds(deployment: Deployment) -> Iterator[Breach]:
             # 1800 was meant as seconds; 15000 is too short, but was meant as milliseconds.
             looks_like_seconds = value_ms < 1000 or value_ms % 1000 != 0
             if looks_like_seconds and 0 < value_ms < option.min_ms <= value_ms * 1000:
-                values = f"{''.join(line.words[1:])} is {seconds(int(line.value) / 1000)}"
+                values = f"{''.join(line.words[1:])} is {format_seconds(int(line.value) / 1000)}"
                 instead = f"{line.words[1]}{line.value}000"
                 source = connection.source if name in connection.driver.options else ""
                 yield Breach(line.mark, values, instead, source)
@@ -152,7 +152,7 @@ def takes_any_host(deployment: Deployment) -> Iterator[Breach]:
                 MULTI_HOST_MODE
             ):
                 # Every node of Galera accepts writes.
-                instead = connection.written(
+                instead = connection.format_options(
                     {"failOverReadOnly": "false"} | dict.fromkeys(FALL_BACK, "0")
                 )
             yield Breach(connection.mark, values, instead, _FAILOVER)
@@ -167,13 +167,13 @@ def takes_any_host(deployment: Deployment) -> Iterator[Breach]:
             continue
         name, primary = connection.driver.role
         target, balancing = connection.option(name), connection.option("load_balance_hosts")
-        if on(connection.option("loadBalanceHosts")) or (
+        if is_enabled(connection.option("loadBalanceHosts")) or (
             balancing and balancing.value != "disable"
         ):
             continue
         if target is None or target.value == "any":
             values = f"{len(connection.hosts)} hosts, {name} any{'' if target else ' (default)'}"
-            instead = connection.written({name: primary})
+            instead = connection.format_options({name: primary})
             yield Breach((target or connection).mark, values, instead, connection.source)
 
 
@@ -214,7 +214,7 @@ def retries_first_host(deployment: Deployment) -> Iterator[Breach]:
     """Find several hosts with ``failOverReadOnly=false`` and the fallback enabled."""
     for connection in connections(deployment, "mysql"):
         if connection.falls_back:
-            instead = connection.written(dict.fromkeys(FALL_BACK, "0"))
+            instead = connection.format_options(dict.fromkeys(FALL_BACK, "0"))
             yield Breach(connection.mark, f"{' and '.join(FALL_BACK)} are not both 0", instead)
 
 
@@ -248,7 +248,7 @@ def no_connect_timeout(deployment: Deployment) -> Iterator[Breach]:
         ]
         if waits_s > _LONG_TO_CONNECT_S and names and not connection.option(names[0]):
             values = f"{count}, {names[0]} not set: {_format_minutes(waits_s)} for each"
-            instead = connection.written(
+            instead = connection.format_options(
                 {names[0]: "5" if connection.options[names[0]].unit == "s" else "5000"}
             )
             if min_version:
@@ -287,7 +287,7 @@ def keeps_connections(deployment: Deployment) -> Iterator[Breach]:
     for connection in connections(deployment):
         if (
             connection.client in _RECYCLE_OPTION
-            and connection.in_code
+            and connection.is_in_code
             and connection.spec.max_lifetime is None
         ):
             yield Breach(

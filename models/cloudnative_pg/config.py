@@ -17,7 +17,7 @@ from sengu.models.base.files.known_options import KnownOptions
 from sengu.models.base.files.options import Options
 from sengu.models.base.files.programs import ConfiguredProgram
 from sengu.models.base.files.sourced import ASSUMED, RESTART, Sourced
-from sengu.models.base.files.values import number
+from sengu.models.base.files.values import read_int
 from sengu.models.kubernetes.config import MANIFESTS, add_control_plane, add_service, running_pods
 from sengu.models.postgresql.config import SERVER
 
@@ -56,7 +56,7 @@ _OPERATOR_NAME: Final = re.compile(r"cnpg-controller-manager|(?:.+-)?cloudnative
 """The name of the operator's Deployment, in its manifest and in its chart."""
 
 
-def dashed(section: Directive | None) -> Iterator[Directive]:
+def with_dashed_names(section: Directive | None) -> Iterator[Directive]:
     """Yield a section's children with their names converted: ``failoverDelay`` to
     ``failover-delay``.
     """
@@ -92,7 +92,7 @@ def _add(draft: Draft) -> None:
         others = [Directive((key, line.value), line.mark) for key, line in nested if line]
         cluster: dict[str, Any] = {
             **draft.version("cloudnative-pg"),
-            **draft.options(OPTIONS, [*dashed(spec), *others]),
+            **draft.options(OPTIONS, [*with_dashed_names(spec), *others]),
             **_synchronous_block(draft, config.root, spec),
             **_operator_hosts(draft, name, pods),
             "restart": Sourced(RESTART, ASSUMED),
@@ -127,12 +127,12 @@ def _synchronous_block(draft: Draft, root: Directive, spec: Directive) -> dict[s
             if annotation
             else []
         )
-        return {"synchronous": draft.options(SYNCHRONOUS, [*quorum, *dashed(section)])}
-    if maximum is None or number(maximum, 0) < 1:
+        return {"synchronous": draft.options(SYNCHRONOUS, [*quorum, *with_dashed_names(section)])}
+    if maximum is None or read_int(maximum, 0) < 1:
         return {}
-    minimum = number(spec.last("minSyncReplicas"), 0)
+    minimum = read_int(spec.last("minSyncReplicas"), 0)
     options = {
-        "number": number(maximum, 0),
+        "number": read_int(maximum, 0),
         "data-durability": "preferred",
         "min-sync-replicas": minimum,
     }
@@ -158,7 +158,9 @@ def _operator_hosts(draft: Draft, name: str, pods: list[str]) -> dict[str, Sourc
         return {"operator": Sourced(hosts, origin)}
     roots = (config.root for config in draft.deployment.of(MANIFESTS))
     sets = [root for root in roots if _OPERATOR_NAME.fullmatch(root.text("metadata", "name"))]
-    if len(pods) > 1 and not any(number(pod_set.at("spec", "replicas"), 1) > 1 for pod_set in sets):
+    if len(pods) > 1 and not any(
+        read_int(pod_set.at("spec", "replicas"), 1) > 1 for pod_set in sets
+    ):
         draft.omitted.append(
             "where the operator's pod is: here it is never lost. If it is lost with the primary, "
             "there is no failover for 6 min with the default tolerations. "

@@ -6,7 +6,7 @@ from collections.abc import Iterator
 from typing import TYPE_CHECKING, Final
 
 from sengu.models.base.files.findings import Breach, rule
-from sengu.models.base.files.values import number
+from sengu.models.base.files.values import read_int
 from sengu.models.cloudnative_pg.config import CLOUDNATIVE_PG_FILES
 
 if TYPE_CHECKING:
@@ -28,7 +28,7 @@ def no_replica_to_spare(deployment: Deployment) -> Iterator[Breach]:
         synchronous = config.root.at("spec", "postgresql", "synchronous")
         if synchronous is None or not synchronous.inside or config.pod_set is None:
             continue
-        count, needed = len(config.pod_set.pods), number(synchronous.last("number"), 1)
+        count, needed = len(config.pod_set.pods), read_int(synchronous.last("number"), 1)
         if needed >= count - 1 and synchronous.values("dataDurability") != ("preferred",):
             instead = (
                 f"instances: {needed + 2}; or dataDurability: preferred, which may lose writes"
@@ -46,7 +46,7 @@ def failover_delayed(deployment: Deployment) -> Iterator[Breach]:
     """Find a ``failoverDelay`` of two minutes or more."""
     for config in deployment.of(CLOUDNATIVE_PG_FILES):
         line = config.root.at("spec", "failoverDelay")
-        if line is not None and number(line, 0) >= 120:
+        if line is not None and read_int(line, 0) >= 120:
             yield Breach(line.mark, f"failoverDelay: {line.value}", "failoverDelay: 0")
 
 

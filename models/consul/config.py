@@ -8,33 +8,33 @@ from collections.abc import Iterator, Sequence
 from typing import TYPE_CHECKING, Any, Final
 
 from sengu.models.base.files.containers import Container
-from sengu.models.base.files.directives import Directive, placed
-from sengu.models.base.files.edits import Edit, by_hand, in_style, other_value
+from sengu.models.base.files.directives import Directive, with_mark
+from sengu.models.base.files.edits import Edit, format_like, manual_edit, replace_value
 from sengu.models.base.files.errors import Mark, SpecError
 from sengu.models.base.files.formats.hcl import read_hcl
-from sengu.models.base.files.formats.lines import numbered
+from sengu.models.base.files.formats.lines import numbered_lines
 from sengu.models.base.files.groups import Group, Member
-from sengu.models.base.files.hosts import calls, host_aliases
+from sengu.models.base.files.hosts import host_aliases, own_aliases
 from sengu.models.base.files.known_options import KnownOptions
 from sengu.models.base.files.options import Options
 from sengu.models.base.files.placeholders import is_placeholder
-from sengu.models.base.files.programs import ConfiguredProgram, names
+from sengu.models.base.files.programs import ConfiguredProgram, name_pattern
 from sengu.models.base.files.sourced import ASSUMED, as_name
-from sengu.models.base.files.values import number, on
+from sengu.models.base.files.values import is_enabled, read_int
 from sengu.models.consul.config_services import draft_services, registrations, script_commands
 
 if TYPE_CHECKING:
     from sengu.models.assembly.configs.config import Config
     from sengu.models.assembly.configs.deployment import Deployment
     from sengu.models.assembly.configs.draft import Draft
-    from sengu.models.assembly.configs.from_design import FilesOfDesign
+    from sengu.models.assembly.configs.from_design import DesignFileBuilder
     from sengu.models.assembly.configs.inventory import Inventory
 
-AGENT: Final = Options("consul.ConsulSpec", sign="_", but=("era", "commit_time"))
+AGENT: Final = Options("consul.ConsulSpec", separator="_", exclude=("era", "commit_time"))
 """The options of the agent and of its ``performance`` section."""
 
-GOSSIP: Final = Options("consul.GossipSpec", sign="_")
-DNS: Final = Options("consul.DnsConfigSpec", sign="_")
+GOSSIP: Final = Options("consul.GossipSpec", separator="_")
+DNS: Final = Options("consul.DnsConfigSpec", separator="_")
 
 
 def _add(draft: Draft) -> None:
@@ -55,7 +55,9 @@ def _add(draft: Draft) -> None:
             values = draft.options(options, subsection.inside) if subsection else {}
             if values:
                 block |= {key: values} if key else values
-    bootstraps = [line for agent in agents if (line := agent.last("bootstrap")) and on(line)]
+    bootstraps = [
+        line for agent in agents if (line := agent.last("bootstrap")) and is_enabled(line)
+    ]
     if len(bootstraps) == 1:  # several would each start a cluster, and are reported
         draft.origin(*bootstraps)
     if services := draft_services(draft, draft.deployment.of(CONSUL_FILES)):
@@ -82,11 +84,11 @@ def _locate(inventory: Inventory) -> None:
             # Cloud auto-join has values such as "provider=aws tag_key=..." here.
             if (name := inventory.machine(host_aliases(line.words[1:]))) and "=" not in line.value:
                 hosts.setdefault(name, line)
-        expected = max(expected, number(agent.last("bootstrap_expect"), 0))
-        if on(agent.last("server")):
-            expected = max(expected, int(on(agent.last("bootstrap"))))
+        expected = max(expected, read_int(agent.last("bootstrap_expect"), 0))
+        if is_enabled(agent.last("server")):
+            expected = max(expected, int(is_enabled(agent.last("bootstrap"))))
             files += 1
-            aliases = next(calls(config))
+            aliases = next(own_aliases(config))
             lines = map(agent.last, ("advertise_addr", "bind_addr", "node_name"))
             if config.instance and config.hosts:
                 declared[config.hosts[0]] = Directive((), config.instance.mark)
@@ -122,13 +124,13 @@ def _edits(deployment: Deployment, path: Sequence[str], value: str) -> Iterator[
         for check in registration.checks:
             if line := check.last(path[-1]):
                 # Consul refuses a duration without a unit (Go, ``time.ParseDuration``).
-                text = in_style(value, line.value, "s")
-                text = in_style(value, "1s", "s") if text.isdecimal() else text
-                change = by_hand if line.value.isdecimal() else other_value(line.words, text)
+                text = format_like(value, line.value, "s")
+                text = format_like(value, "1s", "s") if text.isdecimal() else text
+                change = manual_edit if line.value.isdecimal() else replace_value(line.words, text)
                 yield Edit(line.mark, change, f"{path[-1]} {text}")
 
 
-def _to_configs(writer: FilesOfDesign, store: str) -> Iterator[Config]:
+def _to_configs(writer: DesignFileBuilder, store: str) -> Iterator[Config]:
     """Yield the file that all servers share."""
     if not store and writer.design.consul is not None:
         servers = writer.design.consul.servers
@@ -147,7 +149,7 @@ _NODE: Final = re.compile(r"""Node\\?["']\s*:\s*\\?["']([\w.-]+}?)\\?["']""")
 def _read_script(text: str, name: str) -> Directive:
     """Parse a script's calls to Consul into ``kv KEY``, ``register NODE``, ``deregister NODE``."""
     directives, command = [], ""
-    for mark, line in numbered(text, name):
+    for mark, line in numbered_lines(text, name):
         command += line
         if line.endswith("\\"):
             continue
@@ -169,7 +171,7 @@ _FLAG: Final = re.compile(
 def _from_command(container: Container) -> Iterator[Directive]:
     """Yield ``CONSUL_LOCAL_CONFIG`` and the agent's flags; the image defaults to ``-dev``."""
     is_image = container.image.rpartition("/")[2] == "consul"
-    commands = [*container.started("consul"), *(container.commands if is_image else ())]
+    commands = [*container.find_commands("consul"), *(container.commands if is_image else ())]
     texts = [" ".join(span.text for span in command.spans) for command in commands]
     if not any(re.search(r"\bagent\b|-server", text) for text in texts) and (texts or not is_image):
         return
@@ -179,7 +181,7 @@ def _from_command(container: Container) -> Iterator[Directive]:
     ]
     with contextlib.suppress(SpecError, KeyError):
         local = container.variables["CONSUL_LOCAL_CONFIG"]
-        lines[:0] = placed(read_hcl(local.value, ""), local.mark).inside
+        lines[:0] = with_mark(read_hcl(local.value, ""), local.mark).inside
     yield Directive((), container.mark, tuple(lines))
 
 
@@ -193,7 +195,7 @@ CONSUL_SCRIPTS: Final = ConfiguredProgram(
 CONSUL_FILES: Final = ConfiguredProgram(
     "Consul",
     read_hcl,
-    names(
+    name_pattern(
         "datacenter|data_dir|bootstrap_expect|retry_join|start_join|node_name|services?"
         "|checks?|client_addr|bind_addr|advertise_addr|raft_protocol|performance|encrypt"
         "|bootstrap|server(?!=[/\\d])|dns_config|ui|ui_dir|ui_config|leave_on_terminate"

@@ -12,19 +12,19 @@ from pathlib import PurePath
 from typing import TYPE_CHECKING, Any, Final, NamedTuple
 
 from sengu.models.base.files.directives import Directive
-from sengu.models.base.files.hosts import calls
+from sengu.models.base.files.hosts import own_aliases
 from sengu.models.base.files.local_scripts import read_local_script
 from sengu.models.base.files.options import Options
 from sengu.models.base.files.placeholders import is_placeholder
 from sengu.models.base.files.sourced import ASSUMED, Sourced, as_name
-from sengu.models.base.files.values import on
+from sengu.models.base.files.values import is_enabled
 from sengu.models.base.spec.assumed import PAGE
 
 if TYPE_CHECKING:
     from sengu.models.assembly.configs.config import Config
     from sengu.models.assembly.configs.draft import Draft
 
-CHECK: Final = Options("consul.HttpCheckSpec", sign="_", but=("name", "id"))
+CHECK: Final = Options("consul.HttpCheckSpec", separator="_", exclude=("name", "id"))
 
 _MASTER: Final = re.compile("master|primary", re.IGNORECASE)
 _REPLICA: Final = re.compile("slave|replica", re.IGNORECASE)
@@ -92,7 +92,7 @@ def draft_services(draft: Draft, configs: Sequence[Config]) -> dict[str, Any]:
 def _application_service(
     draft: Draft, name: str, hosts: list[str], origin: str, options: dict[str, Sourced]
 ) -> dict[str, Any]:
-    draft.called[name] = hosts
+    draft.services[name] = hosts
     check = {"name": f"{name}-alive", **options, "latency": Sourced(PAGE["latency"], ASSUMED)}
     return {"of": Sourced(name, origin), "http-check": check}
 
@@ -120,11 +120,11 @@ def _agent_host(draft: Draft, config: Config, configs: Sequence[Config]) -> str:
     """Return the host of a file, from its own options, its path, or the only agent in its
     directory.
     """
-    if host := draft.machine(next(calls(config))) or draft.host_of_file(config):
+    if host := draft.machine(next(own_aliases(config))) or draft.host_of_file(config):
         return host
     directory = PurePath(config.name).parent
     neighbours = (other for other in configs if PurePath(other.name).parent == directory)
-    hosts = {draft.machine(next(calls(other))) for other in neighbours} - {""}
+    hosts = {draft.machine(next(own_aliases(other))) for other in neighbours} - {""}
     return hosts.pop() if len(hosts) == 1 else ""
 
 
@@ -183,5 +183,7 @@ def _report_disabled_scripts(draft: Draft, check: Directive, configs: Sequence[C
     needed no such option.
     """
     names = ("enable_script_checks", "enable_local_script_checks")
-    if check.last("args") and not any(on(c.root.last(name)) for c in configs for name in names):
+    if check.last("args") and not any(
+        is_enabled(c.root.last(name)) for c in configs for name in names
+    ):
         draft.guesses.append("that enable_local_script_checks is set (no file has it)")

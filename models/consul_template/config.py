@@ -8,14 +8,16 @@ from typing import Final
 from sengu.models.base.files.directives import Directive
 from sengu.models.base.files.errors import Mark
 from sengu.models.base.files.formats.hcl import read_hcl
-from sengu.models.base.files.formats.lines import numbered
+from sengu.models.base.files.formats.lines import numbered_lines
 from sengu.models.base.files.known_options import KnownOptions
-from sengu.models.base.files.programs import ConfiguredProgram, names
+from sengu.models.base.files.programs import ConfiguredProgram, name_pattern
 
 CONSUL_TEMPLATE_FILES: Final = ConfiguredProgram(
     "consul-template",
     read_hcl,
-    names("template|source|destination|contents|consul|vault|wait|kill_signal|reload_signal"),
+    name_pattern(
+        "template|source|destination|contents|consul|vault|wait|kill_signal|reload_signal"
+    ),
     started_as=("consul-template",),
     known_options=KnownOptions("consul_template"),
     versions=("consul-template",),
@@ -40,7 +42,7 @@ def _read_template(text: str, name: str) -> Directive:
     """
     lines = [
         Directive(("key", match[1], line.rpartition("}}")[2].split()[0]), mark)
-        for mark, line in numbered(text, name)
+        for mark, line in numbered_lines(text, name)
         if (match := _KEY.match(line))
     ]
     for match in _LOOP.finditer(text):

@@ -13,7 +13,7 @@ from typing import TYPE_CHECKING, Any, Final
 
 from sengu.models.base.files.containers import Container
 from sengu.models.base.files.directives import Directive
-from sengu.models.base.files.edits import Edit, LineEdit, in_style, line_after
+from sengu.models.base.files.edits import Edit, LineEdit, format_like, insert_line_after
 from sengu.models.base.files.formats.sections import read_ini
 from sengu.models.base.files.hosts import host_aliases, host_in_path, host_of
 from sengu.models.base.files.known_options import KnownOptions
@@ -27,15 +27,15 @@ from sengu.models.mysql.config import (
     STORE,
     is_galera,
     mysql_servers,
-    own_servers,
+    servers_with_aliases,
 )
-from sengu.models.mysql.drafting import is_complete, locate_equals
+from sengu.models.mysql.drafting import is_complete, locate_peers
 
 if TYPE_CHECKING:
     from sengu.models.assembly.configs.config import Config
     from sengu.models.assembly.configs.deployment import Deployment
     from sengu.models.assembly.configs.draft import Draft
-    from sengu.models.assembly.configs.from_design import FilesOfDesign
+    from sengu.models.assembly.configs.from_design import DesignFileBuilder
     from sengu.models.assembly.configs.inventory import Inventory
 
 PROVIDER: Final = Options("galera.GaleraSpec")
@@ -68,7 +68,7 @@ def provider_name(key: str) -> str:
 
 
 def _format_option(key: str, value: str) -> str:
-    return f"{provider_name(key)}=PT{in_style(value, '1s', 's').upper()}"
+    return f"{provider_name(key)}=PT{format_like(value, '1s', 's').upper()}"
 
 
 def _period_to_seconds(value: str) -> str:
@@ -80,7 +80,7 @@ def _period_to_seconds(value: str) -> str:
     return f"{3600 * hours + 60 * minutes + seconds:g}s"
 
 
-def listed(address: Directive) -> list[str]:
+def cluster_address_hosts(address: Directive) -> list[str]:
     """Return the hosts in ``wsrep_cluster_address``; an empty list bootstraps a cluster."""
     words = address.value.partition("://")[2].partition("?")[0].split(",")
     return [host_of(word) for word in words if word.strip()]
@@ -89,19 +89,23 @@ def listed(address: Directive) -> list[str]:
 def bootstrap_line(node: Directive) -> Directive | None:
     """Return the option that makes a node bootstrap a cluster at every start, if any."""
     address = node.last(ADDRESS)
-    is_empty = address is not None and address.value.startswith("gcomm:") and not listed(address)
+    is_empty = (
+        address is not None
+        and address.value.startswith("gcomm:")
+        and not cluster_address_hosts(address)
+    )
     return node.last("wsrep-new-cluster") or (address if is_empty else None)
 
 
 def _longest_address(deployment: Deployment) -> Directive | None:
     """Return the ``wsrep_cluster_address`` with the most members."""
     lines = [line for node in nodes(deployment) if (line := node.last(ADDRESS))]
-    return max(lines, key=lambda line: len(listed(line)), default=None)
+    return max(lines, key=lambda line: len(cluster_address_hosts(line)), default=None)
 
 
 def _arbitrators(deployment: Deployment) -> Iterator[tuple[Directive, Sequence[str]]]:
     """Yield the line of each ``garbd``, with its declared host or else the members without data."""
-    members = listed(line) if (line := _longest_address(deployment)) else []
+    members = cluster_address_hosts(line) if (line := _longest_address(deployment)) else []
     for config in deployment.of(GARBD_FILES):
         for child in config.root.everywhere():
             if child.words[:1] == ("galera-nodes",):
@@ -163,10 +167,10 @@ def _locate(inventory: Inventory) -> None:
     arbitrators = [*_arbitrators(deployment)]
     without_data = {name for _, names in arbitrators for name in names}
     longest = _longest_address(deployment)
-    size = len(listed(longest)) if longest else 0
+    size = len(cluster_address_hosts(longest)) if longest else 0
     servers_with_files = (
         Server(aliases, [*server.each("wsrep-node-address")][-1:], settings=server)
-        for config, server, aliases in own_servers(deployment)
+        for config, server, aliases in servers_with_aliases(deployment)
         # A Compose file for one host often has variants, so it counts only by its address.
         if is_galera(server)
         and (size < 2 or config.hosts or not config.instance or inventory.machine(aliases))
@@ -174,14 +178,14 @@ def _locate(inventory: Inventory) -> None:
     roster = Roster(inventory, servers_with_files)
     lists = [line for server in servers if (line := server.last(ADDRESS))]
     for line in lists:
-        words = (word for word in listed(line) if word not in without_data)
+        words = (word for word in cluster_address_hosts(line) if word not in without_data)
         roster.add(Server(host_aliases([word]), [line]) for word in words)
     backends = [entries for servers in inventory.before(STORE) if (entries := [*servers])]
     for backend in backends:
         roster.add(backend)
-    writer = as_name(inventory.machine(backends[0][0].called)) if backends else ""
+    writer = as_name(inventory.machine(backends[0][0].aliases)) if backends else ""
     members = sorted(roster.members("db"), key=lambda member: member.host != writer)
-    group = locate_equals(inventory, "galera", members)
+    group = locate_peers(inventory, "galera", members)
     if 1 < size < len(members) and ASSUMED in map(inventory.hosts.get, group.hosts):
         counts = f"{len(members)} by the files, {size} in wsrep_cluster_address"
         inventory.uncertain.append(f"the number of servers of Galera ({counts})")
@@ -189,7 +193,7 @@ def _locate(inventory: Inventory) -> None:
     for number, (line, names) in enumerate(arbitrators, 1):
         name = (*names, *host_in_path(line.mark.source), f"garbd{number}")[0]
         voters.append(inventory.host(name, inventory.origin(line)))
-    filled = [word for line in lists if is_filled_in(line) for word in listed(line)]
+    filled = [word for line in lists if is_filled_in(line) for word in cluster_address_hosts(line)]
     is_known = is_complete(inventory, group, filled)
     first = (longest or servers[0]) if is_known else None
     inventory.add(replace(group, line=first, voters=voters, title="Galera"))
@@ -205,7 +209,7 @@ def _edits(deployment: Deployment, path: Sequence[str], value: str) -> Iterator[
         else:
             above = node.last(ADDRESS) or node.inside[0]
             text = f'wsrep_provider_options = "{wanted}"'
-            yield Edit(above.mark, line_after(text), text)
+            yield Edit(above.mark, insert_line_after(text), text)
 
 
 def _set_provider_option(name: str, wanted: str) -> LineEdit:
@@ -229,7 +233,7 @@ def _commands(values: Values, deployment: Deployment | None) -> Iterator[str]:
             yield f"mysql -e \"SET GLOBAL wsrep_provider_options = '{option}'\"   # on each node"
 
 
-def _to_configs(writer: FilesOfDesign, store: str) -> Iterator[Config]:
+def _to_configs(writer: DesignFileBuilder, store: str) -> Iterator[Config]:
     """Yield the file that all nodes share."""
     if store not in writer.design.galera:
         return

@@ -6,11 +6,11 @@ from collections.abc import Iterator
 from typing import TYPE_CHECKING, Final
 
 from sengu.models.base.files.findings import Breach, rule
-from sengu.models.base.files.values import on
+from sengu.models.base.files.values import is_enabled
 from sengu.models.galera.config import (
     ADDRESS,
     bootstrap_line,
-    listed,
+    cluster_address_hosts,
     nodes,
     provider_name,
     provider_options,
@@ -33,7 +33,7 @@ _DOCS: Final = "https://galeracluster.com/library/documentation"
 def begins_a_new_cluster(deployment: Deployment) -> Iterator[Breach]:
     """Find ``--wsrep-new-cluster``, or a ``wsrep_cluster_address`` without other nodes."""
     inventory, lines = deployment.inventory, (node.last(ADDRESS) for node in nodes(deployment))
-    listed_hosts = {word for line in lines if line for word in listed(line)}
+    listed_hosts = {word for line in lines if line for word in cluster_address_hosts(line)}
     addresses = [
         next((word for word in inventory.aliases(host) if word in listed_hosts), host)
         for group, _ in inventory.quorums("galera")
@@ -99,7 +99,7 @@ def both_parts_go_on(deployment: Deployment) -> Iterator[Breach]:
     """Find ``pc.ignore_sb`` or ``pc.ignore_quorum``."""
     for node in nodes(deployment):
         for option in provider_options(node):
-            if option.words[0] in ("pc-ignore-sb", "pc-ignore-quorum") and on(option):
+            if option.words[0] in ("pc-ignore-sb", "pc-ignore-quorum") and is_enabled(option):
                 name = provider_name(option.words[0])
                 yield Breach(
                     option.mark,

@@ -7,7 +7,7 @@ from dataclasses import replace
 from typing import TYPE_CHECKING, Any, Final
 
 from sengu.models.base.files.directives import Directive
-from sengu.models.base.files.edits import Edit, in_style
+from sengu.models.base.files.edits import Edit, format_like
 from sengu.models.base.files.hosts import host_aliases
 from sengu.models.base.files.options import Options
 from sengu.models.base.files.programs import ConfiguredProgram
@@ -20,18 +20,18 @@ from sengu.models.mysql.config import (
     group_servers,
     implies_group,
     is_on,
-    own_servers,
     routed_groups,
+    servers_with_aliases,
     timeout_edit,
 )
-from sengu.models.mysql.drafting import is_complete, locate_equals, release_origin
-from sengu.models.mysql.listed import lines_of
+from sengu.models.mysql.drafting import is_complete, locate_peers, release_origin
+from sengu.models.mysql.topology import topology_lines
 
 if TYPE_CHECKING:
     from sengu.models.assembly.configs.config import Config
     from sengu.models.assembly.configs.deployment import Deployment
     from sengu.models.assembly.configs.draft import Draft
-    from sengu.models.assembly.configs.from_design import FilesOfDesign
+    from sengu.models.assembly.configs.from_design import DesignFileBuilder
     from sengu.models.assembly.configs.inventory import Inventory
 
 SERVER: Final = Options("group_replication.GroupReplicationSpec")
@@ -59,13 +59,13 @@ def _locate(inventory: Inventory) -> None:
         roster.add(listed)
     if not seeds:
         _drop_spares(roster)
-    group = locate_equals(inventory, "group-replication", [*roster.members("db")])
+    group = locate_peers(inventory, "group-replication", [*roster.members("db")])
     if len(group.known) < 2 and routed:
         doubt = "leads to a group whose members no file names; `cluster.status()` in mysqlsh does"
         inventory.doubts.append(f"{inventory.place(routed[0])}: {doubt}")
-    added = {line.words[2] for line in lines_of(inventory.deployment, "server", "added")}
-    is_partial = lines_of(inventory.deployment, "unnamed") or len(added) == len(group.hosts)
-    if is_partial and not (roster.closed or seeds or servers[1:]):
+    added = {line.words[2] for line in topology_lines(inventory.deployment, "server", "added")}
+    is_partial = topology_lines(inventory.deployment, "unnamed") or len(added) == len(group.hosts)
+    if is_partial and not (roster.is_closed or seeds or servers[1:]):
         inventory.uncertain.append("the number of servers (the script does not name all members)")
     addresses = [host for line in seeds for host in host_aliases(_seed_addresses(line)).addresses]
     if servers and is_complete(inventory, group, addresses):
@@ -76,12 +76,12 @@ def _locate(inventory: Inventory) -> None:
 def _drop_spares(roster: Roster) -> None:
     """Keep only the servers that a MySQL Shell script adds to the group, if it names them all."""
     inventory, deployment = roster.inventory, roster.inventory.deployment
-    seeds = lines_of(deployment, "server", "seed")
-    lines = (*seeds, *lines_of(deployment, "server", "added"))
+    seeds = topology_lines(deployment, "server", "seed")
+    lines = (*seeds, *topology_lines(deployment, "server", "added"))
     named = {line.words[2] for line in lines}
-    hosts = [inventory.machine(server.called) for server in roster.servers]
+    hosts = [inventory.machine(server.aliases) for server in roster.servers]
     spare = [host for host in hosts if named.isdisjoint(inventory.aliases(host))]
-    names_all = seeds and not lines_of(deployment, "unnamed")
+    names_all = seeds and not topology_lines(deployment, "unnamed")
     if names_all and spare and 2 < len(hosts) - len(spare) == len(named):
         inventory.guesses.append(f"that {', '.join(spare)} never join (no script adds them)")
         pairs = zip(roster.servers, hosts, strict=True)
@@ -108,7 +108,7 @@ def _add(draft: Draft) -> None:
             f"how multi-primary mode fails (simulated with one primary, {place})"
         )
     names = {server.text("group-replication-group-name") for server in servers} - {""}
-    if len(names) > 1 or lines_of(draft.deployment, "creates", "clusterset"):
+    if len(names) > 1 or topology_lines(draft.deployment, "creates", "clusterset"):
         draft.uncertain.append("that all servers are in one group (give each group alone)")
     weights = {
         host: Sourced(int(line.value), draft.origin(line))
@@ -141,7 +141,7 @@ def _version(draft: Draft) -> dict[str, Sourced]:
 def _servers_with_files(inventory: Inventory) -> Iterator[Server]:
     """Yield the server of each file. The one that bootstraps the group is the initial primary."""
     grouped = group_servers(inventory.deployment)
-    for _, server, aliases in own_servers(inventory.deployment):
+    for _, server, aliases in servers_with_aliases(inventory.deployment):
         if server not in grouped:
             continue
         address_lines = [
@@ -154,7 +154,7 @@ def _servers_with_files(inventory: Inventory) -> Iterator[Server]:
 
 def _edits(deployment: Deployment, path: Sequence[str], value: str) -> Iterator[Edit]:
     """Yield an edit of each member's option, or a new line after its first group option."""
-    key, written = path[-1], in_style(value, "", "s")
+    key, written = path[-1], format_like(value, "", "s")
     for server in group_members(deployment):
         first = next((line for line in server.inside if "group" in line.words[0]), server.inside[0])
         yield timeout_edit(server.last(key), first, key.replace("-", "_"), written)
@@ -164,11 +164,11 @@ def _commands(values: Values, deployment: Deployment | None) -> Iterator[str]:
     """Yield ``SET PERSIST``, which must be run on each member."""
     for path, value in values.items():
         if path[0] == "group-replication":
-            option = f"{path[-1].replace('-', '_')} = {in_style(value, '', 's')}"
+            option = f"{path[-1].replace('-', '_')} = {format_like(value, '', 's')}"
             yield f'mysql -e "SET PERSIST {option}"   # on each member'
 
 
-def _to_configs(writer: FilesOfDesign, store: str) -> Iterator[Config]:
+def _to_configs(writer: DesignFileBuilder, store: str) -> Iterator[Config]:
     """Yield the file that all members share."""
     if store not in writer.design.group_replication:
         return

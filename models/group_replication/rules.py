@@ -8,7 +8,7 @@ from typing import TYPE_CHECKING, Final
 from sengu.models.base.files.directives import Directive
 from sengu.models.base.files.findings import Breach, rule
 from sengu.models.base.files.placeholders import is_filled_in
-from sengu.models.base.files.values import number
+from sengu.models.base.files.values import read_int
 from sengu.models.group_replication.config import has_old_defaults
 from sengu.models.mysql.config import group_members, is_on
 
@@ -56,7 +56,7 @@ def never_comes_back(deployment: Deployment) -> Iterator[Breach]:
         if line is None and is_old:
             upgrade = " (needs MySQL 8.0.16)" * bool(deployment.older("mysql", "8.0.16"))
             yield Breach(server.mark, f"{name} = 0 (default)", f"{name} = 3{upgrade}")
-        elif line is not None and is_filled_in(line) and number(line, 3) == 0:
+        elif line is not None and is_filled_in(line) and read_int(line, 3) == 0:
             yield Breach(line.mark, f"{name} = 0", f"{name} = 3")
 
 
@@ -106,7 +106,7 @@ def expels_too_late(deployment: Deployment) -> Iterator[Breach]:
     """
     for server in group_members(deployment):
         line = _explicit_setting(server, "group-replication-member-expel-timeout")
-        if line is not None and number(line, 5) > 30:
+        if line is not None and read_int(line, 5) > 30:
             option = "group_replication_member_expel_timeout"
             yield Breach(line.mark, f"{option} = {line.value}", f"{option} = 30 or less")
 

@@ -13,16 +13,22 @@ from typing import TYPE_CHECKING, Any, Final
 
 from sengu.models.base.files.addresses import Address, address_of
 from sengu.models.base.files.containers import Container
-from sengu.models.base.files.directives import Directive, placed
-from sengu.models.base.files.edits import Edit, behind, in_style, line_before, other_value
-from sengu.models.base.files.formats.lines import numbered, words_of
+from sengu.models.base.files.directives import Directive, with_mark
+from sengu.models.base.files.edits import (
+    Edit,
+    format_like,
+    insert_after_word,
+    insert_line_before,
+    replace_value,
+)
+from sengu.models.base.files.formats.lines import numbered_lines, split_line
 from sengu.models.base.files.formats.sections import build_sections
 from sengu.models.base.files.hosts import (
     HostAliases,
     host_aliases,
     host_of,
     is_address,
-    names_nobody,
+    is_generic_host,
 )
 from sengu.models.base.files.known_options import KnownOptions
 from sengu.models.base.files.placeholders import is_placeholder
@@ -35,20 +41,20 @@ from sengu.models.haproxy.config_sections import (
     SERVER,
     Section,
     application_section,
+    proxy_timeouts,
     route_clients,
     servers_of,
     store_section,
-    timeouts,
 )
 from sengu.models.mysql.config import is_managed
-from sengu.models.patroni.config import PATRONI_FILES, rest_apis
+from sengu.models.patroni.config import PATRONI_FILES, rest_api_ports
 from sengu.sim.clock import to_seconds
 
 if TYPE_CHECKING:
     from sengu.models.assembly.configs.config import Config
     from sengu.models.assembly.configs.deployment import Deployment
     from sengu.models.assembly.configs.draft import Draft
-    from sengu.models.assembly.configs.from_design import FilesOfDesign
+    from sengu.models.assembly.configs.from_design import DesignFileBuilder
     from sengu.models.assembly.configs.inventory import Inventory
 
 __all__ = ["HAPROXY_FILES", "PROXY", "SERVER", "backends"]
@@ -63,8 +69,8 @@ _SECTIONS: Final = re.compile(
 def _read(text: str, name: str) -> Directive:
     """Parse the file into sections such as ``backend db``."""
     sections: list[tuple[Directive, list[Directive]]] = []
-    for mark, line in numbered(text, name):
-        words = tuple(words_of(line, mark, comments=True))
+    for mark, line in numbered_lines(text, name):
+        words = tuple(split_line(line, mark, comments=True))
         if _SECTIONS.fullmatch(words[0]):
             sections.append((Directive(words, mark), []))
         elif words[0] and sections:
@@ -76,7 +82,7 @@ def _server_aliases(root: Directive) -> Iterator[HostAliases]:
     """Yield the name and address of each server."""
     for section in root.inside:
         for server in section.each("server"):
-            if not names_nobody(host_of("".join(server.words[2:3]))):
+            if not is_generic_host(host_of("".join(server.words[2:3]))):
                 yield host_aliases(server.words[2:3], server.words[1:2])
 
 
@@ -92,7 +98,7 @@ def backends(deployment: Deployment) -> tuple[Backend, ...]:
 def _backends(deployment: Deployment) -> Iterator[Backend]:
     if not deployment.of(HAPROXY_FILES):
         return
-    apis = rest_apis(deployment, filled_in=False)
+    apis = rest_api_ports(deployment, filled_in=False)
     for config in deployment.of(HAPROXY_FILES):
         candidates = [
             backend
@@ -158,7 +164,7 @@ def _add(draft: Draft) -> None:
     route_clients(draft, sections)
     for name, _, backend, options in sections:
         listen[name] = options
-        limits = limits or timeouts(draft, backend)
+        limits = limits or proxy_timeouts(draft, backend)
     if not listen:
         for backend in backends(draft.deployment):
             name = as_name(backend.section.words[1])
@@ -167,7 +173,7 @@ def _add(draft: Draft) -> None:
                 draft.omitted.append(f"{place}: HAProxy's {backend.name}; clients bypass it here")
             elif name not in listen:
                 listen[name] = application_section(draft, backend, name)
-                limits = limits or timeouts(draft, backend)
+                limits = limits or proxy_timeouts(draft, backend)
     files = draft.deployment.of(HAPROXY_FILES)
     if files and draft.stores and not any("haproxy" in use for use in draft.stores.values()):
         draft.guesses.append(f"that clients bypass HAProxy ({_bypass_reason(draft, files)})")
@@ -235,20 +241,20 @@ def _server_edit(backend: Backend, server: ServerLine, key: str, value: str) -> 
     defaults = [line for line in server.above if line in backend.section.inside]
     option = server.option(key)
     if option is not None and option.mark in (server.line.mark, *(line.mark for line in defaults)):
-        written = in_style(value, option.value, "ms")
-        return Edit(option.mark, other_value(option.words, written), f"{key} {written}")
+        written = format_like(value, option.value, "ms")
+        return Edit(option.mark, replace_value(option.words, written), f"{key} {written}")
     # Leave the `defaults` section alone: it applies to other sections, too.
-    wanted = f"{key} {in_style(value, '1s', 'ms')}"
+    wanted = f"{key} {format_like(value, '1s', 'ms')}"
     if defaults:
-        return Edit(defaults[0].mark, behind("default-server", wanted), wanted)
+        return Edit(defaults[0].mark, insert_after_word("default-server", wanted), wanted)
     wanted = f"default-server {wanted}"
-    return Edit(backend.servers[0].line.mark, line_before(wanted), wanted)
+    return Edit(backend.servers[0].line.mark, insert_line_before(wanted), wanted)
 
 
 _PORTS: Final = {"redis": "6379", "postgresql": "5432", "mysql": "3306"}
 
 
-def _to_configs(writer: FilesOfDesign, store: str) -> Iterator[Config]:
+def _to_configs(writer: DesignFileBuilder, store: str) -> Iterator[Config]:
     """Yield the files that a design implies, with the sections for this data store."""
     block = next((key for key in _PORTS if store in getattr(writer.design, key)), "")
     if store and not block:
@@ -274,7 +280,7 @@ def _to_configs(writer: FilesOfDesign, store: str) -> Iterator[Config]:
 
 
 def _listen_section(
-    writer: FilesOfDesign,
+    writer: DesignFileBuilder,
     path: Sequence[str],
     name: str,
     listen: Any,
@@ -315,7 +321,7 @@ server <member> <address>:5432 check port 8008"""
 
 def _in_container(container: Container) -> Iterator[Directive]:
     if "PATRONI_SCOPE" in container.variables:
-        yield placed(_read(_PATRONI_IMAGE_CONFIG, ""), container.mark)
+        yield with_mark(_read(_PATRONI_IMAGE_CONFIG, ""), container.mark)
 
 
 HAPROXY_FILES: Final = ConfiguredProgram(

@@ -10,11 +10,11 @@ from sengu.models.base.files.directives import Directive
 from sengu.models.base.files.hosts import (
     host_aliases,
     host_of,
-    names_nobody,
+    is_generic_host,
 )
 from sengu.models.base.files.options import Options
 from sengu.models.base.files.servers import Server
-from sengu.models.base.files.sourced import ASSUMED, MOST_HOSTS, Sourced, as_name
+from sengu.models.base.files.sourced import ASSUMED, MAX_HOSTS, Sourced, as_name
 from sengu.models.base.spec.assumed import PROXY_TIMEOUTS
 from sengu.models.haproxy.backends import Backend
 
@@ -24,7 +24,7 @@ if TYPE_CHECKING:
 _CHECKS: Final = ("redis-check", "mysql-check", "pgsql-check")
 
 PROXY: Final = Options("haproxy.HaproxySpec")
-SERVER: Final = Options("haproxy.ListenSpec", but=("of", "check", "expect", "uri"))
+SERVER: Final = Options("haproxy.ListenSpec", exclude=("of", "check", "expect", "uri"))
 
 
 class Section(NamedTuple):
@@ -47,7 +47,7 @@ def servers_of(backend: Backend) -> Iterator[Server]:
         _, name, *rest = server.line.words
         if server.line.words[0] == "server":
             # The label of a loopback server names a port, not a host.
-            names = [] if names_nobody(host_of("".join(rest[:1]))) else [name]
+            names = [] if is_generic_host(host_of("".join(rest[:1]))) else [name]
             yield Server(host_aliases(rest[:1], names), [server.line], server.address.port)
         else:  # a template: HAProxy numbers its servers, and DNS gives their addresses
             for number in range(1, server.count + 1):
@@ -115,7 +115,7 @@ def _can_route_writes(draft: Draft, section: Section) -> bool:
 
 def _unlisted_servers(draft: Draft, backend: Backend, store: str) -> list[str]:
     """Return the servers of a store that a section lacks; none if it lists an unknown one."""
-    listed = {as_name(draft.machine(server.called)) for server in servers_of(backend)}
+    listed = {as_name(draft.machine(server.aliases)) for server in servers_of(backend)}
     servers = draft.servers_of(store)
     matched = {host for host in servers if listed & {*map(as_name, draft.aliases(host))}}
     if len(matched) < len(listed) or "" in listed:
@@ -129,11 +129,11 @@ def application_section(draft: Draft, backend: Backend, listen: str) -> dict[str
     They have no files, so their hosts count as assumed.
     """
     name = listen
-    while name in (*draft.called, *draft.stores, "app"):
+    while name in (*draft.services, *draft.stores, "app"):
         name += "-servers"
-    machines = (draft.machine(server.called) for server in servers_of(backend))
+    machines = (draft.machine(server.aliases) for server in servers_of(backend))
     named = (host or f"{name}{number}" for number, host in enumerate(machines, 1))
-    hosts = [*dict.fromkeys(map(draft.host, islice(named, MOST_HOSTS)))]
+    hosts = [*dict.fromkeys(map(draft.host, islice(named, MAX_HOSTS)))]
     if (backend.store or backend.check.passes == "leader") and len(hosts) > 1:
         # Replicas are not interchangeable, as the servers of an application are.
         hosts = hosts[:1]
@@ -141,8 +141,8 @@ def application_section(draft: Draft, backend: Backend, listen: str) -> dict[str
         draft.doubts.append(f"{draft.place(backend.section)} {reason}")
         servers = ", ".join(server.name for server in backend.servers)
         draft.uncertain.append(f"that {servers} are a single server (add their own files)")
-    draft.called[name] = hosts
-    draft.ways[name] = {"resolver": "fixed", "haproxy": listen}
+    draft.services[name] = hosts
+    draft.service_resolvers[name] = {"resolver": "fixed", "haproxy": listen}
     lines = [server.line for server in backend.servers]
     section = {"of": Sourced(name, draft.origin(*lines))}
     if backend.check.kind == "httpchk":
@@ -163,7 +163,7 @@ def _backup_servers(draft: Draft, backend: Backend, servers: Sequence[str]) -> d
     """Return the servers that are used only while all others are down."""
     lines = [server.line for server in backend.servers if server.option("backup")]
     machines = [
-        draft.machines.find(listed.called)
+        draft.machines.find(listed.aliases)
         for listed in servers_of(backend)
         if listed.lines[0] in lines
     ]
@@ -171,7 +171,7 @@ def _backup_servers(draft: Draft, backend: Backend, servers: Sequence[str]) -> d
     return {"backup": Sourced(hosts, draft.origin(*lines))} if hosts else {}
 
 
-def timeouts(draft: Draft, backend: Backend) -> dict[str, Sourced]:
+def proxy_timeouts(draft: Draft, backend: Backend) -> dict[str, Sourced]:
     """Return the timeouts and retries. Missing timeouts are assumed, as HAProxy's are infinite."""
     names = (name for name in PROXY if name.startswith("timeout-") or name == "retries")
     lines = ((name, backend.setting(*name.split("-"))) for name in names)

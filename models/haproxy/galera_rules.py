@@ -9,7 +9,7 @@ from sengu.models.base.files.findings import Breach, rule
 from sengu.models.galera.config import nodes
 from sengu.models.haproxy.backends import Backend
 from sengu.models.haproxy.config import backends
-from sengu.models.haproxy.rules import READS
+from sengu.models.haproxy.rules import READER_BACKEND
 
 if TYPE_CHECKING:
     from sengu.models.assembly.configs.deployment import Deployment
@@ -51,6 +51,6 @@ def several_nodes_written(deployment: Deployment) -> Iterator[Breach]:
     """Find backends for writers with several servers that are not ``backup``."""
     for backend in _galera_backends(deployment):
         active = [server for server in backend.servers if not server.option("backup")]
-        if len(active) > 1 and not READS.search(backend.name):
+        if len(active) > 1 and not READER_BACKEND.search(backend.name):
             values = f"{backend.name}: {len(active)} servers without backup"
             yield Breach(active[1].line.mark, values, "backup, on all servers but the first")

@@ -8,12 +8,12 @@ from typing import TYPE_CHECKING, Final
 
 from sengu.models.base.files.findings import Breach, rule
 from sengu.models.base.files.placeholders import is_filled_in
-from sengu.models.base.files.values import TimeSetting, number, seconds, time
+from sengu.models.base.files.values import TimeSetting, format_seconds, read_int, time_setting
 from sengu.models.haproxy.backends import Backend, ServerLine
 from sengu.models.haproxy.config import backends
 from sengu.models.haproxy.system import connects_for
-from sengu.models.patroni.config import PATRONI_FILES, rest_apis, timer
-from sengu.models.redis.config import REDIS_FILES, all_take_writes
+from sengu.models.patroni.config import PATRONI_FILES, rest_api_ports, timer
+from sengu.models.redis.config import REDIS_FILES, is_multi_master
 from sengu.models.sentinel.config import SENTINEL_FILES
 
 if TYPE_CHECKING:
@@ -36,18 +36,21 @@ def _detection_time(backend: Backend, server: ServerLine) -> tuple[float, str]:
     The next check starts ``inter`` after the previous one has ended.
     """
     inter = _timer(server, "inter", 2.0)
-    fast = _timer(server, "fastinter", inter.held_s)
-    fall = number(server.option("fall"), 3)
-    connect = time("", backend.setting("timeout", "connect"), inter.held_s, unit="ms")
+    fast = _timer(server, "fastinter", inter.value_s)
+    fall = read_int(server.option("fall"), 3)
+    connect = time_setting("", backend.setting("timeout", "connect"), inter.value_s, unit="ms")
     has_limit = backend.setting("timeout", "check")
-    wait_s = connects_for(inter.held_s, connect.held_s, timeout_check=has_limit)
-    longest_s = inter.held_s + fall * wait_s + (fall - 1) * fast.held_s
-    values = f"{inter} + fall {fall} × {seconds(wait_s)} + {fall - 1} × {seconds(fast.held_s)}"
+    wait_s = connects_for(inter.value_s, connect.value_s, timeout_check=has_limit)
+    longest_s = inter.value_s + fall * wait_s + (fall - 1) * fast.value_s
+    values = (
+        f"{inter} + fall {fall} × {format_seconds(wait_s)} "
+        f"+ {fall - 1} × {format_seconds(fast.value_s)}"
+    )
     return longest_s, values
 
 
 def _timer(server: ServerLine, name: str, default_s: float) -> TimeSetting:
-    return time(name, server.option(name), default_s, unit="ms")
+    return time_setting(name, server.option(name), default_s, unit="ms")
 
 
 @rule(
@@ -64,12 +67,14 @@ def proxy_slower_than_lease(deployment: Deployment) -> Iterator[Breach]:
         for backend in _leader_backends(deployment):
             server = backend.checked[0]
             times = (*map(server.option, _TIMES), backend.setting("timeout", "connect"))
-            if backend.store != "postgresql" or not (ttl.sure and all(map(is_filled_in, times))):
+            if backend.store != "postgresql" or not (
+                ttl.is_valid and all(map(is_filled_in, times))
+            ):
                 continue
             longest_s, values = _detection_time(backend, server)
-            if longest_s > ttl.held_s:
+            if longest_s > ttl.value_s:
                 line = server.option("inter") or server.line
-                values = f"{values} = {seconds(longest_s)} > {ttl}"
+                values = f"{values} = {format_seconds(longest_s)} > {ttl}"
                 fast = " fastinter 3s" if server.option("fastinter") else ""
                 instead = f"inter 3s{fast} fall 3, and timeout check 5s"
                 yield Breach(line.mark, values, instead)
@@ -119,7 +124,9 @@ def writes_go_to_replicas(deployment: Deployment) -> Iterator[Breach]:
         files = programs.get(backend.store or "", ())
         if backend.count < 2 or not any(deployment.of(program) for program in files):
             continue
-        if READS.search(backend.name) or (backend.store == "redis" and all_take_writes(deployment)):
+        if READER_BACKEND.search(backend.name) or (
+            backend.store == "redis" and is_multi_master(deployment)
+        ):
             continue
         check = backend.check
         behaviour = (
@@ -132,7 +139,7 @@ def writes_go_to_replicas(deployment: Deployment) -> Iterator[Breach]:
         )
 
 
-READS: Final = re.compile(
+READER_BACKEND: Final = re.compile(
     r"(?<![a-z])(reads?|ro|replicas?|slaves?|stand-?bys?)(?![a-z])|read.?only", re.I
 )
 """Typical names of a backend for readers."""
@@ -167,7 +174,7 @@ def _server_options(deployment: Deployment, backend: Backend, *, leads: bool = T
     """
     needed = []
     if backend.store == "postgresql" and (leads or backend.check.kind == "httpchk"):
-        ports = rest_apis(deployment) or {"8008"}
+        ports = rest_api_ports(deployment) or {"8008"}
         if not {backend.port(server) for server in backend.servers} <= ports:
             needed.append(f"port {min(ports)}")
         has_tls = any(
@@ -188,7 +195,7 @@ def _server_options(deployment: Deployment, backend: Backend, *, leads: bool = T
 )
 def check_misses_patroni(deployment: Deployment) -> Iterator[Breach]:
     """Find checks on another port than ``restapi.listen``, or of a path that Patroni lacks."""
-    ports = rest_apis(deployment)
+    ports = rest_api_ports(deployment)
     for backend in backends(deployment) if ports else ():
         check = backend.check
         if backend.store != "postgresql" or check.kind != "httpchk":

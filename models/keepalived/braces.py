@@ -11,7 +11,7 @@ from typing import Final
 
 from sengu.models.base.files.directives import Directive
 from sengu.models.base.files.errors import Mark
-from sengu.models.base.files.formats.lines import numbered
+from sengu.models.base.files.formats.lines import numbered_lines
 
 _MAX_DEPTH: Final = 50
 _WORD: Final = re.compile(r'"([^"]*)"|([{}])|([!#].*)|((?:\$\{\w*\}|[^\s"{}])+)')
@@ -26,7 +26,7 @@ def read_braces(text: str, name: str) -> Directive:
     top = Mark(name, 1, 1)
     open_blocks: list[tuple[tuple[str, ...], Mark, list[Directive]]] = [((), top, [])]
     defined: dict[str, str] = {}
-    for mark, raw_line in numbered(text, name):
+    for mark, raw_line in numbered_lines(text, name):
         if definition := _DEFINED.fullmatch(raw_line):
             defined[definition[1]] = definition[2]
             continue

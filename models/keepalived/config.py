@@ -12,11 +12,17 @@ from typing import TYPE_CHECKING, Any, Final
 
 from sengu.models.base.files.containers import Container
 from sengu.models.base.files.directives import Directive
-from sengu.models.base.files.edits import Edit, by_hand, in_style, line_before, other_value
+from sengu.models.base.files.edits import (
+    Edit,
+    format_like,
+    insert_line_before,
+    manual_edit,
+    replace_value,
+)
 from sengu.models.base.files.known_options import KnownOptions
 from sengu.models.base.files.local_scripts import read_local_script
 from sengu.models.base.files.options import Options
-from sengu.models.base.files.programs import ConfiguredProgram, lines
+from sengu.models.base.files.programs import ConfiguredProgram, line_pattern
 from sengu.models.base.files.servers import Server
 from sengu.models.base.files.sourced import ASSUMED, Sourced, Values, as_name
 from sengu.models.keepalived.braces import read_braces
@@ -27,7 +33,7 @@ if TYPE_CHECKING:
     from sengu.models.assembly.configs.config import Config
     from sengu.models.assembly.configs.deployment import Deployment
     from sengu.models.assembly.configs.draft import Draft
-    from sengu.models.assembly.configs.from_design import FilesOfDesign
+    from sengu.models.assembly.configs.from_design import DesignFileBuilder
     from sengu.models.assembly.configs.inventory import Inventory
 
 __all__ = [
@@ -39,11 +45,11 @@ __all__ = [
     "Instance",
     "hosts_of",
     "instances",
-    "one_address",
+    "instances_of_first_address",
 ]
 
-INSTANCE: Final = Options("keepalived.VrrpInstanceSpec", sign="_", but=("nopreempt",))
-SCRIPT: Final = Options("keepalived.TrackScriptSpec", sign="_", but=("of", "asks"))
+INSTANCE: Final = Options("keepalived.VrrpInstanceSpec", separator="_", exclude=("nopreempt",))
+SCRIPT: Final = Options("keepalived.TrackScriptSpec", separator="_", exclude=("of", "asks"))
 _DATABASES: Final = re.compile("postgres|patroni|pg_isready|mysql|mariadb|redis")
 _LEADER: Final = re.compile("primary|master|leader|read-write", re.IGNORECASE)
 """Words in the name or arguments of a script that passes only on the primary."""
@@ -65,7 +71,7 @@ def instances(deployment: Deployment) -> list[Instance]:
 
 def _vip_target(deployment: Deployment) -> str:
     """Return the target of the virtual IP: a tracked proxy, any proxy, or else ``store``."""
-    roots = [instance.root for instance in one_address(deployment)]
+    roots = [instance.root for instance in instances_of_first_address(deployment)]
     scripts = [script for root in roots for kind in TRACKED for script in root.each(kind)]
     script_text = str([line.words for script in scripts for line in script.everywhere()]).lower()
     tracked = [proxy for proxy in PROXIES if proxy.removeprefix("mysql-") in script_text]
@@ -76,13 +82,13 @@ def _vip_target(deployment: Deployment) -> str:
 
 def _locate(inventory: Inventory) -> None:
     deployment = inventory.deployment
-    if sharing := one_address(deployment):
+    if sharing := instances_of_first_address(deployment):
         locate(inventory, deployment.of(KEEPALIVED_FILES), sharing, _vip_target(deployment))
 
 
 def _add(draft: Draft) -> None:
     """Add the virtual IP of the proxies, or of the servers of the only data store."""
-    sharing, target = one_address(draft.deployment), _vip_target(draft.deployment)
+    sharing, target = instances_of_first_address(draft.deployment), _vip_target(draft.deployment)
     hosts = [host for group in draft.groups_of("keepalived") for host in group.hosts]
     proxy = target == "haproxy" and "haproxy" in draft.blocks
     store = next(iter(draft.stores)) if target == "store" and len(draft.stores) == 1 else ""
@@ -116,12 +122,12 @@ def _add(draft: Draft) -> None:
             f"{', '.join(sorted(other_addresses))} see similar outages when its host fails"
         )
     draft.blocks["keepalived"] = {"address": {**block, **draft.restart("keepalived")}}
-    for use in (*draft.stores.values(), *draft.ways.values()):
+    for use in (*draft.stores.values(), *draft.service_resolvers.values()):
         if "haproxy" in use:
             use["resolver"] = "keepalived"
 
 
-def one_address(deployment: Deployment) -> list[Instance]:
+def instances_of_first_address(deployment: Deployment) -> list[Instance]:
     """Return the instances that share the first address, preferring a database's or proxy's."""
     hosts = {
         host
@@ -134,7 +140,7 @@ def one_address(deployment: Deployment) -> list[Instance]:
         is_new = all(
             instance.root is not old.root or instance.hosts != old.hosts for old in sharing
         )
-        if is_new and all(map(instance.shares, sharing)):
+        if is_new and all(map(instance.shares_address, sharing)):
             sharing.append(instance)
     return sharing
 
@@ -236,10 +242,14 @@ def _track_scripts(draft: Draft, instance: Instance, target: str) -> Iterator[tu
 def _server_lists(deployment: Deployment, store: str) -> Iterator[Iterable[Server]]:
     """Yield keepalived's hosts as the MySQL servers, since ``my.cnf`` names none."""
     if store == "mysql" and _vip_target(deployment) == "store":
-        yield (server for server in hosts_of(one_address(deployment)) if server.called.addresses)
+        yield (
+            server
+            for server in hosts_of(instances_of_first_address(deployment))
+            if server.aliases.addresses
+        )
 
 
-def _to_configs(writer: FilesOfDesign, store: str) -> Iterator[Config]:
+def _to_configs(writer: DesignFileBuilder, store: str) -> Iterator[Config]:
     """Yield a file for each host, since the rules compare them."""
     if store:
         return
@@ -273,20 +283,20 @@ def _to_configs(writer: FilesOfDesign, store: str) -> Iterator[Config]:
 
 def _edits(deployment: Deployment, path: Sequence[str], value: str) -> Iterator[Edit]:
     """Yield edits of the named script, or of the instances that share the address."""
-    key, written = path[-1].replace("-", "_"), in_style(value, "", "s")
+    key, written = path[-1].replace("-", "_"), format_like(value, "", "s")
     wanted = f"{key} {written}"
-    sections = [instance.line for instance in one_address(deployment)]
+    sections = [instance.line for instance in instances_of_first_address(deployment)]
     if "track-script" in path:
         files = (config.root for config in deployment.of(KEEPALIVED_FILES))
         scripts = (script for root in files for script in root.each("vrrp_script"))
         sections = [script for script in scripts if as_name(script.value) == path[-2]]
     for section in sections:
         if line := section.last(key):
-            yield Edit(line.mark, other_value(line.words, written), wanted)
+            yield Edit(line.mark, replace_value(line.words, written), wanted)
         elif section.inside:
             first = section.inside[0].mark
             is_below = first.line > section.mark.line
-            yield Edit(first, line_before(wanted) if is_below else by_hand, wanted)
+            yield Edit(first, insert_line_before(wanted) if is_below else manual_edit, wanted)
 
 
 _ADVERT_INT: Final = (
@@ -329,7 +339,7 @@ def _in_container(container: Container) -> Iterator[Directive]:
 KEEPALIVED_FILES: Final = ConfiguredProgram(
     "keepalived",
     read_braces,
-    lines(
+    line_pattern(
         "global_defs|vrrp_instance|vrrp_sync_group|vrrp_script|virtual_server|virtual_router_id"
         "|virtual_ipaddress|advert_int|nopreempt"
     ),

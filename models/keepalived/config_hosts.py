@@ -10,7 +10,7 @@ from typing import TYPE_CHECKING, Final
 
 from sengu.models.base.files.directives import Directive
 from sengu.models.base.files.groups import Group, Member
-from sengu.models.base.files.hosts import host_aliases, host_in_path, names_site
+from sengu.models.base.files.hosts import host_aliases, host_in_path, is_site_name
 from sengu.models.base.files.servers import Server
 from sengu.models.base.files.sourced import ASSUMED, as_name
 from sengu.models.keepalived.config_instance import Instance
@@ -54,7 +54,7 @@ def hosts_of(sharing: Iterable[Instance]) -> list[Server]:
         evidence = lines[:1] or ([instance.line] if names else [])
         servers.append(Server(host_aliases((line.value for line in lines), names), evidence))
         peers |= {line.words[0]: line for line in instance.line.inside_of("unicast_peer")}
-    addresses = {address for server in servers for address in server.called.addresses}
+    addresses = {address for server in servers for address in server.aliases.addresses}
     if len(servers) in (1, len(addresses)):
         servers += [
             Server(host_aliases([peer]), [line])
@@ -69,7 +69,7 @@ def hosts_of(sharing: Iterable[Instance]) -> list[Server]:
 def _names(inventory: Inventory, configs: Sequence[Config], sharing: list[Instance]) -> list[str]:
     """Return the host of each instance and peer, by address or path; empty if unknown."""
     path_hosts = inventory.hosts_by_path(configs) if len(configs) == len(sharing) else []
-    names = (inventory.machine(server.called) for server in hosts_of(sharing))
+    names = (inventory.machine(server.aliases) for server in hosts_of(sharing))
     return [name or path_host or "" for name, path_host in zip_longest(names, path_hosts)]
 
 
@@ -107,6 +107,6 @@ def _on_own_hosts(
 def _directory_names(sharing: Sequence[Instance]) -> list[str]:
     """Return the directory names, if each file has its own: ``lb1/keepalived.conf``."""
     names = [PurePath(instance.line.mark.source).parent.name for instance in sharing]
-    if len({*names}) < max(2, len(names)) or any(not word or names_site(word) for word in names):
+    if len({*names}) < max(2, len(names)) or any(not word or is_site_name(word) for word in names):
         return []
     return names

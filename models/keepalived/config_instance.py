@@ -8,7 +8,7 @@ from typing import Final
 
 from sengu.models.base.files.directives import Directive
 from sengu.models.base.files.placeholders import is_filled_in
-from sengu.models.base.files.values import number
+from sengu.models.base.files.values import read_int
 
 TRACKED: Final = {"vrrp_script": "track_script", "vrrp_track_process": "track_process"}
 """Each kind of health check, and the block of an instance that tracks it."""
@@ -39,7 +39,7 @@ class Instance:
         return line.value if line else ""
 
     @property
-    def begins_as_master(self) -> bool:
+    def starts_as_master(self) -> bool:
         """Whether it has ``state MASTER``."""
         state = self.line.last("state")
         return state is not None and state.value == "MASTER"
@@ -47,14 +47,14 @@ class Instance:
     @property
     def priority(self) -> int:
         """The configured priority, without the weights of scripts."""
-        return number(self.line.last("priority"), 100)
+        return read_int(self.line.last("priority"), 100)
 
     @property
     def has_nopreempt(self) -> bool:
         """Whether ``nopreempt`` takes effect (``vrrp.c``, ``vrrp_complete_instance``)."""
         return (
             self.line.last("nopreempt") is not None
-            and not self.begins_as_master
+            and not self.starts_as_master
             and self.priority != _OWNER
         )
 
@@ -73,7 +73,7 @@ class Instance:
             entry.words[0].partition("/")[0] for entry in (block.inside if block else ())
         )
 
-    def shares(self, other: Instance) -> bool:
+    def shares_address(self, other: Instance) -> bool:
         """Return whether both instances manage the same address."""
         if self.addresses and other.addresses:
             return not self.addresses.isdisjoint(other.addresses)
@@ -94,12 +94,12 @@ class Instance:
                 for kind in TRACKED:
                     script = self.root.last(kind, entry.words[0])
                     weight = weight or (script.last("weight") if script else None)
-                if weight and (number(weight, 0) or not is_filled_in(weight)):
+                if weight and (read_int(weight, 0) or not is_filled_in(weight)):
                     weights[entry.words[0]] = weight
         return weights
 
     @property
-    def highest(self) -> int:
+    def max_priority(self) -> int:
         """The effective priority while all tracked scripts succeed."""
-        weights = (number(line, 0) for line in self.weights.values())
+        weights = (read_int(line, 0) for line in self.weights.values())
         return min(_OWNER - 1, self.priority + sum(weight for weight in weights if weight > 0))

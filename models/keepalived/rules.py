@@ -6,7 +6,7 @@ from collections.abc import Iterator
 from typing import TYPE_CHECKING, Final
 
 from sengu.models.base.files.findings import Breach, rule
-from sengu.models.base.files.values import number, seconds, time
+from sengu.models.base.files.values import format_seconds, read_int, time_setting
 from sengu.models.haproxy.config import HAPROXY_FILES
 from sengu.models.keepalived.config import KEEPALIVED_FILES, TRACKED, TRACKS, Instance, instances
 
@@ -26,7 +26,9 @@ def _comparable_instances(deployment: Deployment) -> list[Instance]:
 def _peers(instance: Instance, candidates: list[Instance]) -> list[Instance]:
     """Return the instances on other hosts that share the address; each host has its own file."""
     return [
-        other for other in candidates if other.root is not instance.root and instance.shares(other)
+        other
+        for other in candidates
+        if other.root is not instance.root and instance.shares_address(other)
     ]
 
 
@@ -42,7 +44,7 @@ def nopreempt_without_effect(deployment: Deployment) -> Iterator[Breach]:
     for instance in instances(deployment):
         state, priority = instance.line.last("state"), instance.line.last("priority")
         if instance.line.last("nopreempt") and not instance.has_nopreempt:
-            if instance.begins_as_master and state:
+            if instance.starts_as_master and state:
                 yield Breach(
                     state.mark, f"{instance.name}: nopreempt, state MASTER", "state BACKUP"
                 )
@@ -93,12 +95,14 @@ def weight_moves_nothing(deployment: Deployment) -> Iterator[Breach]:
     for instance in comparable:
         others = _peers(instance, comparable)
         for name, line in instance.weights.items():
-            lowest = instance.highest - abs(number(line, 0))
+            lowest = instance.max_priority - abs(read_int(line, 0))
             weight = f"{name} has weight {line.value}"
             if all(other.has_nopreempt for other in others or [instance]):
                 values = f"{instance.name}: nopreempt, and {weight}"
-            elif others and all(other.has_nopreempt or other.highest <= lowest for other in others):
-                highest = max(other.highest for other in others)
+            elif others and all(
+                other.has_nopreempt or other.max_priority <= lowest for other in others
+            ):
+                highest = max(other.max_priority for other in others)
                 values = (
                     f"{instance.name}: {weight}: {lowest} is left, and the others have {highest}"
                 )
@@ -195,7 +199,7 @@ def both_have_the_address(deployment: Deployment) -> Iterator[Breach]:
 
 
 def _interval(instance: Instance) -> str:
-    return seconds(time("advert_int", instance.line.last("advert_int"), 1.0).held_s)
+    return format_seconds(time_setting("advert_int", instance.line.last("advert_int"), 1.0).value_s)
 
 
 def _is_version_3(instance: Instance) -> bool:

@@ -54,7 +54,7 @@ def pod_sets(deployment: Deployment) -> list[PodSet]:
     ]
 
 
-def of_kind(deployment: Deployment, kind: str) -> list[Directive]:
+def manifests_of_kind(deployment: Deployment, kind: str) -> list[Directive]:
     """Return the manifests of one kind."""
     return [
         config.root for config in deployment.of(MANIFESTS) if config.root.values("kind") == (kind,)
@@ -98,7 +98,7 @@ def _place_pods(draft: Draft) -> None:
         draft.uncertain += pod_set.uncertain
         if "templates/" in pod_set.mark.source:
             draft.guesses.append("that the templates get no other values than those beside them")
-    for pooler in of_kind(draft.deployment, "Pooler")[:1]:
+    for pooler in manifests_of_kind(draft.deployment, "Pooler")[:1]:
         draft.left_out.setdefault(pooler.mark.source, []).append("the connection pooler")
         count, place = pooler.text("spec", "instances") or 1, draft.place(pooler)
         draft.guesses.append(f"that PgBouncer never fails (pods: {count}, {place}; not simulated)")

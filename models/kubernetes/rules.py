@@ -8,8 +8,14 @@ from collections.abc import Iterator
 from typing import TYPE_CHECKING, Final
 
 from sengu.models.base.files.findings import Breach, rule
-from sengu.models.base.files.values import number
-from sengu.models.kubernetes.config import MANIFESTS, ListedPod, of_kind, pod_sets, running_pods
+from sengu.models.base.files.values import read_int
+from sengu.models.kubernetes.config import (
+    MANIFESTS,
+    ListedPod,
+    manifests_of_kind,
+    pod_sets,
+    running_pods,
+)
 from sengu.models.kubernetes.pods import ZONE, PodSet, labels_at
 
 if TYPE_CHECKING:
@@ -154,7 +160,7 @@ def pods_in_one_zone(deployment: Deployment) -> Iterator[Breach]:
 )
 def single_pooler(deployment: Deployment) -> Iterator[Breach]:
     """Find a ``Pooler``, or an operator's PgBouncer, with one pod."""
-    for pooler in of_kind(deployment, "Pooler"):
+    for pooler in manifests_of_kind(deployment, "Pooler"):
         count = pooler.at("spec", "instances")
         if count is None or count.value == "1":
             yield Breach((count or pooler).mark, "1 pod of PgBouncer", "2 pods, on different nodes")
@@ -213,8 +219,8 @@ def _budgets(deployment: Deployment) -> Iterator[tuple[Directive, int]]:
     counts = [(pod_set.labels, len(pod_set.pods)) for pod_set in sets if pod_set.labels]
     for entry in roots:
         labels = labels_at(entry, "spec", "template", "metadata", "labels")
-        counts.append((labels, number(entry.at("spec", "replicas"), 1)))
-    for entry in of_kind(deployment, "PodDisruptionBudget"):
+        counts.append((labels, read_int(entry.at("spec", "replicas"), 1)))
+    for entry in manifests_of_kind(deployment, "PodDisruptionBudget"):
         selector = labels_at(entry, "spec", "selector", "matchLabels").items()
         selected = (count for labels, count in counts if selector and selector <= labels.items())
         yield entry.last("spec") or entry, sum(selected)

@@ -15,33 +15,33 @@ from typing import TYPE_CHECKING, Final, NamedTuple
 
 from sengu.models.base.files.addresses import Address
 from sengu.models.base.files.directives import Directive
-from sengu.models.base.files.edits import Edit, by_hand, line_after
+from sengu.models.base.files.edits import Edit, insert_line_after, manual_edit
 from sengu.models.base.files.formats.persisted import read_persisted
 from sengu.models.base.files.formats.sections import read_ini
-from sengu.models.base.files.hosts import HostAliases, calls
+from sengu.models.base.files.hosts import HostAliases, own_aliases
 from sengu.models.base.files.known_options import KnownOptions
 from sengu.models.base.files.options import Options
 from sengu.models.base.files.placeholders import is_filled_in
 from sengu.models.base.files.programs import ConfiguredProgram, VersionMarkers
-from sengu.models.base.files.values import duration, on
+from sengu.models.base.files.values import is_enabled, to_duration
 from sengu.models.mysql.images import in_container
-from sengu.models.mysql.listed import lines_of
 from sengu.models.mysql.sql import ALL
+from sengu.models.mysql.topology import topology_lines
 
 if TYPE_CHECKING:
     from sengu.models.assembly.configs.config import Config
     from sengu.models.assembly.configs.deployment import Deployment
-    from sengu.models.assembly.configs.from_design import FilesOfDesign
+    from sengu.models.assembly.configs.from_design import DesignFileBuilder
 
 STORE: Final = "mysql"
 """The name of the data store in a draft, for every kind of MySQL cluster."""
 
 SERVER: Final = Options(
     "mysql.MySqlSpec",
-    also={"slave": "replica", "master": "source"},
-    but=("master", "rpl_user"),
+    synonyms={"slave": "replica", "master": "source"},
+    exclude=("master", "rpl_user"),
     rpl_semi_sync_master_timeout=lambda line: (
-        "infinite" if re.fullmatch(r"\d{13,}", line.value) else duration(line.value, "ms")
+        "infinite" if re.fullmatch(r"\d{13,}", line.value) else to_duration(line.value, "ms")
     ),
 )
 """The option names of MySQL 5.6 to 8."""
@@ -62,17 +62,17 @@ def mysql_servers(deployment: Deployment) -> Iterator[Directive]:
     return (server for config in server_files(deployment) for server in servers_of(config.root))
 
 
-def own_servers(deployment: Deployment) -> Iterator[tuple[Config, Directive, HostAliases]]:
+def servers_with_aliases(deployment: Deployment) -> Iterator[tuple[Config, Directive, HostAliases]]:
     """Yield each server with its file and the aliases of its machine."""
     for config in server_files(deployment):
-        for server, aliases in zip(servers_of(config.root), calls(config), strict=True):
+        for server, aliases in zip(servers_of(config.root), own_aliases(config), strict=True):
             # The wsrep_node_name in a copied file may be that of another declared host.
             yield config, server, aliases._replace(names=config.hosts or aliases.names)
 
 
 def server_files(deployment: Deployment) -> list[Config]:
     """Return the option files, each followed by the nearest ``mysqld-auto.cnf``."""
-    settings, files = lines_of(deployment, "set"), deployment.of(MYSQL_FILES)
+    settings, files = topology_lines(deployment, "set"), deployment.of(MYSQL_FILES)
     hosts = {ALL, *(host for config in files for host in config.hosts)} if settings else set()
     configs = [_with_script_options(config, settings, hosts) for config in files]
     persisted = [config for config in configs if _is_persisted(config.name)]
@@ -120,13 +120,13 @@ def timeout_edit(line: Directive | None, above: Directive, name: str, written: s
     """
     wanted, mark = f"{name} = {written}", (line or above).mark
     if _is_persisted(mark.source):
-        return Edit(mark, by_hand, f"SET PERSIST {wanted}")
+        return Edit(mark, manual_edit, f"SET PERSIST {wanted}")
 
     def change(text: str) -> str | None:
         changed, count = re.subn(r"""(?<=timeout)(\s*=\s*["']?)\d+""", rf"\g<1>{written}", text)
         return changed if count else None
 
-    return Edit(mark, change if line else line_after(wanted), wanted)
+    return Edit(mark, change if line else insert_line_after(wanted), wanted)
 
 
 def servers_of(root: Directive) -> list[Directive]:
@@ -188,7 +188,7 @@ def group_servers(deployment: Deployment) -> list[Directive]:
 
 def implies_group(deployment: Deployment) -> bool:
     """Return whether a script creates a group, or a Router routes to one."""
-    return bool(routed_groups(deployment) or lines_of(deployment, "creates", "cluster"))
+    return bool(routed_groups(deployment) or topology_lines(deployment, "creates", "cluster"))
 
 
 def routed_groups(deployment: Deployment) -> list[Directive]:
@@ -197,7 +197,7 @@ def routed_groups(deployment: Deployment) -> list[Directive]:
     caches = [
         section for root in files for section in root.inside if "metadata_cache" in section.words[0]
     ]
-    is_replica_set = caches and lines_of(deployment, "creates", "replicaset")
+    is_replica_set = caches and topology_lines(deployment, "creates", "replicaset")
     return [
         cache for cache in caches if cache.text("cluster-type") in ("", "gr") and not is_replica_set
     ]
@@ -217,8 +217,8 @@ def group_members(deployment: Deployment) -> list[Directive]:
     Beside a failover manager or ``CHANGE MASTER``, a server must name its group. If a script sets a
     source and none starts the group, the server must also start it at boot.
     """
-    has_source = bool(lines_of(deployment, "creates", "replica"))
-    is_started = bool(lines_of(deployment, "creates", "cluster"))
+    has_source = bool(topology_lines(deployment, "creates", "replica"))
+    is_started = bool(topology_lines(deployment, "creates", "cluster"))
     is_dormant = not is_started and (has_source or is_managed(deployment))
 
     def implies_membership(line: Directive) -> bool:
@@ -245,7 +245,7 @@ def _listen_addresses(deployment: Deployment) -> Iterator[Address]:
 
 def is_on(line: Directive) -> bool:
     """Return whether a line enables its option; a bare name does."""
-    return len(line.words) == 1 or on(line)
+    return len(line.words) == 1 or is_enabled(line)
 
 
 SYNONYM: Final = {"master": "source", "source": "master", "slave": "replica", "replica": "slave"}
@@ -260,7 +260,7 @@ def lacks_plugin(server: Directive, side: str) -> bool:
     return f"semisync_{SYNONYM[side]}." in loaded and f"semisync_{side}." not in loaded
 
 
-class NeededOption(NamedTuple):
+class RequiredOption(NamedTuple):
     """A server option that mysqlfailover needs, with its default in MySQL 5.7."""
 
     name: str
@@ -281,12 +281,12 @@ class NeededOption(NamedTuple):
         return self.default == "OFF" or line.value.upper() == self.value
 
 
-WITH_GTIDS: Final = (
-    NeededOption("gtid-mode", "ON", "OFF"),
-    NeededOption("enforce-gtid-consistency", "ON", "OFF"),
-    NeededOption("log-bin", "binlog", "OFF"),
-    NeededOption("log-slave-updates", "ON", "OFF"),
-    NeededOption("master-info-repository", "TABLE", "FILE"),
+GTID_OPTIONS: Final = (
+    RequiredOption("gtid-mode", "ON", "OFF"),
+    RequiredOption("enforce-gtid-consistency", "ON", "OFF"),
+    RequiredOption("log-bin", "binlog", "OFF"),
+    RequiredOption("log-slave-updates", "ON", "OFF"),
+    RequiredOption("master-info-repository", "TABLE", "FILE"),
 )
 """The options that GTIDs and mysqlfailover need.
 
@@ -295,14 +295,14 @@ Using GTIDs"). Only mysqlfailover requires the last.
 """
 
 
-def _to_configs(writer: FilesOfDesign, store: str) -> Iterator[Config]:
+def _to_configs(writer: DesignFileBuilder, store: str) -> Iterator[Config]:
     """Yield the file that all servers share."""
     if store not in writer.design.mysql:
         return
     spec, path = writer.design.mysql[store], ("mysql", store)
     options = writer.options(spec, path, SERVER)
     # A design implies the options that GTIDs require.
-    options += [writer.line(path, option.name, option.value) for option in WITH_GTIDS[1:]]
+    options += [writer.line(path, option.name, option.value) for option in GTID_OPTIONS[1:]]
     yield writer.config(MYSQL_FILES, path, [writer.line(path, "mysqld", inside=options)])
 
 

@@ -8,7 +8,7 @@ from dataclasses import replace
 from typing import TYPE_CHECKING, Any, Final
 
 from sengu.models.base.files.directives import Directive
-from sengu.models.base.files.edits import Edit, in_style
+from sengu.models.base.files.edits import Edit, format_like
 from sengu.models.base.files.groups import Group, Member
 from sengu.models.base.files.hosts import host_aliases
 from sengu.models.base.files.placeholders import is_placeholder
@@ -27,11 +27,11 @@ from sengu.models.mysql.config import (
     is_on,
     lacks_plugin,
     mysql_servers,
-    own_servers,
+    servers_with_aliases,
     timeout_edit,
 )
-from sengu.models.mysql.images import replicates
-from sengu.models.mysql.listed import lines_of
+from sengu.models.mysql.images import has_replication_option
+from sengu.models.mysql.topology import topology_lines
 from sengu.models.mysql.versions import Version, command_for_version
 
 if TYPE_CHECKING:
@@ -63,7 +63,7 @@ def _locate(inventory: Inventory) -> None:
     sections = [*mysql_servers(deployment)]
     if group_servers(deployment) or implies_group(deployment) or any(map(is_galera, sections)):
         return
-    is_set_up = sections or is_managed(deployment) or lines_of(deployment, "creates")
+    is_set_up = sections or is_managed(deployment) or topology_lines(deployment, "creates")
     if not (is_set_up or inventory.assumes("mysql")):
         return
     servers = [*_servers_with_files(inventory)]
@@ -112,18 +112,22 @@ def _drop_unrelated_servers(roster: Roster) -> None:
     unlisted = (
         server for server in roster.servers if not server.lines[1:] and server.first is None
     )
-    strays = [server for server in unlisted if server.settings and not replicates(server.settings)]
+    strays = [
+        server
+        for server in unlisted
+        if server.settings and not has_replication_option(server.settings)
+    ]
     others = [server for server in roster.servers if server not in strays]
     is_known = is_managed(roster.inventory.deployment) or any(server.first for server in others)
-    if roster.closed and is_known and strays and len(others) > 1:
+    if roster.is_closed and is_known and strays and len(others) > 1:
         roster.servers = others
-        names = ", ".join(roster.inventory.machine(server.called) for server in strays)
+        names = ", ".join(roster.inventory.machine(server.aliases) for server in strays)
         roster.inventory.guesses.append(f"that MySQL on {names} does not replicate")
 
 
 def _add(draft: Draft) -> None:
     """Add the servers with their options; without a failover manager, an operator promotes."""
-    if volatile := lines_of(draft.deployment, "set", "global"):
+    if volatile := topology_lines(draft.deployment, "set", "global"):
         draft.guesses.append(f"that SET GLOBAL ({draft.place(volatile[0])}) survives a restart")
     if not (members := draft.groups.get(("mysql", STORE))):
         return
@@ -143,7 +147,7 @@ def _add(draft: Draft) -> None:
     acknowledging = (
         line for options in sections for line in _semi_sync_lines(options, "slave", "replica")
     )
-    group |= _server_options(draft, (*acknowledging, *lines_of(draft.deployment)))
+    group |= _server_options(draft, (*acknowledging, *topology_lines(draft.deployment)))
     lines = [read_only_lines(section) for section in sections]
     if any(lines):
         writable = any(
@@ -157,10 +161,10 @@ def _add(draft: Draft) -> None:
     # An application that stayed with the first master would gain nothing from a failover.
     draft.stores[STORE] = {"resolver": "hosts"}
     if not is_managed(draft.deployment):
-        draft.employ(STORE, "Orchestrator")
+        draft.add_operator(STORE, "Orchestrator")
         names = (line.words[0] for server in sections for line in server.inside)
         is_named = any(_REPLICA.search(f"{host} {file}") for host, file, _ in members.members[1:])
-        is_set_up = any(line.words[0] != "set" for line in lines_of(draft.deployment))
+        is_set_up = any(line.words[0] != "set" for line in topology_lines(draft.deployment))
         if is_named or is_set_up or any(map(_REPLICATION_OPTION.search, names)):
             draft.guesses.append("that an operator promotes a replica")
         elif sections:
@@ -208,7 +212,7 @@ def _version(draft: Draft, sections: Sequence[Directive]) -> Sourced:
     return Sourced(version, ASSUMED)
 
 
-def locate_equals(inventory: Inventory, block: str, members: Sequence[Member]) -> Group:
+def locate_peers(inventory: Inventory, block: str, members: Sequence[Member]) -> Group:
     """Add the members of a group or Galera cluster; a single one is padded to three."""
     if len(members) < 2:
         return inventory.add(Group(block, inventory.pad(members, "db", 3), STORE, origin=ASSUMED))
@@ -230,7 +234,7 @@ def is_server_specific(server: Directive) -> bool:
 
 def _servers_with_files(inventory: Inventory) -> Iterator[Server]:
     """Yield the server of each server-specific file."""
-    for config, server, aliases in own_servers(inventory.deployment):
+    for config, server, aliases in servers_with_aliases(inventory.deployment):
         if config.instance or is_server_specific(server):
             host = server.last("report-host")
             is_replica = read_only_lines(server) or server.last("master-host")
@@ -259,7 +263,7 @@ def net_timeout_name(deployment: Deployment | None) -> str:
 
 
 def _edits(deployment: Deployment, path: Sequence[str], value: str) -> Iterator[Edit]:
-    name, written = net_timeout_name(deployment), in_style(value, "", "s")
+    name, written = net_timeout_name(deployment), format_like(value, "", "s")
     for server in mysql_servers(deployment):
         if server.inside:
             yield timeout_edit(net_timeout_line(server), server.inside[0], name, written)
@@ -272,7 +276,7 @@ def _commands(values: Values, deployment: Deployment | None) -> Iterator[str]:
     """
     for path, value in values.items():
         if path[0] == "mysql":
-            timeout_s = int(in_style(value, "", "s"))
+            timeout_s = int(format_like(value, "", "s"))
             yield "# on each replica; without a shorter heartbeat, it would drop an idle source"
             command = (
                 f'mysql -e "SET GLOBAL {net_timeout_name(deployment)} = {timeout_s}; STOP SLAVE; '

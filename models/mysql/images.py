@@ -31,17 +31,18 @@ def in_container(container: Container) -> Iterator[Directive]:
     """Yield the options of a MySQL container, unless none of them concerns replication."""
     flags = [*_options_from_variables(container), *container.flags(_SERVER)]
     bootstraps = {
-        bool(_BOOTSTRAP.search(" ".join(start.arguments))) for start in container.started(_SERVER)
+        bool(_BOOTSTRAP.search(" ".join(start.arguments)))
+        for start in container.find_commands(_SERVER)
     }
     if len(bootstraps) > 1:
         # A script bootstraps the cluster only in one of its branches, such as the first start.
         flags = [flag for flag in flags if not _BOOTSTRAP.search("=".join(flag.words))]
     options = (replace(flag, words=(option_name(flag.words[0]), *flag.words[1:])) for flag in flags)
-    if replicates(server := Directive(("mysqld",), container.mark, (*options,))):
+    if has_replication_option(server := Directive(("mysqld",), container.mark, (*options,))):
         yield Directive((), container.mark, (server,))
 
 
-def replicates(server: Directive) -> bool:
+def has_replication_option(server: Directive) -> bool:
     """Return whether a server has any replication option."""
     return any(_REPLICATION.search(option.words[0]) for option in server.inside)
 

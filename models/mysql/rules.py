@@ -8,7 +8,7 @@ from typing import TYPE_CHECKING
 from sengu.models.base.files.directives import Directive
 from sengu.models.base.files.findings import Breach, rule
 from sengu.models.base.files.placeholders import is_filled_in
-from sengu.models.base.files.values import number
+from sengu.models.base.files.values import read_int
 from sengu.models.mysql.config import (
     SYNONYM,
     is_galera,
@@ -16,7 +16,7 @@ from sengu.models.mysql.config import (
     is_on,
     lacks_plugin,
     mysql_servers,
-    own_servers,
+    servers_with_aliases,
 )
 
 if TYPE_CHECKING:
@@ -46,7 +46,7 @@ def log_not_synced(deployment: Deployment) -> Iterator[Breach]:
     for server in _binlog_servers(deployment):
         for name in ("sync-binlog", "innodb-flush-log-at-trx-commit"):
             line, option = server.last(name), name.replace("-", "_")
-            if line and number(line, 1) != 1:
+            if line and read_int(line, 1) != 1:
                 yield Breach(line.mark, f"{option} = {line.value}", f"{option} = 1")
         log_bin = server.last("log-bin")
         if (
@@ -119,7 +119,7 @@ def errors_skipped(deployment: Deployment) -> Iterator[Breach]:
 def same_server_id(deployment: Deployment) -> Iterator[Breach]:
     """Find the same ``server_id`` in two files or containers."""
     owners: dict[str, str] = {}
-    for config, server, _ in own_servers(deployment):
+    for config, server, _ in servers_with_aliases(deployment):
         line = server.last("server-id")
         if line is None or not line.value.isdecimal() or is_galera(server):
             continue

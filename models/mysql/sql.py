@@ -16,7 +16,7 @@ from sengu.models.base.files.errors import Mark
 from sengu.models.base.files.formats.sections import option_name
 from sengu.models.base.files.hosts import host_aliases
 from sengu.models.base.files.placeholders import is_placeholder
-from sengu.models.base.files.shell.files import Text, joined, lines_at
+from sengu.models.base.files.shell.files import Text, join_lines, lines_at
 from sengu.models.base.files.shell.utilities import Command
 
 HOST: Final = r"[A-Za-z0-9][\w.-]{0,250}"
@@ -57,9 +57,9 @@ _CLUSTER_OPTIONS: Final = {
 }
 
 
-def matches(pattern: str, lines: Text) -> Iterator[tuple[re.Match[str], Mark]]:
+def find_matches(pattern: str, lines: Text) -> Iterator[tuple[re.Match[str], Mark]]:
     """Yield each case-insensitive match outside comments, with its position."""
-    text = _COMMENT.sub("", joined(lines))
+    text = _COMMENT.sub("", join_lines(lines))
     row = start = 0
     for match in re.finditer(pattern, text, re.IGNORECASE | re.MULTILINE):
         row += text.count("\n", start, match.start())
@@ -85,17 +85,17 @@ def in_script(command: Command) -> Iterator[Directive]:
 
 def read_sql(lines: Text, host: str = "") -> Iterator[Directive]:
     """Yield ``server``, ``creates`` and ``set`` lines for statements that run on this host."""
-    for match, mark in matches(_SOURCE_HOST, lines):
+    for match, mark in find_matches(_SOURCE_HOST, lines):
         yield Directive(("creates", "replica"), mark)
         if host:
             yield Directive(("server", "replica", host, "other"), mark)
         for source in host_aliases([match[1] or ""]).addresses:
             yield Directive(("server", "source", source, "first"), mark)
-    for match, mark in matches(_SOURCE_OPTION, lines):
+    for match, mark in find_matches(_SOURCE_OPTION, lines):
         yield Directive((option_name(f"master_{match[1]}"), match[2]), mark)
-    for _, mark in matches(r"(?:^|;)[ \t]*START GROUP_REPLICATION\b", lines):
+    for _, mark in find_matches(r"(?:^|;)[ \t]*START GROUP_REPLICATION\b", lines):
         yield Directive(("creates", "cluster"), mark)
-    for match, mark in matches(_SET, lines):
+    for match, mark in find_matches(_SET, lines):
         scope, name, value = match[1].lower(), option_name(match[2]), match[3].strip()
         if scope == "persist" or _FOR_FAILOVER.search(name):
             yield _setting(scope, host, name, value, mark)
@@ -106,26 +106,28 @@ def read_sql(lines: Text, host: str = "") -> Iterator[Directive]:
 
 def _read_admin_api(lines: Text, host: str) -> Iterator[Directive]:
     """Yield the members and persisted options of ``dba.createCluster`` and ``addInstance``."""
-    for match, mark in matches(rf"\badd[-_]?instance(?:\(|$)(?:{_ADDED})?", lines):
+    for match, mark in find_matches(rf"\badd[-_]?instance(?:\(|$)(?:{_ADDED})?", lines):
         words = ("server", "added", match[1], "unknown") if match[1] else ("unnamed",)
         yield Directive(words, mark)
-    for _, mark in matches(r"\.create_?cluster_?set\(", lines):
+    for _, mark in find_matches(r"\.create_?cluster_?set\(", lines):
         yield Directive(("creates", "clusterset"), mark)
-    creation = next(matches(CREATES, lines), None)
+    creation = next(find_matches(CREATES, lines), None)
     if creation is None:
         return
     match, mark = creation
     is_group = match[1].lower() == "cluster"
     yield Directive(("creates", "cluster" if is_group else "replicaset"), mark)
-    connected = [uri[1] for uri, _ in matches(_CONNECTED, lines)]
+    connected = [uri[1] for uri, _ in find_matches(_CONNECTED, lines)]
     if seeds := host_aliases((*connected, host)).addresses:
         yield Directive(("server", "seed", seeds[0], "first"), mark)
-    if is_group and not any(matches(r"(?:adoptFromGR|manualStartOnBoot)\W+true", lines)):
+    if is_group and not any(find_matches(r"(?:adoptFromGR|manualStartOnBoot)\W+true", lines)):
         for name in ("group-replication-start-on-boot", "super-read-only"):
             yield _setting("persist", ALL, name, "ON", mark)
-    for option, mark in matches(rf"\b({'|'.join(_CLUSTER_OPTIONS)})['\"]?\s*[:=]\W*(\w+)", lines):
+    for option, mark in find_matches(
+        rf"\b({'|'.join(_CLUSTER_OPTIONS)})['\"]?\s*[:=]\W*(\w+)", lines
+    ):
         yield _setting("persist", ALL, _CLUSTER_OPTIONS[option[1].lower()], option[2], mark)
-    for _, mark in matches(r"\bmulti(?:Primary|Master)\W+true", lines):
+    for _, mark in find_matches(r"\bmulti(?:Primary|Master)\W+true", lines):
         yield _setting("persist", ALL, "group-replication-single-primary-mode", "OFF", mark)
 
 

@@ -8,9 +8,9 @@ from typing import TYPE_CHECKING, Any, Final
 
 from sengu.models.base.files.addresses import Address, address_of
 from sengu.models.base.files.directives import Directive
-from sengu.models.base.files.edits import Edit, behind, in_style, other_value
+from sengu.models.base.files.edits import Edit, format_like, insert_after_word, replace_value
 from sengu.models.base.files.errors import Mark
-from sengu.models.base.files.formats.lines import numbered, words_of
+from sengu.models.base.files.formats.lines import numbered_lines, split_line
 from sengu.models.base.files.groups import Group
 from sengu.models.base.files.hosts import host_aliases, host_of, is_address
 from sengu.models.base.files.known_options import KnownOptions
@@ -27,11 +27,11 @@ if TYPE_CHECKING:
     from sengu.models.assembly.configs.config import Config
     from sengu.models.assembly.configs.deployment import Deployment
     from sengu.models.assembly.configs.draft import Draft
-    from sengu.models.assembly.configs.from_design import FilesOfDesign
+    from sengu.models.assembly.configs.from_design import DesignFileBuilder
 
 MONITOR: Final = Options(
     "mysqlfailover.MysqlFailoverSpec",
-    but=(
+    exclude=(
         *("master", "ping_answered", "tcp_syn_retries", "tcp_retries2"),
         *("connector_timeout", "pings", "ping_wait"),
     ),
@@ -91,7 +91,7 @@ def _add(draft: Draft) -> None:
                 draft.left_out.setdefault(line.mark.source, []).append(reason)
     group.setdefault("gtid-mode", Sourced("yes", ASSUMED))
     draft.blocks["mysqlfailover"] = {"monitor": _monitor_block(draft, command, group)}
-    draft.employ(STORE, "mysqlfailover")
+    draft.add_operator(STORE, "mysqlfailover")
 
 
 def _version(draft: Draft) -> Sourced:
@@ -146,10 +146,10 @@ def _read(text: str, name: str) -> Directive:
     call: list[Directive] = []
     joined = re.sub(r"\\\n", lambda _: "  ", text)
     login_paths = dict(_login_paths(joined))
-    for mark, line in numbered(joined, name):
+    for mark, line in numbered_lines(joined, name):
         if line.startswith("#") or "mysqlfailover" not in line:
             continue
-        for word in words_of(line[line.index("mysqlfailover") :], mark, comments=True)[1:]:
+        for word in split_line(line[line.index("mysqlfailover") :], mark, comments=True)[1:]:
             if word.startswith("--"):
                 key, _, value = word.removeprefix("--").partition("=")
                 column = mark.column + max(line.find(f"--{key}"), 0)
@@ -205,18 +205,18 @@ def _listen_addresses(deployment: Deployment) -> Iterator[Address]:
 
 
 def _edits(deployment: Deployment, path: Sequence[str], value: str) -> Iterator[Edit]:
-    key, written = path[-1], in_style(value, "", "s")
+    key, written = path[-1], format_like(value, "", "s")
     for config in deployment.of(MYSQLFAILOVER_FILES)[:1]:
         wanted = f"--{key}={written}"
         line = config.root.last(key)
         if line is not None:
-            yield Edit(line.mark, other_value((f"--{key}", line.value), written), wanted)
+            yield Edit(line.mark, replace_value((f"--{key}", line.value), written), wanted)
         elif config.root.inside:
             first = config.root.inside[0].mark
-            yield Edit(first, behind("mysqlfailover", wanted), wanted)
+            yield Edit(first, insert_after_word("mysqlfailover", wanted), wanted)
 
 
-def _to_configs(writer: FilesOfDesign, store: str) -> Iterator[Config]:
+def _to_configs(writer: DesignFileBuilder, store: str) -> Iterator[Config]:
     """Yield the command line of each monitor of a store."""
     for name, monitor in writer.design.mysqlfailover.items():
         if monitor.of == store:

@@ -7,7 +7,7 @@ from typing import TYPE_CHECKING, Final
 
 from sengu.models.base.files.directives import Directive
 from sengu.models.base.files.findings import Breach, rule
-from sengu.models.mysql.config import WITH_GTIDS, is_mariadb, is_on, mysql_servers
+from sengu.models.mysql.config import GTID_OPTIONS, is_mariadb, is_on, mysql_servers
 from sengu.models.mysqlfailover.config import MYSQLFAILOVER_FILES
 
 if TYPE_CHECKING:
@@ -46,14 +46,14 @@ def _unmet_requirements(server: Directive) -> Iterator[Breach]:
         yield Breach(
             line.mark, "super_read_only = ON", "read_only = ON: the tool must be able to write"
         )
-    missing = [needed for needed in WITH_GTIDS if not needed.is_set(server.last(needed.name))]
+    missing = [needed for needed in GTID_OPTIONS if not needed.is_set(server.last(needed.name))]
     if missing:
         first, line = missing[0], server.last(missing[0].name)
         values = f"{first.option} {line.value if line else f'{first.default} (default)'}"
         instead = ", ".join(f"{needed.option} = {needed.value}" for needed in missing)
         if not server.last("log-bin") and not server.last("server-id"):
             instead += ", server_id = 1 (unique for each server)"
-        if first is WITH_GTIDS[0]:
+        if first is GTID_OPTIONS[0]:
             instead += f"; {_ALL_AT_ONCE}"
         yield Breach((line or server).mark, values, instead)
 

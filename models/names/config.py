@@ -67,8 +67,8 @@ def _add(draft: Draft) -> None:
         for name in services
         if line.words[0] == "service" and line.value in (name, "*")
     }
-    for name in listed.keys() & draft.called.keys():
-        draft.ways[name] = {"resolver": Sourced("system", draft.origin(listed[name]))}
+    for name in listed.keys() & draft.services.keys():
+        draft.service_resolvers[name] = {"resolver": Sourced("system", draft.origin(listed[name]))}
     keys = {line.words[1]: line for line in lines if line.words[0] == "key"}
     nodes = [*_add_external_nodes(draft, keys)]
     node_lines = [line for line in lines if line.words[0] in ("key", "node")]

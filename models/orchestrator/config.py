@@ -7,32 +7,32 @@ from collections.abc import Iterator, Sequence
 from typing import TYPE_CHECKING, Any, Final
 
 from sengu.models.base.files.directives import Directive
-from sengu.models.base.files.edits import Edit, entry_before, in_style, other_value
+from sengu.models.base.files.edits import Edit, format_like, insert_entry_before, replace_value
 from sengu.models.base.files.formats.hcl import read_hcl
 from sengu.models.base.files.groups import Group
 from sengu.models.base.files.hosts import host_aliases
 from sengu.models.base.files.known_options import KnownOptions
 from sengu.models.base.files.options import Options
-from sengu.models.base.files.programs import ConfiguredProgram, names
+from sengu.models.base.files.programs import ConfiguredProgram, name_pattern
 from sengu.models.base.files.servers import Server
 from sengu.models.base.files.sourced import ASSUMED, Sourced
-from sengu.models.base.files.values import number, on
+from sengu.models.base.files.values import is_enabled, read_int
 from sengu.models.mysql.config import STORE, mysql_servers
 
 if TYPE_CHECKING:
     from sengu.models.assembly.configs.config import Config
     from sengu.models.assembly.configs.deployment import Deployment
     from sengu.models.assembly.configs.draft import Draft
-    from sengu.models.assembly.configs.from_design import FilesOfDesign
+    from sengu.models.assembly.configs.from_design import DesignFileBuilder
     from sengu.models.assembly.configs.inventory import Inventory
 
 FILTERS: Final = "recovermasterclusterfilters"
 
 OPTIONS: Final = Options(
     "orchestrator.OrchestratorSpec",
-    sign="",
-    also={"replication_lag_query": "slave_lag_query"},
-    but=("raft_enabled", "recover_master_cluster_filters"),
+    separator="",
+    synonyms={"replication_lag_query": "slave_lag_query"},
+    exclude=("raft_enabled", "recover_master_cluster_filters"),
     replication_lag_query=lambda line: "no" if line.value in ("", "false") else "yes",
 )
 """The options by lower-case name, since Go's JSON decoder ignores case."""
@@ -61,7 +61,7 @@ def _is_safe_to_keep(key: str, value: str) -> bool:
     return bool(_TEXTS.fullmatch(key)) or (is_plain and not key.endswith(("password", "token")))
 
 
-def recovers(root: Directive) -> bool:
+def has_recovery_filter(root: Directive) -> bool:
     """Return whether a recovery filter may match. No file states the cluster's name.
 
     The filter of ``conf/orchestrator-sample.conf.json`` matches nothing. Without a file, a match is
@@ -70,7 +70,7 @@ def recovers(root: Directive) -> bool:
     return not root.inside or any(word != "_master_pattern_" for word in root.values(FILTERS))
 
 
-def runs_scripts(root: Directive) -> bool:
+def has_failover_hook(root: Directive) -> bool:
     """Return whether a post-failover hook does more than log a line."""
     return any(
         root.values(name) for name in ("postmasterfailoverprocesses", "postfailoverprocesses")
@@ -86,7 +86,11 @@ def _server_lists(deployment: Deployment, store: str) -> Iterator[list[Server]]:
 def _locate(inventory: Inventory) -> None:
     """Add the Raft nodes; without Raft, one Orchestrator for each copy of the file."""
     for config in inventory.deployment.of(ORCHESTRATOR_FILES)[:1]:
-        if lines := [*config.root.each("raftnodes")] if on(config.root.last("raftenabled")) else []:
+        if (
+            lines := [*config.root.each("raftnodes")]
+            if is_enabled(config.root.last("raftenabled"))
+            else []
+        ):
             names = (inventory.machine(host_aliases([line.value])) for line in lines)
             hosts = (name or f"orc{number}" for number, name in enumerate(names, 1))
             members = inventory.members(hosts, inventory.origin(*lines))
@@ -121,12 +125,12 @@ def _add(draft: Draft) -> None:
         block |= draft.options(OPTIONS, config.root.inside)
     if (line := root.last("recoveryperiodblockseconds")) and line.value == "0":
         # The older option then applies (``postReadAdjustments``).
-        minutes = number(root.last("recoveryperiodblockminutes"), 60)
+        minutes = read_int(root.last("recoveryperiodblockminutes"), 60)
         block["recovery-period-block-seconds"] = Sourced(f"{minutes}min", draft.origin(line))
-    if runs_scripts(root):  # assume that they complete the promotion
+    if has_failover_hook(root):  # assume that they complete the promotion
         block.pop("apply-mysql-promotion-after-master-failover", None)
     block |= _promotion_rules(draft, root, draft.servers_of(STORE))
-    if not recovers(root):
+    if not has_recovery_filter(root):
         origin = draft.origin(*root.each(FILTERS)) or f"{draft.label(files[0].name)} has none"
         block["recover-master-cluster-filters"] = Sourced("no", origin)
     elif not {"*", ".*"} & {*root.values(FILTERS)} and root.inside:
@@ -135,7 +139,9 @@ def _add(draft: Draft) -> None:
     if not any(root.values(name) for name in ("datacenterpattern", "detectdatacenterquery")):
         block.pop("prevent-cross-data-center-master-failover", None)  # all in one data center
     draft.blocks["orchestrator"] = {STORE: {**block, **draft.restart("orchestrator")}}
-    draft.employ(STORE, "orchestrator" if recovers(root) else "an Orchestrator that promotes")
+    draft.add_operator(
+        STORE, "orchestrator" if has_recovery_filter(root) else "an Orchestrator that promotes"
+    )
 
 
 def _promotion_rules(draft: Draft, root: Directive, hosts: Sequence[str]) -> dict[str, Sourced]:
@@ -152,17 +158,19 @@ def _promotion_rules(draft: Draft, root: Directive, hosts: Sequence[str]) -> dic
 
 
 def _edits(deployment: Deployment, path: Sequence[str], value: str) -> Iterator[Edit]:
-    name, written = path[-1].title().replace("-", ""), in_style(value, "", "s")
+    name, written = path[-1].title().replace("-", ""), format_like(value, "", "s")
     for config in deployment.of(ORCHESTRATOR_FILES):
         wanted = f'"{name}": {written}'
         if line := config.root.last(name.lower()):
-            yield Edit(line.mark, other_value(line.words, written), wanted)
+            yield Edit(line.mark, replace_value(line.words, written), wanted)
         elif config.root.inside:
             alone = len(config.root.inside) == 1
-            yield Edit(config.root.inside[0].mark, entry_before(name, written, alone=alone), wanted)
+            yield Edit(
+                config.root.inside[0].mark, insert_entry_before(name, written, alone=alone), wanted
+            )
 
 
-def _to_configs(writer: FilesOfDesign, store: str) -> Iterator[Config]:
+def _to_configs(writer: DesignFileBuilder, store: str) -> Iterator[Config]:
     """Yield the file that all nodes share."""
     if store not in writer.design.orchestrator:
         return
@@ -180,7 +188,7 @@ def _to_configs(writer: FilesOfDesign, store: str) -> Iterator[Config]:
 ORCHESTRATOR_FILES: Final = ConfiguredProgram(
     "Orchestrator",
     _read,
-    names(
+    name_pattern(
         r"MySQL(?:Topology|Orchestrator)\w+|InstancePollSeconds|Recover\w+(?:Filters|Seconds)"
         r"|Raft(?:Enabled|Nodes|Bind)|BackendDB|\w+Failover(?:Processes)?"
     ),

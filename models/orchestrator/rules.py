@@ -8,9 +8,9 @@ from typing import TYPE_CHECKING, Final
 from sengu.models.base.files.directives import Directive
 from sengu.models.base.files.findings import Breach, rule
 from sengu.models.base.files.placeholders import is_filled_in
-from sengu.models.base.files.values import number, on
+from sengu.models.base.files.values import is_enabled, read_int
 from sengu.models.mysql.config import (
-    WITH_GTIDS,
+    GTID_OPTIONS,
     group_members,
     is_galera,
     is_mariadb,
@@ -24,7 +24,12 @@ from sengu.models.mysql.drafting import (
     simulated_version,
 )
 from sengu.models.mysql.versions import command_for_version, default_net_timeout_s
-from sengu.models.orchestrator.config import FILTERS, ORCHESTRATOR_FILES, recovers, runs_scripts
+from sengu.models.orchestrator.config import (
+    FILTERS,
+    ORCHESTRATOR_FILES,
+    has_failover_hook,
+    has_recovery_filter,
+)
 
 if TYPE_CHECKING:
     from sengu.models.assembly.configs.deployment import Deployment
@@ -56,7 +61,7 @@ def _monitored_servers(deployment: Deployment) -> list[Directive]:
 def no_cluster_is_recovered(deployment: Deployment) -> Iterator[Breach]:
     """Find filters that are empty, as by default, or are those of the sample file."""
     for root in _settings(deployment):
-        if not recovers(root):
+        if not has_recovery_filter(root):
             line = root.last(FILTERS)
             values = f"RecoverMasterClusterFilters: [{line.value if line else ''}]"
             yield Breach((line or root).mark, values, '"RecoverMasterClusterFilters": ["*"]')
@@ -74,7 +79,7 @@ def promotion_not_applied(deployment: Deployment) -> Iterator[Breach]:
     name = "ApplyMySQLPromotionAfterMasterFailover"
     for root in _settings(deployment):
         line = root.last(name.lower())
-        if line is not None and line.value == "false" and not runs_scripts(root):
+        if line is not None and line.value == "false" and not has_failover_hook(root):
             yield Breach(line.mark, f"{name}: false", f'"{name}": true')
 
 
@@ -87,8 +92,11 @@ def promotion_not_applied(deployment: Deployment) -> Iterator[Breach]:
 )
 def failover_needs_gtids(deployment: Deployment) -> Iterator[Breach]:
     """Find servers with neither ``gtid_mode`` nor Pseudo-GTID. MariaDB always has GTIDs."""
-    files, gtids = _settings(deployment), WITH_GTIDS[0]
-    if any(on(root.last("autopseudogtid")) or root.values("pseudogtidpattern") for root in files):
+    files, gtids = _settings(deployment), GTID_OPTIONS[0]
+    if any(
+        is_enabled(root.last("autopseudogtid")) or root.values("pseudogtidpattern")
+        for root in files
+    ):
         return
     for server in _monitored_servers(deployment):
         line = server.last(gtids.name)
@@ -148,7 +156,7 @@ def replicas_notice_late(deployment: Deployment) -> Iterator[Breach]:
     default_s = default_net_timeout_s(version)
     for server in _monitored_servers(deployment):
         line = net_timeout_line(server)
-        if (line is None or is_filled_in(line)) and number(line, default_s) >= 60:
+        if (line is None or is_filled_in(line)) and read_int(line, default_s) >= 60:
             values = f"replica_net_timeout {line.value if line else f'{default_s} (default)'}"
             heartbeat = command_for_version("MASTER_HEARTBEAT_PERIOD", version)
             instead = f"{net_timeout_name(deployment)} = 4, and {heartbeat} = 2 on each replica"

@@ -10,17 +10,23 @@ from typing import TYPE_CHECKING, Any, Final
 
 from sengu.models.base.files.addresses import Address, address_of
 from sengu.models.base.files.directives import Directive
-from sengu.models.base.files.edits import Edit, entry_before, entry_within, in_style, other_value
+from sengu.models.base.files.edits import (
+    Edit,
+    format_like,
+    insert_entry_before,
+    insert_inline_entry,
+    replace_value,
+)
 from sengu.models.base.files.formats.mappings import read_yaml
 from sengu.models.base.files.known_options import KnownOptions
 from sengu.models.base.files.options import Options
-from sengu.models.base.files.programs import ConfiguredProgram, keys
+from sengu.models.base.files.programs import ConfiguredProgram, key_pattern
 from sengu.models.base.files.sourced import ASSUMED, Sourced, Values
-from sengu.models.base.files.values import TimeSetting, number, on, time
+from sengu.models.base.files.values import TimeSetting, is_enabled, read_int, time_setting
 from sengu.models.etcd.config import ETCD_FILES, ETCD_MEMBER
 from sengu.models.kubernetes.config import add_control_plane, add_service
 from sengu.models.patroni.config_hosts import (
-    LIKE_ETCD,
+    SIMULATED_AS_ETCD,
     first_cluster,
     lease_store,
     locate,
@@ -35,7 +41,7 @@ if TYPE_CHECKING:
     from sengu.models.assembly.configs.config import Config
     from sengu.models.assembly.configs.deployment import Deployment
     from sengu.models.assembly.configs.draft import Draft
-    from sengu.models.assembly.configs.from_design import FilesOfDesign
+    from sengu.models.assembly.configs.from_design import DesignFileBuilder
     from sengu.models.assembly.configs.inventory import Inventory
 
 __all__ = [
@@ -46,18 +52,18 @@ __all__ = [
     "TAGS",
     "TUNED",
     "WATCHDOG",
-    "dynamic",
+    "dynamic_setting",
+    "format_setting_advice",
+    "has_nofailover",
     "member_lines",
-    "never_leads",
-    "rest_apis",
-    "setting",
+    "rest_api_ports",
     "timer",
 ]
 
-DYNAMIC: Final = Options("patroni.PatroniSpec", sign="_", also={"primary": "master"})
-REWIND: Final = Options("patroni.RewindSpec", sign="_")
-WATCHDOG: Final = Options("patroni.WatchdogSpec", sign="_")
-TAGS: Final = Options("patroni.TagsSpec", sign="_")
+DYNAMIC: Final = Options("patroni.PatroniSpec", separator="_", synonyms={"primary": "master"})
+REWIND: Final = Options("patroni.RewindSpec", separator="_")
+WATCHDOG: Final = Options("patroni.WatchdogSpec", separator="_")
+TAGS: Final = Options("patroni.TagsSpec", separator="_")
 
 TUNED: Final = ("ttl", "loop-wait", "retry-timeout")
 """The timers that ``patronictl edit-config`` can set, by their keys in a design."""
@@ -70,26 +76,26 @@ _UNSUPPORTED: Final = (
 """Modes of Patroni that are not simulated: the path of the section, and its name."""
 
 
-def dynamic(config: Config, name: str) -> Directive | None:
+def dynamic_setting(config: Config, name: str) -> Directive | None:
     """Return a cluster-wide setting, from ``patronictl show-config`` or ``bootstrap.dcs``."""
     return config.root.at(name) or config.root.at("bootstrap", "dcs", name)
 
 
 def timer(config: Config, name: str) -> TimeSetting:
     """Return a timer of the cluster, or its default."""
-    return time(name, dynamic(config, name), DEFAULTS_S[name])
+    return time_setting(name, dynamic_setting(config, name), DEFAULTS_S[name])
 
 
-def never_leads(config: Config) -> bool:
+def has_nofailover(config: Config) -> bool:
     """Return whether a server cannot be promoted; ``nofailover`` overrides the priority.
 
     Source: ``patroni/tags.py``, ``nofailover``.
     """
     tag, priority = (config.root.at("tags", key) for key in ("nofailover", "failover_priority"))
-    return on(tag) if tag is not None else number(priority, 1) <= 0
+    return is_enabled(tag) if tag is not None else read_int(priority, 1) <= 0
 
 
-def setting(config: Config, text: str) -> str:
+def format_setting_advice(config: Config, text: str) -> str:
     """Format the advice to change a setting; ``bootstrap.dcs`` applies only to a new cluster."""
     has_bootstrap = config.root.at("bootstrap", "dcs") is not None
     return f"{text} (in a running cluster: patronictl edit-config)" if has_bootstrap else text
@@ -115,7 +121,7 @@ def _add(draft: Draft) -> None:
     draft.blocks["patroni"] = {group.name: _patroni_block(draft, files, tags)}
     draft.stores[group.name] = {"resolver": "hosts"}
     store = lease_store(configs)
-    if store in ("etcd", *LIKE_ETCD):
+    if store in ("etcd", *SIMULATED_AS_ETCD):
         etcd_lines = [
             line for config in draft.deployment.of(ETCD_FILES) for line in config.root.inside
         ]
@@ -174,7 +180,7 @@ def _patroni_block(
     return {**block, **draft.restart("patroni")}
 
 
-def rest_apis(deployment: Deployment, *, filled_in: bool = True) -> set[str]:
+def rest_api_ports(deployment: Deployment, *, filled_in: bool = True) -> set[str]:
     """Return the ports of Patroni's REST API, including placeholders unless ``filled_in``."""
     addresses = _addresses(deployment, "restapi", ("listen", "connect_address"))
     ports = {address.port for address in addresses}
@@ -208,7 +214,7 @@ def _groups(deployment: Deployment) -> Iterator[dict[str, Address]]:
     for config in deployment.of(PATRONI_FILES):
         address = config.root.at("postgresql", "connect_address")
         scope, name = config.root.at("scope"), config.root.at("name")
-        if address is not None and not never_leads(config):
+        if address is not None and not has_nofailover(config):
             group = groups.setdefault(scope.value if scope else "", {})
             label = f"{name.value} ({address.value})" if name else address.value
             group[label] = address_of(address.value)
@@ -223,21 +229,23 @@ def _edits(deployment: Deployment, path: Sequence[str], value: str) -> Iterator[
         if section is config.root and not section.last("ttl"):
             continue
         line = section.last(key)
-        written = in_style(value, line.value if line else "", "s")
+        written = format_like(value, line.value if line else "", "s")
         wanted = f"{key}: {written}"
         if line is not None:
-            yield Edit(line.mark, other_value(line.words, written), wanted)
+            yield Edit(line.mark, replace_value(line.words, written), wanted)
         elif section.inside and section.inside[0].mark.line > section.mark.line:
             is_only_entry = len(section.inside) == 1
             yield Edit(
-                section.inside[0].mark, entry_before(key, written, alone=is_only_entry), wanted
+                section.inside[0].mark,
+                insert_entry_before(key, written, alone=is_only_entry),
+                wanted,
             )
         else:
             name = section.words[0] if section.words else ""
-            yield Edit(section.mark, entry_within(name, key, written), wanted)
+            yield Edit(section.mark, insert_inline_entry(name, key, written), wanted)
 
 
-def _to_configs(writer: FilesOfDesign, store: str) -> Iterator[Config]:
+def _to_configs(writer: DesignFileBuilder, store: str) -> Iterator[Config]:
     """Yield a file for each server, with its address and tags."""
     if store not in writer.design.patroni:
         return
@@ -281,7 +289,7 @@ def _commands(values: Values, deployment: Deployment | None) -> Iterator[str]:
     Source: Patroni's documentation, "Dynamic Configuration Settings".
     """
     options = [
-        f"-s {path[-1].replace('-', '_')}={in_style(value, '', 's')}"
+        f"-s {path[-1].replace('-', '_')}={format_like(value, '', 's')}"
         for path, value in values.items()
         if path[0] == "patroni" and path[-1] in TUNED
     ]
@@ -294,7 +302,7 @@ def _commands(values: Values, deployment: Deployment | None) -> Iterator[str]:
 PATRONI_FILES: Final = ConfiguredProgram(
     "Patroni",
     read_yaml,
-    keys(
+    key_pattern(
         "scope|namespace|restapi|bootstrap|postgresql|etcd3?|watchdog|ttl|loop_wait|retry_timeout"
         "|maximum_lag_on_failover|synchronous_mode"
     ),

@@ -8,7 +8,7 @@ from typing import TYPE_CHECKING, Final
 
 from sengu.models.base.files.directives import Directive
 from sengu.models.base.files.groups import Group, Member
-from sengu.models.base.files.hosts import calls, host_aliases
+from sengu.models.base.files.hosts import host_aliases, own_aliases
 from sengu.models.base.files.placeholders import is_placeholder
 from sengu.models.base.files.servers import Roster, Server, server_configs
 from sengu.models.base.files.sourced import ASSUMED, as_name
@@ -19,7 +19,7 @@ if TYPE_CHECKING:
     from sengu.models.assembly.configs.config import Config
     from sengu.models.assembly.configs.inventory import Inventory
 
-LIKE_ETCD: Final = {"zookeeper": "ZooKeeper", "raft": "Patroni's Raft"}
+SIMULATED_AS_ETCD: Final = {"zookeeper": "ZooKeeper", "raft": "Patroni's Raft"}
 """Stores that are simulated as etcd. Like it, they need a majority and expire the leader key
 after ``ttl``; Patroni's loop (``ha.py``) is the same for all stores."""
 
@@ -48,7 +48,7 @@ def locate(inventory: Inventory, all_configs: Sequence[Config]) -> None:
     )
     if store != "kubernetes" and not is_described:
         _locate_members(inventory, configs, hosts, store)
-    if title := LIKE_ETCD.get(store):
+    if title := SIMULATED_AS_ETCD.get(store):
         inventory.uncertain.append(f"that {title} fails like etcd, which is simulated instead")
 
 
@@ -115,7 +115,9 @@ def _collect_servers(inventory: Inventory, configs: Sequence[Config]) -> Roster:
         address, name = root.at("postgresql", "connect_address"), root.at("name")
         evidence = [line for line in (address, name) if line and not is_placeholder(line.value)]
         port = address.value.rpartition(":")[2] if address else ""
-        servers.append(Server(next(calls(config)), evidence[:1], port, settings=root.at("tags")))
+        servers.append(
+            Server(next(own_aliases(config)), evidence[:1], port, settings=root.at("tags"))
+        )
     roster = Roster(inventory, servers)
     for listed in inventory.before("postgresql"):
         roster.add(listed)
@@ -125,7 +127,7 @@ def _collect_servers(inventory: Inventory, configs: Sequence[Config]) -> Roster:
             Server(host_aliases([host]), [connection.directive]) for host in connection.hosts
         ]
         # An unknown single host may be a proxy, and a second list belongs to another cluster.
-        if roster.knows(targets) or (len(targets) > 1 and not has_list):
+        if roster.contains_any(targets) or (len(targets) > 1 and not has_list):
             roster.add(targets)
             has_list = True
     return roster
@@ -165,7 +167,7 @@ def _locate_members(
     lists: list[list[tuple[Directive, str]]] = []
     unnamed, is_local = 0, True
     for config in configs:
-        machine = inventory.machines.find(next(calls(config)))
+        machine = inventory.machines.find(next(own_aliases(config)))
         entries = member_lines(config.root, store)
         listed = _member_hosts(entries)
         lists.append(listed)
@@ -175,7 +177,7 @@ def _locate_members(
     lines = [line for pairs in filled or lists for line, _ in pairs]
     addresses = {host: None for pairs in filled or lists for _, host in pairs}
     is_etcd3 = store == "etcd" and any(config.root.at("etcd3") for config in configs)
-    title = "etcd3" if is_etcd3 else LIKE_ETCD.get(store, store)
+    title = "etcd3" if is_etcd3 else SIMULATED_AS_ETCD.get(store, store)
     origin = inventory.origin(*lines)
     has_placeholders = any(map(is_placeholder, addresses))
     is_etcd_deployed = any(config.hosts for config in inventory.deployment.of(ETCD_FILES))

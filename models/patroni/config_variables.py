@@ -7,7 +7,7 @@ from collections.abc import Iterator, Mapping
 from typing import Final
 
 from sengu.models.base.files.containers import Container
-from sengu.models.base.files.directives import Directive, placed
+from sengu.models.base.files.directives import Directive, with_mark
 from sengu.models.base.files.errors import Mark
 from sengu.models.base.files.formats.mappings import read_yaml
 
@@ -25,8 +25,8 @@ def from_command(container: Container) -> Iterator[Directive]:
     variables = container.variables
     yield from (variables[name] for name in _WHOLE_FILE if name in variables)
     image = container.image.split("/")[-1]
-    runs_other = any(container.started(_OTHER_PROGRAMS)) or re.match(_OTHER_PROGRAMS, image)
-    starts = [*container.started(r"patroni(?:\.py)?")]
+    runs_other = any(container.find_commands(_OTHER_PROGRAMS)) or re.match(_OTHER_PROGRAMS, image)
+    starts = [*container.find_commands(r"patroni(?:\.py)?")]
     if "PATRONI_CONFIGURATION" in variables or (runs_other and not any(starts)):
         return
     for command in starts:  # its entrypoint may export more
@@ -50,7 +50,7 @@ def spilo_settings(container: Container) -> Iterator[Directive]:
     names = " ".join((container.image, *container.variables))
     if not re.search("spilo|DCS_ENABLE_KUB", names, re.IGNORECASE):
         return
-    yield placed(read_yaml(_SPILO_DEFAULTS, ""), container.mark)
+    yield with_mark(read_yaml(_SPILO_DEFAULTS, ""), container.mark)
     variables = {
         f"PATRONI_{name}": line
         for name, line in container.variables.items()

@@ -8,9 +8,9 @@ from typing import TYPE_CHECKING, Final
 from sengu.models.base.files.errors import Mark
 from sengu.models.base.files.findings import Breach, rule
 from sengu.models.base.files.placeholders import is_filled_in
-from sengu.models.base.files.values import TimeSetting, on, seconds, time
+from sengu.models.base.files.values import TimeSetting, format_seconds, is_enabled, time_setting
 from sengu.models.consul.config import CONSUL_FILES
-from sengu.models.patroni.config import PATRONI_FILES, dynamic, setting, timer
+from sengu.models.patroni.config import PATRONI_FILES, dynamic_setting, format_setting_advice, timer
 from sengu.models.patroni.timers import DEFAULTS_S, LEAST_TIMERS
 from sengu.sim.clock import NS_PER_S
 
@@ -30,18 +30,18 @@ _MINIMUM_S: Final = {
 def _minimum_ttl(deployment: Deployment, config: Config, **changed_s: float) -> str:
     """Return the shortest ``ttl`` that passes all rules, with these other timers changed."""
     loop_s, retry_s = (
-        changed_s.get(name, timer(config, name).held_s) for name in ("loop_wait", "retry_timeout")
+        changed_s.get(name, timer(config, name).value_s) for name in ("loop_wait", "retry_timeout")
     )
     minimum_s = max(loop_s + 2 * retry_s, _MINIMUM_S["ttl"])
     if config.root.at("consul"):
-        minimum_s = max(minimum_s, 2 * _minimum_session(deployment).held_s)
+        minimum_s = max(minimum_s, 2 * _minimum_session(deployment).value_s)
     return f"ttl: {minimum_s:g}"
 
 
 def _minimum_session(deployment: Deployment) -> TimeSetting:
     """Return the shortest session that Consul grants."""
     lines = (consul.root.at("session_ttl_min") for consul in deployment.of(CONSUL_FILES))
-    return time("session_ttl_min", next(filter(None, lines), None), 10)
+    return time_setting("session_ttl_min", next(filter(None, lines), None), 10)
 
 
 def _first_mark(config: Config, *times: TimeSetting) -> Mark:
@@ -63,10 +63,10 @@ def lease_shorter_than_loop(deployment: Deployment) -> Iterator[Breach]:
     """Find ``ttl < loop_wait + 2 * retry_timeout``."""
     for config in deployment.of(PATRONI_FILES):
         ttl, loop, retry = (timer(config, name) for name in ("ttl", "loop_wait", "retry_timeout"))
-        needed_s = loop.held_s + 2 * retry.held_s
-        if ttl.held_s < needed_s and ttl.sure and loop.sure and retry.sure:
-            values = f"{ttl} < {loop} + 2 × {retry} = {seconds(needed_s)}"
-            instead = setting(config, _minimum_ttl(deployment, config))
+        needed_s = loop.value_s + 2 * retry.value_s
+        if ttl.value_s < needed_s and ttl.is_valid and loop.is_valid and retry.is_valid:
+            values = f"{ttl} < {loop} + 2 × {retry} = {format_seconds(needed_s)}"
+            instead = format_setting_advice(config, _minimum_ttl(deployment, config))
             yield Breach(_first_mark(config, ttl, loop, retry), values, instead)
 
 
@@ -82,13 +82,13 @@ def time_below_least(deployment: Deployment) -> Iterator[Breach]:
     for config in deployment.of(PATRONI_FILES):
         for name, minimum_s in _MINIMUM_S.items():
             configured = timer(config, name)
-            if configured.mark and configured.held_s < minimum_s:
+            if configured.mark and configured.value_s < minimum_s:
                 instead = _minimum_ttl(deployment, config, **{name: minimum_s})
                 if name != "ttl":
-                    is_enough = timer(config, "ttl").held_s >= float(instead.split()[1])
+                    is_enough = timer(config, "ttl").value_s >= float(instead.split()[1])
                     instead = f"{name}: {minimum_s}" + ("" if is_enough else f" and {instead}")
-                values = f"{configured} < {seconds(minimum_s)}"
-                yield Breach(configured.mark, values, setting(config, instead))
+                values = f"{configured} < {format_seconds(minimum_s)}"
+                yield Breach(configured.mark, values, format_setting_advice(config, instead))
 
 
 @rule(
@@ -103,9 +103,9 @@ def session_too_short_for_consul(deployment: Deployment) -> Iterator[Breach]:
     minimum = _minimum_session(deployment)
     for config in deployment.of(PATRONI_FILES):
         ttl = timer(config, "ttl")
-        if config.root.at("consul") and ttl.sure and ttl.held_s / 2 < minimum.held_s:
-            values = f"{ttl} / 2 = {seconds(ttl.held_s / 2)} < {minimum}"
-            instead = setting(config, _minimum_ttl(deployment, config))
+        if config.root.at("consul") and ttl.is_valid and ttl.value_s / 2 < minimum.value_s:
+            values = f"{ttl} / 2 = {format_seconds(ttl.value_s / 2)} < {minimum}"
+            instead = format_setting_advice(config, _minimum_ttl(deployment, config))
             yield Breach(_first_mark(config, ttl), values, instead)
 
 
@@ -120,11 +120,14 @@ def session_too_short_for_consul(deployment: Deployment) -> Iterator[Breach]:
 def no_watchdog(deployment: Deployment) -> Iterator[Breach]:
     """Find clusters with neither a ``required`` watchdog nor ``synchronous_mode``."""
     for config in deployment.of(PATRONI_FILES):
-        watchdog, synchronous = config.root.at("watchdog"), dynamic(config, "synchronous_mode")
+        watchdog, synchronous = (
+            config.root.at("watchdog"),
+            dynamic_setting(config, "synchronous_mode"),
+        )
         is_single_pod = config.pod_set is not None and len(config.pod_set.pods) == 1
         if is_single_pod or (synchronous and synchronous.value not in ("off", "false")):
             continue
-        instead = f"{setting(config, 'synchronous_mode: true')}; {_OR_WATCHDOG}"
+        instead = f"{format_setting_advice(config, 'synchronous_mode: true')}; {_OR_WATCHDOG}"
         if config.pod_set is not None:  # pods have no watchdog device
             instead = "synchronous_mode: true, among Patroni's settings in the manifest"
         if watchdog is None:
@@ -161,13 +164,15 @@ def crashed_primary_keeps_role(deployment: Deployment) -> Iterator[Breach]:
     old, new = "master_start_timeout", "primary_start_timeout"
     names = (old,) if deployment.older("patroni", "3") else (new, old)
     for config in deployment.of(PATRONI_FILES):
-        line = next(filter(None, (dynamic(config, word) for word in names)), None)
+        line = next(filter(None, (dynamic_setting(config, word) for word in names)), None)
         name = line.words[0] if line else names[0]
-        start, loop = time(name, line, default_s), timer(config, "loop_wait")
-        longest_s = start.held_s + 2 * loop.held_s
-        if start.held_s and longest_s > usual_s:
-            values = f"{start} + 2 × {loop} = {seconds(longest_s)} > {seconds(usual_s)}"
-            instead = setting(config, f"{name}: 60")
+        start, loop = time_setting(name, line, default_s), timer(config, "loop_wait")
+        longest_s = start.value_s + 2 * loop.value_s
+        if start.value_s and longest_s > usual_s:
+            values = (
+                f"{start} + 2 × {loop} = {format_seconds(longest_s)} > {format_seconds(usual_s)}"
+            )
+            instead = format_setting_advice(config, f"{name}: 60")
             yield Breach(_first_mark(config, start, loop), values, instead)
 
 
@@ -181,8 +186,8 @@ def crashed_primary_keeps_role(deployment: Deployment) -> Iterator[Breach]:
 def failover_paused(deployment: Deployment) -> Iterator[Breach]:
     """Find ``pause: true``, which ``patronictl pause`` sets."""
     for config in deployment.of(PATRONI_FILES):
-        line = dynamic(config, "pause")
-        if line is not None and on(line):
+        line = dynamic_setting(config, "pause")
+        if line is not None and is_enabled(line):
             yield Breach(line.mark, "pause: true", "patronictl resume")
 
 
@@ -196,9 +201,9 @@ def failover_paused(deployment: Deployment) -> Iterator[Breach]:
 def api_server_stops_writes(deployment: Deployment) -> Iterator[Breach]:
     """Find Kubernetes as the DCS without ``failsafe_mode`` (Patroni 3.0)."""
     for config in deployment.of(PATRONI_FILES):
-        store, failsafe = config.root.at("kubernetes"), dynamic(config, "failsafe_mode")
-        if store and not on(failsafe) and is_filled_in(failsafe):
-            instead = setting(config, "failsafe_mode: true")
+        store, failsafe = config.root.at("kubernetes"), dynamic_setting(config, "failsafe_mode")
+        if store and not is_enabled(failsafe) and is_filled_in(failsafe):
+            instead = format_setting_advice(config, "failsafe_mode: true")
             if deployment.older("patroni", "3"):
                 instead = f"an upgrade to Patroni 3.0 or later, and then {instead}"
             elif deployment.older("patroni", "3") is None:

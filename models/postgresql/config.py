@@ -14,7 +14,7 @@ from typing import TYPE_CHECKING, Final
 from sengu.models.base.files.addresses import Address
 from sengu.models.base.files.directives import Directive
 from sengu.models.base.files.errors import Mark
-from sengu.models.base.files.formats.lines import numbered
+from sengu.models.base.files.formats.lines import numbered_lines
 from sengu.models.base.files.groups import Group
 from sengu.models.base.files.hosts import host_aliases
 from sengu.models.base.files.known_options import KnownOptions
@@ -31,8 +31,8 @@ if TYPE_CHECKING:
 
 SERVER: Final = Options(
     "postgresql.PostgresqlSpec",
-    sign="_",
-    but=("wal_per_write", "primary"),
+    separator="_",
+    exclude=("wal_per_write", "primary"),
 )
 
 _SETTING: Final = re.compile(r"([\w.]+)\s*=?\s*(?:'((?:[^']|'')*)'|([^\s#]*))")
@@ -40,7 +40,7 @@ _MANAGERS: Final = ("patroni", "cloudnative-pg")
 
 
 def _read(text: str, name: str) -> Directive:
-    matches = ((mark, _SETTING.match(line)) for mark, line in numbered(text, name))
+    matches = ((mark, _SETTING.match(line)) for mark, line in numbered_lines(text, name))
     lines = (
         Directive((match[1].lower(), (match[2] or match[3] or "").replace("''", "'")), mark)
         for mark, match in matches
@@ -88,7 +88,7 @@ def _locate(inventory: Inventory) -> None:
     )
     servers = Roster(inventory, [primary, *replicas])
     for listed in inventory.before("postgresql"):
-        if servers.knows(backends := [*listed]):
+        if servers.contains_any(backends := [*listed]):
             servers.add(backends)
     first, *others = servers.members("db")
     delayed = {
@@ -112,7 +112,7 @@ def _add(draft: Draft) -> None:
     block = {"primary": Sourced(primary, group.origin), "replicas": Sourced(replicas, group.origin)}
     draft.blocks["postgresql"] = {"postgresql": block}
     draft.stores["postgresql"] = {"resolver": "hosts"}
-    draft.employ("postgresql", "patroni")
+    draft.add_operator("postgresql", "patroni")
     sync_lines = (config.root.last("synchronous_standby_names") for config in files)
     if line := next((candidate for candidate in sync_lines if candidate and candidate.value), None):
         draft.origin(line)

@@ -12,7 +12,7 @@ from typing import Final
 
 from sengu.models.base.files.directives import Directive
 from sengu.models.base.files.shell.files import Text
-from sengu.models.mysql.sql import matches
+from sengu.models.mysql.sql import find_matches
 
 TABLES: Final = r"(?:mysql|proxysql)_servers|mysql_\w+_hostgroups"
 
@@ -35,7 +35,7 @@ _VARIABLE: Final = (
 
 def read_statements(lines: Text) -> Iterator[Directive]:
     """Yield each inserted row, and the variables that are set to a number or a boolean."""
-    for match, mark in matches(_INSERT, lines):
+    for match, mark in find_matches(_INSERT, lines):
         table = match[1].lower()
         columns = re.findall(r"\w+", (match[2] or _COLUMNS.get(table, _CLUSTER_COLUMNS)).lower())
         # Give each column its own position, so that an unused one can be reported.
@@ -45,8 +45,8 @@ def read_statements(lines: Text) -> Iterator[Directive]:
             cells = map(Directive, zip(columns, values, strict=False), marks)
             yield Directive((table,), mark, (*cells,))
     yield from (
-        Directive(("scheduler", "on"), mark) for _, mark in matches(r"INTO scheduler", lines)
+        Directive(("scheduler", "on"), mark) for _, mark in find_matches(r"INTO scheduler", lines)
     )
-    for match, mark in matches(_VARIABLE, lines):
+    for match, mark in find_matches(_VARIABLE, lines):
         for name in re.findall(r"mysql-(\w+)", match["names"] or f"mysql-{match['name'] or ''}"):
             yield Directive(("mysql_variables",), mark, (Directive((name, match["value"]), mark),))

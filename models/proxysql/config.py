@@ -11,10 +11,10 @@ from sengu.models.base.files.directives import Directive
 from sengu.models.base.files.edits import (
     Edit,
     LineEdit,
-    by_hand,
-    in_style,
-    line_before,
-    other_value,
+    format_like,
+    insert_line_before,
+    manual_edit,
+    replace_value,
 )
 from sengu.models.base.files.errors import Mark
 from sengu.models.base.files.formats.hcl import read_hcl
@@ -37,7 +37,7 @@ if TYPE_CHECKING:
     from sengu.models.assembly.configs.draft import Draft
     from sengu.models.assembly.configs.inventory import Inventory
 
-PROXY: Final = Options("proxysql.ProxySqlSpec", sign="_")
+PROXY: Final = Options("proxysql.ProxySqlSpec", separator="_")
 
 HOSTGROUPS: Final = {
     "galera": "mysql_galera_hostgroups",
@@ -159,27 +159,27 @@ def _weights(draft: Draft, config: Config) -> dict[str, Any]:
 
 def _edits(deployment: Deployment, path: Sequence[str], value: str) -> Iterator[Edit]:
     """Yield an edit of a variable in ``mysql_variables``, or a new line in that section."""
-    name, written = path[-1].replace("-", "_"), in_style(value, "", "ms")
+    name, written = path[-1].replace("-", "_"), format_like(value, "", "ms")
     wanted = f"{name}={written}"
     for config in deployment.of(PROXYSQL_FILES):
         variables = config.root.inside_of("mysql_variables")
         if line := next((variable for variable in variables if variable.words[0] == name), None):
-            yield Edit(line.mark, other_value(line.words, written), wanted)
+            yield Edit(line.mark, replace_value(line.words, written), wanted)
         elif variables:
             yield Edit(variables[-1].mark, _line_before(wanted), wanted)
         else:
-            yield Edit(config.root.mark, by_hand, f"{wanted}, among mysql_variables")
+            yield Edit(config.root.mark, manual_edit, f"{wanted}, among mysql_variables")
 
 
 def _line_before(wanted: str) -> LineEdit:
-    return lambda line: None if "{" in line else line_before(wanted)(line)
+    return lambda line: None if "{" in line else insert_line_before(wanted)(line)
 
 
 def _commands(values: Values, deployment: Deployment | None) -> Iterator[str]:
     """Yield admin commands, as ProxySQL reads its file only at the first start (``FAQ.md``)."""
     for path, value in values.items():
         if path[0] == "proxysql":
-            assignment = f"SET mysql-{path[-1].replace('-', '_')} = {in_style(value, '', 'ms')}"
+            assignment = f"SET mysql-{path[-1].replace('-', '_')} = {format_like(value, '', 'ms')}"
             load_and_save = "LOAD MYSQL VARIABLES TO RUNTIME; SAVE MYSQL VARIABLES TO DISK"
             yield "# on each ProxySQL: it reads its file only at the first start"
             yield f'mysql -h 127.0.0.1 -P 6032 -u admin -p -e "{assignment}; {load_and_save}"'

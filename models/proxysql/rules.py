@@ -8,7 +8,7 @@ from typing import TYPE_CHECKING
 from sengu.models.base.files.findings import Breach, rule
 from sengu.models.mysql.config import mysql_servers
 from sengu.models.mysql.drafting import is_server_specific, read_only_lines
-from sengu.models.mysql.listed import lines_of
+from sengu.models.mysql.topology import topology_lines
 from sengu.models.proxysql.config import HOSTGROUPS, configs_of
 
 if TYPE_CHECKING:
@@ -24,7 +24,7 @@ if TYPE_CHECKING:
 )
 def replica_is_a_writer(deployment: Deployment) -> Iterator[Breach]:
     """Find several servers without ``read_only`` behind replication hostgroups."""
-    is_scripted = any(line.last("read-only") for line in lines_of(deployment, "set"))
+    is_scripted = any(line.last("read-only") for line in topology_lines(deployment, "set"))
     if is_scripted or not deployment.inventory.groups_of("mysql"):
         return
     roots = (config.root for config in configs_of(deployment))

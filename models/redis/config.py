@@ -12,24 +12,24 @@ from sengu.models.base.files.containers import ENTRYPOINT, Container
 from sengu.models.base.files.directives import Directive
 from sengu.models.base.files.formats.lines import read_lines
 from sengu.models.base.files.groups import Group
-from sengu.models.base.files.hosts import calls, host_aliases
+from sengu.models.base.files.hosts import host_aliases, own_aliases
 from sengu.models.base.files.known_options import KnownOptions
 from sengu.models.base.files.options import Options
 from sengu.models.base.files.placeholders import is_placeholder
-from sengu.models.base.files.programs import ConfiguredProgram, VersionMarkers, lines
+from sengu.models.base.files.programs import ConfiguredProgram, VersionMarkers, line_pattern
 from sengu.models.base.files.servers import Roster, Server, server_configs
 from sengu.models.base.files.shell.files import Span
 from sengu.models.base.files.sourced import Sourced
-from sengu.models.base.files.values import number, on
+from sengu.models.base.files.values import is_enabled, read_int
 
 if TYPE_CHECKING:
     from sengu.models.assembly.configs.config import Config
     from sengu.models.assembly.configs.deployment import Deployment
     from sengu.models.assembly.configs.draft import Draft
-    from sengu.models.assembly.configs.from_design import FilesOfDesign
+    from sengu.models.assembly.configs.from_design import DesignFileBuilder
     from sengu.models.assembly.configs.inventory import Inventory
 
-SERVER: Final = Options("redis.RedisSpec", also={"replica": "slave"})
+SERVER: Final = Options("redis.RedisSpec", synonyms={"replica": "slave"})
 
 _PORT: Final = ("replica-announce-port", "slave-announce-port", "port")
 
@@ -39,7 +39,9 @@ ADDRESSES: Final = (("replica-announce-ip",), ("slave-announce-ip",), ("bind",))
 _MULTI_MASTER: Final = ("cluster-enabled", "active-replica", "multi-master")
 
 
-def replicated(inventory: Inventory, configs: Sequence[Config], *, others: bool) -> list[Config]:
+def single_master_configs(
+    inventory: Inventory, configs: Sequence[Config], *, others: bool
+) -> list[Config]:
     """Return the files of single-master servers. ``others`` means that Sentinels exist."""
     multi_master = {id(config): line for config in configs for line in _multi_master_lines(config)}
     for config in configs:
@@ -64,10 +66,10 @@ def leave_out(inventory: Inventory, config: Config, line: Directive, kind: str) 
 
 def _multi_master_lines(config: Config) -> Iterator[Directive]:
     lines = (config.root.last(name) for name in _MULTI_MASTER)
-    yield from [line for line in lines if line is not None and on(line)][:1]
+    yield from [line for line in lines if line is not None and is_enabled(line)][:1]
 
 
-def roster(
+def collect_servers(
     inventory: Inventory,
     configs: Sequence[Config],
     watched: Sequence[Iterable[Server]],
@@ -83,7 +85,7 @@ def roster(
         is_replica = replicaof is not None and len(replicaof.words) > 2
         address_lines = [line for key in ADDRESSES if (line := config.root.last(*key))]
         server = Server(
-            next(calls(config)),
+            next(own_aliases(config)),
             address_lines[:1] or [config.root] * bool(config.hosts),
             port=port.value if port else "6379",
             first=False if is_replica else None,
@@ -103,7 +105,7 @@ def roster(
         result.add(listed)
     for listed in inventory.before("redis"):
         servers = [*listed]
-        if alone or result.knows(servers):
+        if alone or result.contains_any(servers):
             result.add(servers)
     return result
 
@@ -113,8 +115,8 @@ def locate_servers(inventory: Inventory, name: str, servers: Roster) -> Group:
     members = [*servers.members("redis")] or inventory.members(["redis1"])
     roots = (config.root for config in inventory.deployment.of(REDIS_FILES))
     line = next(filter(None, map(min_replicas_line, roots)), None)
-    is_declared = servers.closed or members[0].host in inventory.pods
-    replicas = 0 if is_declared else max(1, number(line, 1))
+    is_declared = servers.is_closed or members[0].host in inventory.pods
+    replicas = 0 if is_declared else max(1, read_int(line, 1))
     return inventory.add(Group("redis", inventory.pad(members, "redis", 1 + replicas), name))
 
 
@@ -177,7 +179,7 @@ def _save_option(draft: Draft, lines: Sequence[Directive]) -> dict[str, Sourced]
     return {"save": Sourced(" ".join(rules), draft.origin(*saves))}
 
 
-def all_take_writes(deployment: Deployment) -> bool:
+def is_multi_master(deployment: Deployment) -> bool:
     """Return whether every server accepts writes, as in KeyDB or a cluster."""
     return any(
         line for config in deployment.of(REDIS_FILES) for line in _multi_master_lines(config)
@@ -189,16 +191,16 @@ def _listen_addresses(deployment: Deployment) -> Iterator[Address]:
         port = config.root.last("port")
         yield Address("", port.value if port else "6379")
         if line := master_line(config.root):
-            yield from pair_of(line.words[1:3])
+            yield from address_from_words(line.words[1:3])
 
 
-def pair_of(words: tuple[str, ...]) -> Iterator[Address]:
+def address_from_words(words: tuple[str, ...]) -> Iterator[Address]:
     """Yield the address for a host and a port; nothing if either is missing."""
     if len(words) == 2:
         yield address_of(":".join(words))
 
 
-def _to_configs(writer: FilesOfDesign, store: str) -> Iterator[Config]:
+def _to_configs(writer: DesignFileBuilder, store: str) -> Iterator[Config]:
     """Yield the file of each server."""
     if store not in writer.design.redis:
         return
@@ -216,9 +218,9 @@ def servers_in(container: Container, *, sentinel: bool = False) -> Iterator[Dire
 
     Source: redis ``src/server.c``, ``main``: each ``--name`` begins a line.
     """
-    commands = [*container.started(r"(?:redis|valkey|keydb)-(?:server|sentinel)")]
+    commands = [*container.find_commands(r"(?:redis|valkey|keydb)-(?:server|sentinel)")]
     if re.search("redis|valkey", container.image):
-        commands = commands or [*container.started(rf"{ENTRYPOINT}|run\.sh")]
+        commands = commands or [*container.find_commands(rf"{ENTRYPOINT}|run\.sh")]
     for command in reversed(commands):
         if sentinel == (command.name.endswith("sentinel") or "--sentinel" in command.arguments):
             yield Directive((), command.mark, _flag_directives(command.spans[1:]))
@@ -258,7 +260,7 @@ def _in_container(container: Container) -> Iterator[Directive]:
 REDIS_FILES: Final = ConfiguredProgram(
     "Redis",
     read_lines,
-    lines(
+    line_pattern(
         r"save(?![ \t]+(?:mysql|admin|proxysql|scheduler|config)\b)"
         "|appendonly|appendfsync|replicaof|slaveof|maxmemory|maxmemory-policy|requirepass"
         "|masterauth|tcp-backlog|databases|dbfilename|rdbcompression|protected-mode|daemonize"

@@ -8,10 +8,10 @@ from dataclasses import dataclass, replace
 from typing import TYPE_CHECKING, Final
 
 from sengu.models.base.files.directives import Directive
-from sengu.models.base.files.edits import Edit, in_style, line_after, other_value
+from sengu.models.base.files.edits import Edit, format_like, insert_line_after, replace_value
 from sengu.models.base.files.formats.lines import read_lines
 from sengu.models.base.files.groups import Group, Member
-from sengu.models.base.files.hosts import names_nobody
+from sengu.models.base.files.hosts import is_generic_host
 from sengu.models.base.files.options import Options
 from sengu.models.base.files.programs import ConfiguredProgram
 from sengu.models.base.files.sourced import Sourced, Values
@@ -22,12 +22,12 @@ if TYPE_CHECKING:
     from sengu.models.assembly.configs.config import Config
     from sengu.models.assembly.configs.deployment import Deployment
     from sengu.models.assembly.configs.draft import Draft
-    from sengu.models.assembly.configs.from_design import FilesOfDesign
+    from sengu.models.assembly.configs.from_design import DesignFileBuilder
     from sengu.models.assembly.configs.inventory import Inventory
 
 SERVER: Final = Options(
     "redis_cluster.RedisClusterSpec",
-    also={"replica": "slave"},
+    synonyms={"replica": "slave"},
 )
 
 
@@ -50,10 +50,10 @@ class ShardLines:
     @property
     def hosts(self) -> tuple[str, ...]:
         """The host of each node."""
-        return tuple(map(host_at, self.nodes))
+        return tuple(map(node_host, self.nodes))
 
 
-def host_at(node: Directive) -> str:
+def node_host(node: Directive) -> str:
     """Return the host of an address such as ``192.0.2.11:6379@16379,name``.
 
     IPv6 addresses have no brackets. A node that has met no peer has an empty host.
@@ -107,7 +107,7 @@ def clusters(deployment: Deployment) -> Iterator[tuple[ShardLines, ...]]:
     """Yield the shards of each cluster whose nodes all have a real host."""
     for config in _node_lists(deployment):
         shards = shards_of(config)
-        if shards and not any(names_nobody(host) for shard in shards for host in shard.hosts):
+        if shards and not any(is_generic_host(host) for shard in shards for host in shard.hosts):
             yield shards
 
 
@@ -128,10 +128,11 @@ def _locate(inventory: Inventory) -> None:
             inventory.guesses.append(f"that Redis Cluster has {counts} (no create command found)")
         nodes = {node: inventory.origin(node) for shard in shards for node in shard.nodes}
         members = [
-            Member(inventory.host(host_at(node), origin), origin) for node, origin in nodes.items()
+            Member(inventory.host(node_host(node), origin), origin)
+            for node, origin in nodes.items()
         ]
         masters = [inventory.host(shard.hosts[0]) for shard in shards]
-        line = None if any(names_nobody(host_at(node)) for node in nodes) else shards[0].master
+        line = None if any(is_generic_host(node_host(node)) for node in nodes) else shards[0].master
         name, title = "cache" if number == 1 else f"cache{number}", "masters of Redis Cluster"
         inventory.add(Group("redis-cluster", members, name, line, masters, title))
     for file in () if inventory.groups_of("redis-cluster") else node_files(inventory.deployment):
@@ -167,16 +168,16 @@ def _options(draft: Draft) -> dict[str, Sourced]:
 
 
 def _edits(deployment: Deployment, path: Sequence[str], value: str) -> Iterator[Edit]:
-    key, written = path[-1], in_style(value, "", "ms")
+    key, written = path[-1], format_like(value, "", "ms")
     for config in deployment.of(REDIS_FILES):
         enabled, line = config.root.last("cluster-enabled"), config.root.last(key)
         if line is not None:
-            yield Edit(line.mark, other_value(line.words, written), f"{key} {written}")
+            yield Edit(line.mark, replace_value(line.words, written), f"{key} {written}")
         elif enabled is not None:
-            yield Edit(enabled.mark, line_after(f"{key} {written}"), f"{key} {written}")
+            yield Edit(enabled.mark, insert_line_after(f"{key} {written}"), f"{key} {written}")
 
 
-def _to_configs(writer: FilesOfDesign, store: str) -> Iterator[Config]:
+def _to_configs(writer: DesignFileBuilder, store: str) -> Iterator[Config]:
     """Yield the output of CLUSTER NODES that a design implies."""
     if store not in writer.design.redis_cluster:
         return
@@ -197,7 +198,7 @@ def _commands(values: Values, deployment: Deployment | None) -> Iterator[str]:
     """Yield a command that sets the value on all nodes."""
     for path, value in values.items():
         if path[0] == "redis-cluster":
-            config_set = f"CONFIG SET {path[-1]} {in_style(value, '', 'ms')}"
+            config_set = f"CONFIG SET {path[-1]} {format_like(value, '', 'ms')}"
             yield f"redis-cli --cluster call {_any_node(deployment)} {config_set}"
 
 

@@ -13,10 +13,10 @@ from typing import TYPE_CHECKING, Final
 from sengu.models.base.files.containers import Container
 from sengu.models.base.files.directives import Directive
 from sengu.models.base.files.errors import Mark
-from sengu.models.base.files.hosts import calls, host_of
+from sengu.models.base.files.hosts import host_of, own_aliases
 from sengu.models.base.files.shell.expansion import is_known
 from sengu.models.base.files.shell.utilities import Command
-from sengu.models.base.files.values import on
+from sengu.models.base.files.values import is_enabled
 from sengu.models.redis.config import REDIS_FILES
 
 if TYPE_CHECKING:
@@ -39,7 +39,7 @@ def creation_in(command: Command) -> Iterator[Directive]:
 def creation_by_image(container: Container) -> Iterator[Directive]:
     """Yield the same for the container of Bitnami's ``redis-cluster`` that creates the cluster."""
     creator, nodes = map(container.variables.get, ("REDIS_CLUSTER_CREATOR", "REDIS_NODES"))
-    if nodes and creator and on(creator):
+    if nodes and creator and is_enabled(creator):
         replicas = container.setting("REDIS_CLUSTER_REPLICAS", default="1")[0].words
         line = Directive(("create", *replicas, *re.findall(r"[^\s,;]+", nodes.value)), nodes.mark)
         yield Directive((), nodes.mark, (line,))
@@ -67,7 +67,9 @@ def cluster_nodes(hosts: Sequence[str], masters: int, mark: Mark) -> Directive:
 
 def node_files(deployment: Deployment) -> list[Config]:
     """Return the configurations that have ``cluster-enabled yes``."""
-    return [file for file in deployment.of(REDIS_FILES) if on(file.root.last("cluster-enabled"))]
+    return [
+        file for file in deployment.of(REDIS_FILES) if is_enabled(file.root.last("cluster-enabled"))
+    ]
 
 
 def created(deployment: Deployment, command: Directive | None) -> Directive | None:
@@ -80,7 +82,8 @@ def created(deployment: Deployment, command: Directive | None) -> Directive | No
     if command and not files and not (command.words[4:] and all(map(is_known, command.words))):
         files = deployment.of(REDIS_FILES)
     file_hosts = [
-        deployment.machines.find(next(calls(file))) or "".join(file.hosts[:1]) for file in files
+        deployment.machines.find(next(own_aliases(file))) or "".join(file.hosts[:1])
+        for file in files
     ]
     declared = [host for host, file in zip(file_hosts, files, strict=True) if file.hosts]
     declared = [host for host in declared if not re.search("init|creat|setup", host)]

@@ -14,7 +14,7 @@ from sengu.models.redis.config import REDIS_FILES, master_line
 from sengu.models.sentinel.blockers import (
     is_protected,
     local_binds,
-    protected_mode,
+    protected_mode_blockers,
     refused_hostnames,
     renamed_commands,
     shared_ids,
@@ -119,7 +119,9 @@ def protected_mode_refuses_peers(deployment: Deployment) -> Iterator[Breach]:
     """Find Sentinels and replicated servers that run in protected mode."""
     sentinels, servers = deployment.of(SENTINEL_FILES), deployment.of(REDIS_FILES)
     is_replicated = sentinels or any(master_line(config.root) for config in servers)
-    for blocker in protected_mode(deployment, [*sentinels, *servers] if is_replicated else []):
+    for blocker in protected_mode_blockers(
+        deployment, [*sentinels, *servers] if is_replicated else []
+    ):
         is_sentinel = blocker.config.program is SENTINEL_FILES
         instead = (
             "protected-mode no on a trusted network" if is_sentinel else _PROTECTED_MODE_ADVICE

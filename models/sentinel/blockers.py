@@ -10,9 +10,9 @@ from collections.abc import Iterator, Sequence
 from typing import TYPE_CHECKING, Final, NamedTuple
 
 from sengu.models.base.files.directives import Directive
-from sengu.models.base.files.hosts import calls, is_address, is_local
+from sengu.models.base.files.hosts import is_address, is_local, own_aliases
 from sengu.models.base.files.placeholders import is_placeholder
-from sengu.models.base.files.values import on
+from sengu.models.base.files.values import is_enabled
 
 if TYPE_CHECKING:
     from sengu.models.assembly.configs.config import Config
@@ -54,11 +54,11 @@ def is_protected(deployment: Deployment, config: Config) -> bool:
     if has_password(config) or deployment.older("redis", "3.2"):
         return False
     if mode := config.root.last("protected-mode"):
-        return on(mode)
+        return is_enabled(mode)
     return not _is_sentinel(config) or bool(deployment.older("redis", "5.0.1"))
 
 
-def protected_mode(deployment: Deployment, configs: Sequence[Config]) -> Iterator[Blocker]:
+def protected_mode_blockers(deployment: Deployment, configs: Sequence[Config]) -> Iterator[Blocker]:
     """Yield the processes that refuse other hosts (``networking.c``, ``clientAcceptHandler``).
 
     Up to 6.2, a ``bind`` line lifts the protection. A server's default is not checked, because
@@ -91,7 +91,7 @@ def shared_ids(deployment: Deployment, sentinels: Sequence[Config]) -> Iterator[
     for config in sentinels:
         myid = config.root.last("sentinel", "myid")
         names = config.hosts or deployment.host_in(config.name)
-        host = names[0] if names else deployment.machines.find(next(calls(config)))
+        host = names[0] if names else deployment.machines.find(next(own_aliases(config)))
         if myid and host and not is_placeholder(myid.value + host):
             owners.setdefault(myid.value, {})[host] = config
     for configs in (configs for configs in owners.values() if len(configs) > 1):
@@ -142,7 +142,7 @@ def find_blockers(
 ) -> list[Blocker]:
     """Return the blockers in the files of a master's servers and Sentinels."""
     return [
-        *protected_mode(deployment, [*sentinels, *servers]),
+        *protected_mode_blockers(deployment, [*sentinels, *servers]),
         *shared_ids(deployment, sentinels),
         *refused_hostnames(deployment, sentinels),
         *renamed_commands(servers, sentinels),

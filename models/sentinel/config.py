@@ -15,22 +15,22 @@ from sengu.models.base.files.addresses import Address, address_of
 from sengu.models.base.files.directives import Directive
 from sengu.models.base.files.formats.lines import read_lines
 from sengu.models.base.files.groups import Group, Member
-from sengu.models.base.files.hosts import calls, host_aliases, names_nobody
+from sengu.models.base.files.hosts import host_aliases, is_generic_host, own_aliases
 from sengu.models.base.files.known_options import KnownOptions
 from sengu.models.base.files.options import Options
 from sengu.models.base.files.placeholders import is_placeholder
 from sengu.models.base.files.programs import ConfiguredProgram, VersionMarkers
 from sengu.models.base.files.servers import Server
-from sengu.models.base.files.sourced import ASSUMED, MOST_HOSTS, Sourced, as_name
+from sengu.models.base.files.sourced import ASSUMED, MAX_HOSTS, Sourced, as_name
 from sengu.models.redis.config import (
     ADDRESSES,
     REDIS_FILES,
+    address_from_words,
     block_of,
+    collect_servers,
     locate_servers,
-    pair_of,
-    replicated,
-    roster,
     servers_in,
+    single_master_configs,
 )
 from sengu.models.sentinel.blockers import (
     find_blockers,
@@ -38,21 +38,21 @@ from sengu.models.sentinel.blockers import (
     shared_ids,
     unresolved_masters,
 )
-from sengu.models.sentinel.deployed import in_container, in_script
+from sengu.models.sentinel.container_settings import in_container, in_script
 from sengu.models.sentinel.tuning import TUNED, commands, edits
 
 if TYPE_CHECKING:
     from sengu.models.assembly.configs.config import Config
     from sengu.models.assembly.configs.deployment import Deployment
     from sengu.models.assembly.configs.draft import Draft
-    from sengu.models.assembly.configs.from_design import FilesOfDesign
+    from sengu.models.assembly.configs.from_design import DesignFileBuilder
     from sengu.models.assembly.configs.inventory import Inventory
 
-MASTER: Final = Options("sentinel.SentinelSpec", but=("quorum", "started_apart", "started_ago"))
+MASTER: Final = Options("sentinel.SentinelSpec", exclude=("quorum", "started_apart", "started_ago"))
 
 
 @dataclass
-class Watch:
+class MonitoredMaster:
     """A monitored master, with its settings from all Sentinel files.
 
     Attributes:
@@ -93,9 +93,9 @@ class Watch:
         return int(word) if word.isdecimal() and len(word) < 4 else None
 
 
-def watches(inventory: Inventory) -> list[Watch]:
+def monitored_masters(inventory: Inventory) -> list[MonitoredMaster]:
     """Return the monitored masters. The file with the latest epoch wins."""
-    masters: dict[str, Watch] = {}
+    masters: dict[str, MonitoredMaster] = {}
     for config in sorted(inventory.deployment.of(SENTINEL_FILES), key=_recency):
         lines_by_master: dict[str, list[Directive]] = {}
         for line in config.root.each("sentinel"):
@@ -107,14 +107,12 @@ def watches(inventory: Inventory) -> list[Watch]:
                 continue
             word = monitor.words[2]
             name = "redis" if is_placeholder(word) else as_name(word)
-            watch = masters.setdefault(name, Watch(name, monitor))
+            watch = masters.setdefault(name, MonitoredMaster(name, monitor))
             watch.monitor = monitor
             watch.lines += lines_by_master[word]
             watch.files.append(config)
-            if len(masters) > MOST_HOSTS:
-                raise monitor.mark.error(
-                    f"more than {MOST_HOSTS} masters are too many for a design"
-                )
+            if len(masters) > MAX_HOSTS:
+                raise monitor.mark.error(f"more than {MAX_HOSTS} masters are too many for a design")
     return [*masters.values()] or [*_assumed_master(inventory)]
 
 
@@ -126,13 +124,13 @@ def _with_port(monitor: Directive) -> Directive:
     return monitor
 
 
-def _assumed_master(inventory: Inventory) -> Iterator[Watch]:
+def _assumed_master(inventory: Inventory) -> Iterator[MonitoredMaster]:
     """Yield an assumed master for Sentinels that are configured by a script or a command."""
     files = inventory.deployment.of(SENTINEL_FILES)
     if files:
         root = files[0].root
         words = ("sentinel", "monitor", "", "", "6379", "")
-        yield Watch("redis", Directive(words, root.mark), files=files)
+        yield MonitoredMaster("redis", Directive(words, root.mark), files=files)
 
 
 def _recency(config: Config) -> tuple[int, int]:
@@ -144,18 +142,22 @@ def _recency(config: Config) -> tuple[int, int]:
 
 def _locate(inventory: Inventory) -> None:
     """Add a group for each monitored master; without Sentinels, one for all servers."""
-    watched = watches(inventory)
-    configs = [*replicated(inventory, inventory.deployment.of(REDIS_FILES), others=bool(watched))]
+    watched = monitored_masters(inventory)
+    configs = [
+        *single_master_configs(
+            inventory, inventory.deployment.of(REDIS_FILES), others=bool(watched)
+        )
+    ]
     if not watched and (configs or inventory.assumes("redis")):
-        locate_servers(inventory, "redis", roster(inventory, configs, (), alone=True))
+        locate_servers(inventory, "redis", collect_servers(inventory, configs, (), alone=True))
     for watch in watched:
         is_only_master = len(watched) == 1
         server_files = configs if is_only_master else [*_server_files(inventory, watch, configs)]
-        servers = roster(inventory, server_files, [*watch.servers], alone=is_only_master)
+        servers = collect_servers(inventory, server_files, [*watch.servers], alone=is_only_master)
         _locate_sentinels(inventory, watch, locate_servers(inventory, watch.name, servers).hosts)
 
 
-def _locate_sentinels(inventory: Inventory, watch: Watch, servers: list[str]) -> None:
+def _locate_sentinels(inventory: Inventory, watch: MonitoredMaster, servers: list[str]) -> None:
     """Add the Sentinels of a master.
 
     Their number is certain only with Compose, Ansible, a chart or ``--place``. Otherwise, if the
@@ -202,7 +204,7 @@ def _locate_sentinels(inventory: Inventory, watch: Watch, servers: list[str]) ->
 
 def _add(draft: Draft) -> None:
     """Add each master with its Sentinels; if these cannot fail over, an operator does."""
-    watched = {watch.name: watch for watch in watches(draft)}
+    watched = {watch.name: watch for watch in monitored_masters(draft)}
     used: set[str] = set()
     for config in (*draft.deployment.of(SENTINEL_FILES), *draft.deployment.of(REDIS_FILES)):
         draft.origin(*harmless_access_lines(draft.deployment, config))
@@ -219,10 +221,10 @@ def _add(draft: Draft) -> None:
             draft.stores[group.name] = {"resolver": "sentinel"}
         else:
             draft.stores[group.name] = {"resolver": "hosts"}
-            draft.employ(group.name, "enough working Sentinels" if watch else "sentinel")
+            draft.add_operator(group.name, "enough working Sentinels" if watch else "sentinel")
 
 
-def _add_sentinels(draft: Draft, watch: Watch) -> bool:
+def _add_sentinels(draft: Draft, watch: MonitoredMaster) -> bool:
     """Add the Sentinels of a master, and return whether they can fail over."""
     group = draft.groups["sentinel", watch.name]
     quorum = Sourced(watch.quorum, draft.origin(watch.monitor))
@@ -254,7 +256,7 @@ def _add_sentinels(draft: Draft, watch: Watch) -> bool:
     return True
 
 
-def _is_blocked(draft: Draft, watch: Watch) -> bool:
+def _is_blocked(draft: Draft, watch: MonitoredMaster) -> bool:
     """Return whether a setting rules out failovers; one that may do so is reported as a guess."""
     deployment, servers = draft.deployment, draft.deployment.of(REDIS_FILES)
     blockers = find_blockers(deployment, servers, watch.files)
@@ -285,7 +287,7 @@ def _has_run(config: Config) -> bool:
     return config.root.last("sentinel", "myid") is not None or _recency(config) > (0, 0)
 
 
-def _sentinel_machines(inventory: Inventory, watch: Watch) -> list[str]:
+def _sentinel_machines(inventory: Inventory, watch: MonitoredMaster) -> list[str]:
     """Return the machine of each Sentinel in the files; empty where it is unknown."""
     by_id: dict[str, str] = {}
     # Containers are counted by their declaration, as they may all read one file.
@@ -299,17 +301,17 @@ def _sentinel_machines(inventory: Inventory, watch: Watch) -> list[str]:
         myid = None if config in copies else config.root.last("sentinel", "myid")
         key = myid.value if myid else "".join((config.name, *config.hosts))
         # Containers may all announce the address of the Docker host.
-        aliases = host_aliases(config.hosts[:1]) if config.instance else next(calls(config))
+        aliases = host_aliases(config.hosts[:1]) if config.instance else next(own_aliases(config))
         by_id[key] = inventory.machine(aliases)
     for line in watch.each("known-sentinel"):
         host, port, peer_id = [*line.words[3:], "", "", ""][:3]
-        address = "" if names_nobody(host) else inventory.machines.name(host)
+        address = "" if is_generic_host(host) else inventory.machines.name(host)
         by_id[peer_id or f"{host}:{port}"] = address
     return [*by_id.values()]
 
 
 def _server_files(
-    inventory: Inventory, watch: Watch, configs: Sequence[Config]
+    inventory: Inventory, watch: MonitoredMaster, configs: Sequence[Config]
 ) -> Iterator[Config]:
     """Yield the files of the servers that this master's Sentinels know."""
     machines = {
@@ -317,7 +319,9 @@ def _server_files(
         for line in (watch.monitor, *watch.replicas)
     }
     yield from (
-        config for config in configs if inventory.machines.find(next(calls(config))) in machines
+        config
+        for config in configs
+        if inventory.machines.find(next(own_aliases(config))) in machines
     )
 
 
@@ -329,7 +333,7 @@ def _listen_addresses(deployment: Deployment) -> Iterator[Address]:
     for config in deployment.of(SENTINEL_FILES):
         for line in config.root.each("sentinel"):
             if line.words[1:2] in _SERVERS:
-                yield from pair_of(line.words[3:5])
+                yield from address_from_words(line.words[3:5])
 
 
 def _groups(deployment: Deployment) -> Iterator[dict[str, Address]]:
@@ -343,7 +347,7 @@ def _groups(deployment: Deployment) -> Iterator[dict[str, Address]]:
         yield from groups.values()
 
 
-def _to_configs(writer: FilesOfDesign, store: str) -> Iterator[Config]:
+def _to_configs(writer: DesignFileBuilder, store: str) -> Iterator[Config]:
     """Yield the file of one Sentinel, which lists its peers."""
     if store not in writer.design.sentinel:
         return

@@ -10,7 +10,7 @@ from sengu.models.base.files.directives import Directive
 from sengu.models.base.files.findings import Breach, rule
 from sengu.models.base.files.hosts import is_local
 from sengu.models.base.files.placeholders import is_filled_in
-from sengu.models.base.files.values import number, on
+from sengu.models.base.files.values import is_enabled, read_int
 from sengu.models.redis.config import REDIS_FILES, master_line, min_replicas_line
 from sengu.models.sentinel.config import SENTINEL_FILES
 from sengu.models.sentinel.write_quorum import Topology, smallest_topology
@@ -32,7 +32,7 @@ _DOCS: Final = "https://github.com/redis/redis-doc/blob/master/docs/management"
 def too_few_sentinels_left(deployment: Deployment) -> Iterator[Breach]:
     """Find groups that lose their quorum or majority with the host that has the most Sentinels."""
     for group, mark in deployment.inventory.quorums("sentinel"):
-        count, quorum = len(group.voters), number(group.line, 1)
+        count, quorum = len(group.voters), read_int(group.line, 1)
         host, on_host = Counter(group.voters).most_common(1)[0]
         needed = max(quorum, group.majority)
         if count - on_host < needed:
@@ -79,7 +79,7 @@ def cut_off_master_takes_writes(deployment: Deployment) -> Iterator[Breach]:
             line = min_replicas_line(config.root, name)
             if not is_filled_in(line):
                 break
-            if (value := number(line, default)) < minimum:
+            if (value := read_int(line, default)) < minimum:
                 values = f"{line.words[0]} {value}" if line else f"min-{word}-{name} 0 (default)"
                 if minimum > 1:
                     site, count = topology.servers[0], topology.stranded_replicas
@@ -115,7 +115,7 @@ def needs_every_replica(deployment: Deployment) -> Iterator[Breach]:
     count = topology.replicas
     for config in deployment.of(REDIS_FILES) if count else ():
         line = min_replicas_line(config.root)
-        if line is not None and number(line, 0) >= count:
+        if line is not None and read_int(line, 0) >= count:
             values = f"{line.words[0]} {line.value}, {count} replica{'s' if count > 1 else ''}"
             instead = f"{line.words[0]} {count - 1}{topology.describe_cost(count - 1)}"
             if count <= topology.safe_value:  # a lower value would let a replaced master write
@@ -170,7 +170,7 @@ def restart_loses_everything(deployment: Deployment) -> Iterator[Breach]:
     restart = unit.at("service", "restart") if unit else None
     if unit and (restart is None or restart.value == "no" or not is_filled_in(restart)):
         return
-    for saves in emptied_by_restart(deployment):
+    for saves in save_lines_without_persistence(deployment):
         restarted_by = f"Restart={restart.value}" if restart else "restarted by systemd or by hand"
         values = f'save "", appendonly no, {restarted_by}'
         yield Breach(saves.mark, values, _ENABLE_AOF)
@@ -183,7 +183,7 @@ _ENABLE_AOF: Final = (
 """A server that starts with ``appendonly yes`` loads only the AOF, which does not exist yet."""
 
 
-def emptied_by_restart(deployment: Deployment) -> list[Directive]:
+def save_lines_without_persistence(deployment: Deployment) -> list[Directive]:
     """Return the ``save`` lines of replicated servers that write nothing to disk."""
     lines = []
     for config in deployment.of(REDIS_FILES):
@@ -191,7 +191,10 @@ def emptied_by_restart(deployment: Deployment) -> list[Directive]:
         replicated = deployment.of(SENTINEL_FILES) or master_line(config.root)
         appendonly = config.root.last("appendonly")
         is_volatile = (
-            bool(saves) and not saves[-1].value and not on(appendonly) and is_filled_in(appendonly)
+            bool(saves)
+            and not saves[-1].value
+            and not is_enabled(appendonly)
+            and is_filled_in(appendonly)
         )
         if is_volatile and replicated:
             lines.append(saves[-1])

@@ -5,8 +5,14 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from typing import TYPE_CHECKING, Final, NamedTuple
 
-from sengu.models.base.files.edits import Edit, by_hand, in_style, line_after, other_value
-from sengu.models.base.files.hosts import calls
+from sengu.models.base.files.edits import (
+    Edit,
+    format_like,
+    insert_line_after,
+    manual_edit,
+    replace_value,
+)
+from sengu.models.base.files.hosts import own_aliases
 from sengu.models.base.files.placeholders import is_placeholder
 from sengu.models.base.files.sourced import Values, as_name
 
@@ -25,7 +31,7 @@ def _files(deployment: Deployment | None) -> list[Config]:
 
 def edits(deployment: Deployment, path: Sequence[str], value: str) -> Iterator[Edit]:
     """Yield the edits of Sentinel files that set a path of the design to this value."""
-    key, written = path[-1], in_style(value, "", "ms")
+    key, written = path[-1], format_like(value, "", "ms")
     for config in _files(deployment):
         monitors = [*config.root.each("sentinel", "monitor")]
         for monitor in monitors:
@@ -36,12 +42,12 @@ def edits(deployment: Deployment, path: Sequence[str], value: str) -> Iterator[E
             line = config.root.last("sentinel", key, name)
             if key == "quorum":
                 wanted = " ".join(("sentinel", *monitor.words[1:5], written))
-                yield Edit(monitor.mark, other_value(monitor.words[4:], written), wanted)
+                yield Edit(monitor.mark, replace_value(monitor.words[4:], written), wanted)
             elif line is None:
-                yield Edit(monitor.mark, line_after(wanted), wanted)
+                yield Edit(monitor.mark, insert_line_after(wanted), wanted)
             else:  # Sentinel does not start with a trailing comment.
                 has_no_comment = len(line.words) == 4
-                change = other_value(line.words[1:], written) if has_no_comment else by_hand
+                change = replace_value(line.words[1:], written) if has_no_comment else manual_edit
                 yield Edit(line.mark, change, wanted)
 
 
@@ -54,7 +60,7 @@ def commands(values: Values, deployment: Deployment | None) -> Iterator[str]:
     files = _files(deployment)
     for path, value in values.items():
         if path[0] == "sentinel" and path[-1] in TUNED:
-            setting = f"{path[-1]} {in_style(value, '', 'ms')}"
+            setting = f"{path[-1]} {format_like(value, '', 'ms')}"
             for sentinel in _sentinels(files, path[1]):
                 if sentinel.location:
                     yield f"# on the host of {sentinel.location}:"
@@ -106,7 +112,7 @@ def _file_owner(config: Config, master: str, auth_flags: str) -> _Sentinel:
     if port is None or port.value == "0":
         port = config.root.last("tls-port")
     options = f"-p {port.value if port else 26379}{auth_flags}"
-    addresses = [word for aliases in calls(config) for word in aliases.addresses]
+    addresses = [word for aliases in own_aliases(config) for word in aliases.addresses]
     host = next((word for word in addresses if not is_placeholder(word)), "")
     if host:
         return _Sentinel(f"-h {host} {options}", master)

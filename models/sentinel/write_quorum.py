@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections import Counter
 from typing import TYPE_CHECKING, NamedTuple
 
-from sengu.models.base.files.values import number
+from sengu.models.base.files.values import read_int
 
 if TYPE_CHECKING:
     from sengu.models.assembly.configs.inventory import Inventory
@@ -31,7 +31,7 @@ class Topology(NamedTuple):
 
     @property
     def stranded_replicas(self) -> int:
-        """The number of replicas that stay with the master if its site is isolated and fails over."""
+        """The number of replicas that stay with the master if its isolated site is failed over."""
         site = self.servers[0] if self.servers else ""
         return self.servers.count(site) - 1 if site and self._fails_over_without(site) else 0
 
@@ -65,7 +65,7 @@ def smallest_topology(inventory: Inventory) -> Topology:
     for group in inventory.groups_of("redis"):
         sentinels = inventory.groups.get(("sentinel", group.name))
         hosts = sentinels.hosts if sentinels else []
-        votes = max(len(hosts) // 2 + 1, number(sentinels.line, 1) if sentinels else 1)
+        votes = max(len(hosts) // 2 + 1, read_int(sentinels.line, 1) if sentinels else 1)
         sites = [*map(inventory.site_of, group.known)]
         topologies.append(Topology(sites, [*map(inventory.site_of, hosts)], votes))
     return min(topologies, key=lambda topology: topology.replicas)

@@ -13,7 +13,7 @@ from sengu.models.base.files.hosts import host_aliases
 from sengu.models.base.files.known_options import KnownOptions
 from sengu.models.base.files.options import Options
 from sengu.models.base.files.placeholders import is_placeholder
-from sengu.models.base.files.programs import ConfiguredProgram, keys
+from sengu.models.base.files.programs import ConfiguredProgram, key_pattern
 from sengu.models.base.files.sourced import ASSUMED, Sourced, as_name
 
 if TYPE_CHECKING:
@@ -27,9 +27,9 @@ def _dcs_type(line: Directive) -> str | None:
 
 
 OPTIONS: Final = Options(
-    "vip_manager.VipManagerSpec", but=("trigger_key", "trigger_value"), dcs_type=_dcs_type
+    "vip_manager.VipManagerSpec", exclude=("trigger_key", "trigger_value"), dcs_type=_dcs_type
 )
-PAGE: Final = Options("vip_manager.VipManagerSpec", dcs_type=_dcs_type)
+PATRONI_API_OPTIONS: Final = Options("vip_manager.VipManagerSpec", dcs_type=_dcs_type)
 """The options for ``dcs-type: patroni``, where the key and value are a URL path and a status code.
 """
 
@@ -42,7 +42,7 @@ def _add(draft: Draft) -> None:
     (store,) = draft.blocks["patroni"]
     options = draft.options(OPTIONS, roots[0].inside)
     if options.get("dcs-type", Sourced("etcd", "")).value == "patroni":
-        options |= draft.options(PAGE, roots[0].inside)
+        options |= draft.options(PATRONI_API_OPTIONS, roots[0].inside)
     else:
         options["trigger-key"] = _leader_key(draft, roots, store)
         options |= _endpoints(draft, roots)
@@ -97,7 +97,7 @@ def _in_container(container: Container) -> Iterator[Directive]:
 VIP_MANAGER_FILES: Final = ConfiguredProgram(
     "vip-manager",
     read_yaml,
-    keys("trigger-key|trigger-value|dcs-type|dcs-endpoints|manager-type|hosting-type"),
+    key_pattern("trigger-key|trigger-value|dcs-type|dcs-endpoints|manager-type|hosting-type"),
     in_yaml=True,
     images="vip.?manager",
     in_container=_in_container,

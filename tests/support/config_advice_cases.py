@@ -6,7 +6,7 @@ from collections.abc import Mapping
 from typing import NamedTuple
 
 import sengu
-from sengu.experiments.spec.configs.drafts.every import drafted
+from sengu.experiments.spec.configs.drafts.build import draft_yaml
 from sengu.models.assembly.configs.config import Config
 from sengu.models.assembly.configs.deployment import Deployment
 from sengu.models.assembly.configs.reading import parse_configs
@@ -459,4 +459,4 @@ def read(files: Mapping[str, str]) -> list[Config]:
 
 def design(files: Mapping[str, str], versions: Mapping[str, str] | None = None) -> sengu.Design:
     """Return the design that is drafted from these files."""
-    return sengu.parse_design(drafted(Deployment(read(files), SITES, versions or {})))
+    return sengu.parse_design(draft_yaml(Deployment(read(files), SITES, versions or {})))

@@ -5,7 +5,7 @@ from __future__ import annotations
 from pathlib import Path
 
 import sengu
-from sengu.experiments.spec.configs.drafts.every import summarise
+from sengu.experiments.spec.configs.drafts.build import summarise
 from sengu.models.assembly.configs.deployment import Deployment
 from sengu.models.assembly.design.design import DesignSpec
 

@@ -13,14 +13,19 @@ from sengu.experiments.api.answer import Answer, ExitStatus
 from sengu.experiments.api.configs import Findings, check_configs, check_design, require_use
 from sengu.experiments.api.display import WIDTH, Verbatim, width
 from sengu.experiments.api.progress import is_command_line
-from sengu.experiments.spec.configs.drafts.every import (
+from sengu.experiments.spec.configs.drafts.build import (
     require_draft,
     require_places,
     summarise,
     unused_options,
 )
-from sengu.experiments.spec.configs.folders import read_files
-from sengu.experiments.spec.configs.reports import as_lines, as_text, as_workflow_command, counted
+from sengu.experiments.spec.configs.file_set import read_files
+from sengu.experiments.spec.configs.reports import (
+    as_lines,
+    as_text,
+    as_workflow_command,
+    format_counts,
+)
 from sengu.models.assembly.configs.deployment import Deployment
 from sengu.models.assembly.configs.reading import URL, ForeignFileError
 from sengu.models.base.files.contents import is_stream
@@ -57,7 +62,7 @@ class Checked(Findings, Answer):
         self._clients, self.strict, self._typed = tuple(clients), strict, typed
 
     def parts(self) -> Iterator[str]:
-        yield from read_as(self.deployment)
+        yield from describe_deployment(self.deployment)
         for description, findings in self.designs.values():
             yield Verbatim(description if findings else f"ok: {description}")
             yield from (Verbatim(as_lines(finding)) for finding in findings)
@@ -87,7 +92,7 @@ class Checked(Findings, Answer):
             yield _suggest_command(self.deployment, self._clients, self._typed)
 
 
-def checked(
+def check_files(
     files: Sequence[str],
     sites: Mapping[str, str],
     versions: Mapping[str, str],
@@ -140,13 +145,13 @@ def checked(
 
 def _check_design_file(word: str, ignore: Iterable[str]) -> tuple[str, Findings]:
     """Describe and check a design or profile; this loads the specs of all systems."""
-    from sengu.experiments.commands.check.documents import described
+    from sengu.experiments.commands.check.documents import describe_document
 
-    description, design = described(word)
+    description, design = describe_document(word)
     return description, check_design(design, ignore) if design else Findings([])
 
 
-def read_as(deployment: Deployment) -> Iterator[str]:
+def describe_deployment(deployment: Deployment) -> Iterator[str]:
     """Yield the paragraph "Read as: ... Guessed: ...", if the files describe a system."""
     if deployment.configs and (text := str(summarise(deployment))):
         columns = max(width() if is_command_line() else WIDTH, 40)
@@ -166,12 +171,12 @@ def describe_findings(findings: Findings, deployment: Deployment) -> Iterator[st
     names = [f"{name} ({', '.join(programs)})" for name, programs in programs_by_file.items()]
     suffix = f" and {len(names) - _MAX_FILES} more files" * (len(names) > _MAX_FILES + 1)
     files = ", ".join(names[:_MAX_FILES] if suffix else names) + suffix
-    obstacle = summarise(deployment).obstacle
-    if findings or not obstacle:
-        yield Verbatim(f"{counted(findings)} in {files}")
-        yield from [Verbatim(f"inconclusive: {printable(obstacle)}")] * bool(obstacle)
+    reason = summarise(deployment).inconclusive_reason
+    if findings or not reason:
+        yield Verbatim(f"{format_counts(findings)} in {files}")
+        yield from [Verbatim(f"inconclusive: {printable(reason)}")] * bool(reason)
     else:
-        yield Verbatim(f"inconclusive: {printable(obstacle)}; no rule is broken in {files}")
+        yield Verbatim(f"inconclusive: {printable(reason)}; no rule is broken in {files}")
 
 
 def _suggest_command(deployment: Deployment, clients: Iterable[str], typed: Sequence[str]) -> str:

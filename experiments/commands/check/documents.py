@@ -23,7 +23,7 @@ from sengu.models.base.spec.quantities import nearest
 from sengu.models.base.spec.shapes import known_keys
 
 
-def described(word: str) -> tuple[str, Design | None]:
+def describe_document(word: str) -> tuple[str, Design | None]:
     """Describe a design or profile file, and return the design if it is one.
 
     Raises SpecError if it is invalid.

@@ -52,9 +52,9 @@ def check(
 
     Raises SpecError for a file that cannot be read, or belongs to no supported program.
     """
-    from sengu.experiments.commands.check.answer import checked
+    from sengu.experiments.commands.check.answer import check_files
 
-    return checked(
+    return check_files(
         [*map(str, files)],
         sites or {},
         versions or {},

@@ -8,7 +8,7 @@ from sengu.experiments.api.answer import Answer, ExitStatus
 from sengu.experiments.api.arguments import read_choice
 from sengu.experiments.api.designs import parse_design
 from sengu.experiments.api.display import Verbatim
-from sengu.experiments.spec.configs.drafts.every import template, templates
+from sengu.experiments.spec.configs.drafts.build import template, templates
 from sengu.models.base.files.errors import SpecError
 
 

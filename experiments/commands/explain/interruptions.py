@@ -11,7 +11,7 @@ from sengu.experiments.commands.explain.log_events import STORES, Event, LogSour
 from sengu.experiments.commands.explain.log_merge import Logs
 from sengu.experiments.commands.explain.peers import Peers, Report
 from sengu.experiments.commands.explain.primaries import PrimaryTenure, primary_at
-from sengu.models.haproxy.rules import READS
+from sengu.models.haproxy.rules import READER_BACKEND
 
 _GALERA_RESOLUTION_S: Final = 1.0
 """The resolution of MariaDB's timestamps; two lines may be this much closer than they appear."""
@@ -271,7 +271,7 @@ def _empty_backend_periods(logs: Logs, peers: Peers) -> Iterator[Interruption]:
         began: dict[str, Event] = {}
         for event in (line for line in logs.by_host.get(host, ()) if line.program == "haproxy"):
             backend = event.fields.get("backend", "").strip("'")
-            if event.line.event == "no-server" and not READS.search(backend):
+            if event.line.event == "no-server" and not READER_BACKEND.search(backend):
                 began.setdefault(backend, event)
             elif event.line.means in ("starts", "reloads"):
                 began.clear()  # a new process assumes that all servers are up, and logs no UP

@@ -15,11 +15,11 @@ from sengu.experiments.api.arguments import ArgumentError
 from sengu.experiments.api.configs import Findings, check_configs, check_design, require_use
 from sengu.experiments.api.display import Verbatim
 from sengu.experiments.api.progress import emit, print_status
-from sengu.experiments.commands.check.answer import describe_findings, read_as
-from sengu.experiments.commands.check.documents import described
+from sengu.experiments.commands.check.answer import describe_deployment, describe_findings
+from sengu.experiments.commands.check.documents import describe_document
 from sengu.experiments.commands.look.files import read_all, written_design
-from sengu.experiments.spec.configs.drafts.every import left_out
-from sengu.experiments.spec.configs.reports import as_headline, as_lines, counted
+from sengu.experiments.spec.configs.drafts.build import list_not_simulated
+from sengu.experiments.spec.configs.reports import as_headline, as_lines, format_counts
 from sengu.models.assembly.configs.deployment import Deployment
 from sengu.models.base.files.errors import SpecError
 
@@ -62,7 +62,7 @@ def report_on(
     designs = {word: _check_design(word, everything=everything) for word in read.designs}
     if configs:
         deployment = read.deployment(sites, versions, clients, places)
-        emit(*read_as(deployment), *_not_simulated(deployment, everything=everything))
+        emit(*describe_deployment(deployment), *_not_simulated(deployment, everything=everything))
         _check_files(deployment, everything=everything)
         place, design = written_design(deployment, out, words)
         designs[place] = design
@@ -77,7 +77,7 @@ def report_on(
 def _not_simulated(deployment: Deployment, *, everything: bool) -> Iterator[str]:
     """Yield the list of files and settings that the simulation ignores."""
     try:
-        lines = left_out(deployment)
+        lines = list_not_simulated(deployment)
     except SpecError:
         return  # reported after the broken rules
     if lines:
@@ -95,14 +95,14 @@ def _check_files(deployment: Deployment, *, everything: bool) -> None:
         emit(*describe_findings(findings, deployment))
     else:
         emit(*map(Verbatim, _truncate([*map(as_headline, serious)])))
-        emit(f"{counted(findings)}; --all explains each, and what to write instead")
+        emit(f"{format_counts(findings)}; --all explains each, and what to write instead")
     for line in deployment.notes:
         print_status(line)
 
 
 def _check_design(word: str, *, everything: bool) -> Design | None:
     """Print what a file is and the rules that it breaks; return it unless it is a profile."""
-    description, design = described(word)
+    description, design = describe_document(word)
     emit(Verbatim(description))
     if design is None:
         print_status(f"to simulate it: sengu run DESIGN --profile {quote(word)}")

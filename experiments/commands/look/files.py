@@ -14,8 +14,8 @@ from sengu.experiments.api.progress import print_status
 from sengu.experiments.commands.check.documents import document_of, kind_of
 from sengu.experiments.commands.review.differences import differences
 from sengu.experiments.results.atomic_write import atomic_write
-from sengu.experiments.spec.configs.drafts.every import drafted, sited
-from sengu.experiments.spec.configs.folders import FileSet, read_files
+from sengu.experiments.spec.configs.drafts.build import describe_site_source, draft_yaml
+from sengu.experiments.spec.configs.file_set import FileSet, read_files
 from sengu.experiments.spec.draft_location import DRAFT_NAME, TEMPORARY_PREFIX, with_source_note
 from sengu.models.assembly.configs.deployment import Deployment
 from sengu.models.assembly.configs.reading import ForeignFileError
@@ -53,7 +53,7 @@ def written_design(
     deployment: Deployment, out: Path | None, arguments: Sequence[str]
 ) -> tuple[str, Design]:
     """Draft a design and save it; return its path and the design."""
-    text = drafted(deployment)
+    text = draft_yaml(deployment)
     preferred = out or _choose_directory(arguments) / f"{DRAFT_NAME}.yaml"
     if out is None:
         text = with_source_note(text, Path(deployment.configs[0].name).parent, preferred.parent)
@@ -64,7 +64,7 @@ def written_design(
     design = Design(document_of(str(path))).require_service()
     if out is None and path != preferred:
         print_status(_describe_conflict(preferred, design))
-    if source := sited(deployment):
+    if source := describe_site_source(deployment):
         print_status(source)
     hosts = sorted(
         {program.host for program in design.spec.programs() if program.system.stores_data}

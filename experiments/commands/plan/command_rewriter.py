@@ -18,21 +18,21 @@ from sengu.models.assembly.configs.deployment import Deployment
 from sengu.models.assembly.configs.programs import SYSTEMD
 from sengu.models.assembly.configs.units import program_started
 from sengu.models.base.files.directives import Directive
-from sengu.models.base.files.hosts import calls, host_of, is_address, names_nobody
+from sengu.models.base.files.hosts import host_of, is_address, is_generic_host, own_aliases
 from sengu.models.base.files.placeholders import is_placeholder
 from sengu.models.base.files.programs import ConfiguredProgram
 from sengu.models.base.files.sourced import as_name
-from sengu.models.base.files.values import on
+from sengu.models.base.files.values import is_enabled
 from sengu.models.consul.config import CONSUL_FILES
 from sengu.models.etcd.config import ETCD_FILES
 from sengu.models.haproxy.config import HAPROXY_FILES
-from sengu.models.keepalived.config import instances, one_address
+from sengu.models.keepalived.config import instances, instances_of_first_address
 from sengu.models.mysql.config import MYSQL_FILES
 from sengu.models.patroni.config import PATRONI_FILES
 from sengu.models.patroni.system import CONFIG_FILE, PATRONICTL
 from sengu.models.postgresql.config import POSTGRESQL_FILES, primary_conninfo
 from sengu.models.redis.config import REDIS_FILES
-from sengu.models.redis_cluster.config import clusters, host_at
+from sengu.models.redis_cluster.config import clusters, node_host
 from sengu.models.sentinel.config import SENTINEL_FILES
 
 _LOOP: Final = re.compile(r"for h in ([^;]+); do (.*); done(   # .*)?")
@@ -80,7 +80,7 @@ class CommandRewriter:
 
     def _find_logins(self) -> Iterator[tuple[str, str]]:
         """Yield the address, or else the real name, of each host that the design respells."""
-        files = (aliases for config in self.deployment.configs for aliases in calls(config))
+        files = (aliases for config in self.deployment.configs for aliases in own_aliases(config))
         words = {word for aliases in files for word in aliases.names}
         for word in sorted(words | {folder.name for folder in self.deployment.copies}):
             aliases, name = self.deployment.machines.words(word), as_name(word)
@@ -143,7 +143,7 @@ class CommandRewriter:
 
     def _host_of(self, config: Config) -> str:
         own_names = (
-            word for aliases in calls(config) for word in (*aliases.addresses, *aliases.names)
+            word for aliases in own_aliases(config) for word in (*aliases.addresses, *aliases.names)
         )
         words = (
             *self.deployment.host_in(config.name),
@@ -328,11 +328,11 @@ class CommandRewriter:
             next(filter(None, (_read_option(root, *keys) for root in roots)), "")
             for keys in (("client_addr",), ("ports", "http"))
         )
-        usual = any(map(names_nobody, address.split() or [""]))
+        usual = any(map(is_generic_host, address.split() or [""]))
         if not usual or port not in ("", "8500", "-1"):
             where = f"{'127.0.0.1' if usual else host}:{port or 8500}"
             command = command.replace("consul info", f"consul info -http-addr={remote_word(where)}")
-        if any(on(root.at("acl", "enabled")) for root in roots):
+        if any(is_enabled(root.at("acl", "enabled")) for root in roots):
             self.needs["Consul needs a token: enter it with `read -rs TOKEN`."] = None
             command = command.replace("consul info", "consul info -token=$TOKEN")
         return command
@@ -340,7 +340,9 @@ class CommandRewriter:
     def _rewrite_proxy(self, command: str, host: str) -> str:
         """Rewrite HAProxy's socket and server names, and keepalived's virtual IP."""
         if moving := [
-            address for at in one_address(self.deployment)[:1] for address in at.addresses
+            address
+            for at in instances_of_first_address(self.deployment)[:1]
+            for address in at.addresses
         ]:
             every = sorted(
                 {address for at in instances(self.deployment) for address in at.addresses}
@@ -398,7 +400,7 @@ class CommandRewriter:
             is_galera = any(line.words[0].startswith("wsrep-") for line in lines if line.words)
             unit = "mariadb" if is_galera else "mysqld"
             command = re.sub(r"(systemctl \w+ )mysql\b(?!-)", rf"\1{unit}", command)
-        if any(line.words[:1] == ("super-read-only",) and on(line) for line in lines):
+        if any(line.words[:1] == ("super-read-only",) and is_enabled(line) for line in lines):
             # Otherwise super_read_only would turn read_only on again at the next start.
             command = command.replace("\\nread_only = 0", "\\nsuper_read_only = 0\\nread_only = 0")
             command = command.replace(
@@ -513,7 +515,7 @@ class CommandRewriter:
         for name, shards in zip(self.design.redis_cluster, clusters(self.deployment), strict=False):
             for part, shard in zip(self.design.parts_of(name), shards, strict=False):
                 for node in (shard.master, *shard.replicas) if store in (name, part) else ():
-                    yield host_at(node), node.words[1].partition("@")[0].rpartition(":")[2]
+                    yield node_host(node), node.words[1].partition("@")[0].rpartition(":")[2]
         for line in (
             directive
             for root in self._list_roots(SENTINEL_FILES)
@@ -539,7 +541,7 @@ def _port_of(root: Directive) -> str:
 
 
 def _is_usual(url: str) -> bool:
-    return url.startswith("http:") and names_nobody(host_of(url)) and ":2379" in url
+    return url.startswith("http:") and is_generic_host(host_of(url)) and ":2379" in url
 
 
 def _parse_exec_start(unit: Config) -> list[str]:

@@ -9,10 +9,10 @@ from pathlib import Path
 from typing import Final
 
 from sengu.experiments.api.arguments import ArgumentError
-from sengu.experiments.spec.configs.folders import files_of
+from sengu.experiments.spec.configs.file_set import files_of
 from sengu.experiments.spec.shipped import shipped
 from sengu.models.assembly.design.design import DesignSpec
-from sengu.models.base.files.hosts import names_site
+from sengu.models.base.files.hosts import is_site_name
 from sengu.sim.encoding import decode_text
 
 _MAX_BYTES: Final = 100_000
@@ -51,7 +51,7 @@ def find_host_folders(paths: Sequence[Path]) -> list[Path]:
         for child in siblings
         if child.is_dir()
         and (_NUMBERED.fullmatch(child.name) or any(map(Path.is_file, _list_host_markers(child))))
-        if not names_site(child.name)
+        if not is_site_name(child.name)
     ]
     return sorted(hosts) if len(hosts) > 1 else []
 

@@ -14,8 +14,8 @@ from typing import Final, NamedTuple
 
 from sengu.models.assembly.configs import programs as configured
 from sengu.models.assembly.configs.deployment import Deployment
-from sengu.models.assembly.configs.programs import IN_ORDER
-from sengu.models.base.files.edits import Edit, by_hand
+from sengu.models.assembly.configs.programs import PROGRAMS_BY_PRECEDENCE
+from sengu.models.base.files.edits import Edit, manual_edit
 from sengu.models.base.files.errors import without_secrets
 from sengu.models.patroni.config import PATRONI_FILES
 
@@ -138,7 +138,8 @@ def edits_of(deployment: Deployment, path: Sequence[str], value: str) -> list[Ed
     declaring = {instance.mark.source for instance in instances if instance}
     unique = {(edit.mark, edit.wanted): edit for edit in edits}.values()
     return [
-        edit._replace(change=by_hand) if edit.mark.source in declaring else edit for edit in unique
+        edit._replace(change=manual_edit) if edit.mark.source in declaring else edit
+        for edit in unique
     ]
 
 
@@ -150,7 +151,9 @@ def edits_for(deployment: Deployment, values: Mapping[tuple[str, ...], str]) -> 
         is_set_by_command = path[0] == "patroni" and path[-1] in PATRONI_FILES.tuned
         if not edits and not is_set_by_command:
             first = deployment.configs[0].root.mark
-            yield Edit(first, by_hand, f"the option that corresponds to {'.'.join(path)}: {value}")
+            yield Edit(
+                first, manual_edit, f"the option that corresponds to {'.'.join(path)}: {value}"
+            )
 
 
 PROGRAMS: Final = {program.block: program for program in configured.PROGRAMS if program.tuned}
@@ -164,7 +167,7 @@ def commands(
 
     Comment lines say where to run the next command, or what has to be done by hand.
     """
-    for program in IN_ORDER:
+    for program in PROGRAMS_BY_PRECEDENCE:
         yield from program.commands(values, deployment)
 
 

@@ -1,6 +1,6 @@
 """Configuration files on the command line: directories, drafted designs and reports.
 
-folders.py        the files of a command line, classified; walk.py: listing directories
+file_set.py       the files of a command line, classified; walk.py: listing directories
 compose_projects.py  which Compose files form one project
 drafts/           designs drafted from them
 templates/        example designs, for users without files

@@ -10,7 +10,7 @@ from pathlib import Path
 from typing import Final
 
 from sengu.models.assembly.configs.compose_file import default_overrides, is_rendered
-from sengu.models.assembly.configs.text import text_or_nothing
+from sengu.models.assembly.configs.text import read_text_or_empty
 from sengu.models.base.files.contents import is_stream
 from sengu.models.base.files.gaps import Gap, report_gap
 
@@ -44,7 +44,9 @@ def find_compose_projects(listed: Mapping[str, bool]) -> ComposeProjects:
     candidates = (
         file for file in listed if file.endswith((".yml", ".yaml", ".json")) or is_stream(file)
     )
-    texts = {file: text for file in candidates if _SERVICES.search(text := text_or_nothing(file))}
+    texts = {
+        file: text for file in candidates if _SERVICES.search(text := read_text_or_empty(file))
+    }
     texts = {file: text for file, text in texts.items() if not _FOREIGN_KEY.search(text)}
     projects = ComposeProjects()
     if rendered := [file for file, text in texts.items() if is_rendered(text)]:

@@ -83,7 +83,7 @@ def _escape(text: str, extra: str = "") -> str:
     return text
 
 
-def counted(findings: Sequence[Finding]) -> str:
+def format_counts(findings: Sequence[Finding]) -> str:
     """Count findings by level: ``2 errors, 1 warning``."""
     numbers = Counter(finding.rule.level for finding in findings)
     return (

@@ -14,7 +14,7 @@ from sengu.models.application.connections.connection import Setting, connection,
 from sengu.models.application.connections.urls import hosts_of, urls_in
 from sengu.models.base.files.directives import Directive
 from sengu.models.base.files.errors import Mark
-from sengu.models.base.files.formats.lines import numbered
+from sengu.models.base.files.formats.lines import numbered_lines
 
 POOLER: Final = re.compile(r"^[ \t]*\[(databases|pgbouncer)\][ \t]*$", re.MULTILINE | re.IGNORECASE)
 
@@ -32,7 +32,7 @@ def read_pgbouncer(text: str, file: str) -> Iterator[Directive]:
     section = ""
     databases: dict[str, Mark] = {}
     settings = []
-    for mark, line in numbered(text, file):
+    for mark, line in numbered_lines(text, file):
         name, _, value = (part.strip() for part in line.partition("="))
         if line.startswith("["):
             section = line.strip("[] ").lower()

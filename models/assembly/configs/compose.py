@@ -13,27 +13,27 @@ from dataclasses import replace
 from pathlib import Path, PurePosixPath
 from typing import Final
 
-from sengu.models.assembly.configs.compose_file import ComposeFile, in_networks
+from sengu.models.assembly.configs.compose_file import ComposeFile, network_values
 from sengu.models.assembly.configs.config import Config, Instance
 from sengu.models.assembly.configs.dockerfile import Image, read_dockerfile
-from sengu.models.assembly.configs.embedded import block_at, connections_of, environment_of
+from sengu.models.assembly.configs.embedded import connections_of, environment_of, scalar_lines
 from sengu.models.assembly.configs.interpolation import read_env_file
 from sengu.models.assembly.configs.processes import (
     CONFIG_NAME,
     TOOLS,
-    Processes,
+    ContainerPrograms,
+    configs_from_commands,
     release_of,
-    scripted,
     split_image,
 )
 from sengu.models.assembly.configs.programs import MANAGERS
-from sengu.models.base.files.containers import Container, start_of
+from sengu.models.base.files.containers import Container, start_command
 from sengu.models.base.files.directives import Directive
 from sengu.models.base.files.errors import Mark
 from sengu.models.base.files.gaps import Gap, report_gap
 from sengu.models.base.files.servers import ROLE
 from sengu.models.base.files.shell.files import Text
-from sengu.models.base.files.sourced import MOST_HOSTS
+from sengu.models.base.files.sourced import MAX_HOSTS
 
 _CLUSTER_PARTS: Final = re.compile(f"router|proxy|keepalived|predixy|{MANAGERS.pattern}")
 """Names of proxies and failover managers."""
@@ -83,7 +83,7 @@ def read_compose(
     )
     return [
         *configs,
-        *scripted(commands),
+        *configs_from_commands(commands),
         *(c for embedded in connections for c in embedded.parse(lines)),
     ]
 
@@ -102,7 +102,7 @@ def _select_running(services: list[_Service], project: ComposeFile) -> list[_Ser
     return running if has_store else services
 
 
-class _Service(Processes):
+class _Service(ContainerPrograms):
     """An entry of ``services``, with the programs that its container runs."""
 
     def __init__(self, entry: Directive, project: ComposeFile) -> None:
@@ -125,7 +125,7 @@ class _Service(Processes):
             {"HOSTNAME": hostname} | image.variables | variables | dict(environment_of(entry))
         )
         self._mount(entry, image)
-        start = start_of(entry, "entrypoint", "command")
+        start = start_command(entry, "entrypoint", "command")
         if not entry.last("entrypoint"):
             start = [*image.entrypoint, *(start or image.command)]
         directory, base = (
@@ -134,7 +134,7 @@ class _Service(Processes):
         )
         others = (
             *(entry.text(key) for key in ("hostname", "container_name")),
-            *in_networks(entry, "ipv4_address"),
+            *network_values(entry, "ipv4_address"),
             *(alias for alias, owner in project.aliases.items() if owner == name),
         )
         names = (*dict.fromkeys((name, *(word for word in others if word and "{" not in word))),)
@@ -187,7 +187,7 @@ class _Service(Processes):
             if variable := config.last("environment") if line.words[0] == "configs" else None:
                 self._skipped.append(("a config from a variable", variable.mark))
             if content := config.last("content"):
-                lines = block_at(content.value, content.mark, self.project.lines)
+                lines = scalar_lines(content.value, content.mark, self.project.lines)
                 image.files.written[target] = lines
         for name, destination in (pair for pair in mounts if len(pair) == 2 and pair[0]):
             target = os.path.normpath(os.path.join("/", destination))
@@ -277,8 +277,8 @@ class _Service(Processes):
         ]
         if not count.isdecimal() or count in ("0", "1"):
             return configs
-        if len(count) > 9 or int(count) > MOST_HOSTS:
-            raise entry.mark.error(f"has {count} replicas; at most {MOST_HOSTS} are simulated")
+        if len(count) > 9 or int(count) > MAX_HOSTS:
+            raise entry.mark.error(f"has {count} replicas; at most {MAX_HOSTS} are simulated")
         names = [f"{self.names[0]}-{number}" for number in range(1, int(count) + 1)]
         return [replace(config, hosts=(name,)) for name in names for config in configs]
 

@@ -23,13 +23,13 @@ from sengu.models.assembly.configs.compose_merge import (
     normalise_service,
     resolve,
 )
-from sengu.models.assembly.configs.interpolation import interpolated, read_env_file
-from sengu.models.assembly.configs.text import text_or_nothing
+from sengu.models.assembly.configs.interpolation import interpolate_directive, read_env_file
+from sengu.models.assembly.configs.text import read_text_or_empty
 from sengu.models.base.files.contents import is_stream
 from sengu.models.base.files.directives import Directive
 from sengu.models.base.files.errors import Mark, SpecError
 from sengu.models.base.files.formats.mappings import read_documents
-from sengu.models.base.files.gaps import Gap, report_gap, unevaluated, with_gap
+from sengu.models.base.files.gaps import Gap, report_gap, unevaluated_gap, with_gap
 from sengu.models.base.files.shell.files import Text
 
 _SCALE: Final = re.compile(r"(?:--scale[ =]|compose scale |(?<=\d ))([\w-]+)=(\d{1,2})\b")
@@ -150,7 +150,7 @@ class ComposeFile:
             for entry in self.entries
             for owner, alias in (
                 *(link.partition(":")[::2] for link in entry.values("links")),
-                *((entry.words[0], alias) for alias in in_networks(entry, "aliases")),
+                *((entry.words[0], alias) for alias in network_values(entry, "aliases")),
             )
         }
         owners = Counter(alias for alias, _ in pairs)
@@ -165,7 +165,7 @@ class ComposeFile:
     def skip(self, subject: str, mark: Mark) -> None:
         """Report a construct that may change any setting of the project."""
         files = (self.source, *map(str, self.inputs))
-        report_gap(replace(unevaluated(subject, mark, self.remedy), affects=files))
+        report_gap(replace(unevaluated_gap(subject, mark, self.remedy), affects=files))
 
     def report_unknown_keys(self, service: Directive) -> None:
         """Report the keys of a service that are neither evaluated nor harmless."""
@@ -192,7 +192,7 @@ class ComposeFile:
         counts = [
             (name, (count, file.name))
             for file in files
-            for line in text_or_nothing(file).split("\n")
+            for line in read_text_or_empty(file).split("\n")
             for name, count in (_SCALE.findall(line) if "scale" in line else ())
             if int(count) > 1
         ]
@@ -223,16 +223,16 @@ class ComposeFile:
     def _read(self, file: Path) -> list[Directive]:
         name = os.path.normpath(file)
         try:
-            documents = read_documents(text_or_nothing(file), name, exact=True)
+            documents = read_documents(read_text_or_empty(file), name, exact=True)
         except SpecError:
             documents = []
-        if not os.path.isfile(file) or (not documents and ":" in text_or_nothing(file)):
+        if not os.path.isfile(file) or (not documents and ":" in read_text_or_empty(file)):
             self.skip("a Compose file that cannot be read", Mark(name, 1, 1))
         return documents
 
     def _prepare(self, document: Directive) -> Directive:
         """Interpolate a document and resolve its ``extends``, as Compose does before it merges."""
-        document = interpolated(document, self.values)
+        document = interpolate_directive(document, self.values)
         for line in (
             line for entry in _services(document) for line in entry.inside_of("environment")
         ):
@@ -255,7 +255,7 @@ class ComposeFile:
         if file := extends.text("file"):
             self.inputs.append(directory / file)
             documents = self._read(directory / file) or [Directive((), extends.mark)]
-            document = interpolated(documents[0], self.values)
+            document = interpolate_directive(documents[0], self.values)
         name = extends.value or extends.text("service")
         base = next((entry for entry in _services(document) if entry.words[0] == name), None)
         if base is None:
@@ -273,6 +273,6 @@ class ComposeFile:
         )
 
 
-def in_networks(service: Directive, key: str) -> Iterator[str]:
+def network_values(service: Directive, key: str) -> Iterator[str]:
     """Yield the values of a key, such as ``aliases``, in all networks of a service."""
     return (word for network in service.inside_of("networks") for word in network.values(key))

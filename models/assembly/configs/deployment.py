@@ -11,10 +11,10 @@ from pathlib import PurePath
 from typing import Final, NamedTuple
 
 from sengu.models.assembly.configs.config import TEMPLATE_NOTE, Config, Release
-from sengu.models.assembly.configs.inventory import Inventory, take_inventory
+from sengu.models.assembly.configs.inventory import Inventory, build_inventory
 from sengu.models.assembly.configs.kubernetes.workloads import resolve_pods
 from sengu.models.assembly.configs.machines import Machines
-from sengu.models.assembly.configs.overlooked import Overlooked
+from sengu.models.assembly.configs.overlooked import OverlookedTimer
 from sengu.models.assembly.configs.placement import choose_platform, place_files
 from sengu.models.assembly.configs.programs import PROGRAMS, STORES, SYSTEMD
 from sengu.models.assembly.configs.units import apply_unit_options, program_started
@@ -56,7 +56,7 @@ class Deployment:
     mentions: Mapping[str, str] = field(default_factory=dict)
     copies: Sequence[PurePath] = ()
     by_login: bool = False
-    overlooked: Sequence[Overlooked] = ()
+    overlooked: Sequence[OverlookedTimer] = ()
     places: Mapping[str, Sequence[str]] = field(default_factory=dict)
     gaps: Sequence[Gap] = ()
 
@@ -153,7 +153,7 @@ class Deployment:
     @cached_property
     def inventory(self) -> Inventory:
         """The data stores and their managers, each with its hosts."""
-        return take_inventory(self)
+        return build_inventory(self)
 
     def older(self, program: str, than: str) -> bool | None:
         """Return whether a program is older than a version; None if its version is unknown."""

@@ -14,7 +14,7 @@ from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Final
 
-from sengu.models.assembly.configs.text import text_or_nothing
+from sengu.models.assembly.configs.text import read_text_or_empty
 from sengu.models.base.files.directives import Directive
 from sengu.models.base.files.errors import Mark
 from sengu.models.base.files.shell.files import Files, Span, lines_at
@@ -51,7 +51,7 @@ class Image:
     """
 
     base: str = ""
-    files: Files = field(default_factory=lambda: Files(text_or_nothing))
+    files: Files = field(default_factory=lambda: Files(read_text_or_empty))
     variables: dict[str, Directive] = field(default_factory=dict)
     directory: str = "/"
     entrypoint: list[Span] = field(default_factory=list)
@@ -64,7 +64,7 @@ def read_dockerfile(file: Path, context: Path, arguments: dict[str, str]) -> Ima
     image, stages = Image(), dict[str, Image]()
     shell = Shell(arguments, image.files)
     for keyword, rest, mark in _instructions(file):
-        words = [word for part in _WORD.findall(rest) for word in shell.expander.words(part)]
+        words = [word for part in _WORD.findall(rest) for word in shell.expander.expand_words(part)]
         operands = [word for word in words if not word.startswith("--")]
         if keyword not in (*_EVALUATED, *_HARMLESS) or _OPAQUE.search(rest):
             image.skipped.append((f"the instruction {keyword}", mark))
@@ -103,7 +103,7 @@ def _instructions(file: Path) -> Iterator[tuple[str, str, Mark]]:
     """Yield the keyword, arguments and position of each instruction."""
     # Replace each comment with a continuation: it may be inside an instruction, and line numbers
     # must not change.
-    text = _COMMENT.sub(r"\\", text_or_nothing(file))
+    text = _COMMENT.sub(r"\\", read_text_or_empty(file))
     for match in _INSTRUCTION.finditer(text):
         mark = Mark(os.path.normpath(file), text.count("\n", 0, match.start()) + 1, 1)
         yield match["keyword"].upper(), _CONTINUATION.sub("", match["rest"]).strip(), mark

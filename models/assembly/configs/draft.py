@@ -12,14 +12,14 @@ from typing import TYPE_CHECKING, Any
 
 from sengu.models.assembly.configs.host_assignment import require_known_programs
 from sengu.models.assembly.configs.inventory import Inventory
-from sengu.models.assembly.configs.programs import IN_DESIGN_ORDER
+from sengu.models.assembly.configs.programs import PROGRAMS_IN_DESIGN_ORDER
 from sengu.models.assembly.configs.units import supervises_itself
 from sengu.models.base.files.directives import Directive
 from sengu.models.base.files.gaps import Gap, is_within
 from sengu.models.base.files.options import Options
 from sengu.models.base.files.placeholders import is_placeholder
 from sengu.models.base.files.sourced import ASSUMED, RESTART, Sourced
-from sengu.models.base.files.values import duration
+from sengu.models.base.files.values import to_duration
 
 if TYPE_CHECKING:
     from sengu.models.assembly.configs.deployment import Deployment
@@ -48,13 +48,13 @@ class Draft(Inventory):
         self.outline = outline
         self.blocks: dict[str, dict[str, Any]] = {}
         self.stores: dict[str, dict[str, Any]] = {}
-        self.called: dict[str, list[str]] = {}
+        self.services: dict[str, list[str]] = {}
         self.client_hosts = self.placed_hosts("app")
-        self.ways: dict[str, dict[str, Any]] = {}
+        self.service_resolvers: dict[str, dict[str, Any]] = {}
         self.left_out: dict[str, list[str]] = {}
         self.unfilled: list[str] = []
         self.zones: dict[str, str] = {}
-        self.sited = ""
+        self.sites_note = ""
         for program, version in deployment.versions.items():
             minimum = deployment.needs.get(program)
             if minimum and deployment.older(program, minimum.release):
@@ -65,7 +65,7 @@ class Draft(Inventory):
                     f"{self.place(minimum.line)}: '{minimum.line.words[0]}' {conflict}"
                 )
         if not self.errors:
-            self.run(program.add for program in IN_DESIGN_ORDER)
+            self.run(program.add for program in PROGRAMS_IN_DESIGN_ORDER)
         if not self.errors:
             self.run([require_known_programs])
             self._drop_unused_groups()
@@ -113,7 +113,7 @@ class Draft(Inventory):
         }
         needed = (
             *(group.hosts for group in simulated.values()),
-            *self.called.values(),
+            *self.services.values(),
             self.client_hosts,
         )
         for host in self._located.difference(*needed):
@@ -177,10 +177,10 @@ class Draft(Inventory):
         if restart is None or restart.value == "no":
             return {}
         # systemd.service(5): RestartSec= is 100 ms by default.
-        delay = duration(wait.value, "s") if wait else None
+        delay = to_duration(wait.value, "s") if wait else None
         return {"restart": Sourced(delay or "100ms", self.origin(*filter(None, (restart, wait))))}
 
-    def employ(self, store: str, monitor: str) -> None:
+    def add_operator(self, store: str, monitor: str) -> None:
         """Assume operators who restore redundancy, and promote a replica if there is no monitor."""
         operator = self.blocks.setdefault("operator", {"alert-after": Sourced("2min", ASSUMED)})
         if monitor not in self.blocks:

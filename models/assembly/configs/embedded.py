@@ -17,7 +17,7 @@ from sengu.models.application.config import APPLICATION_FILES
 from sengu.models.application.connections.lines import connections_in, is_auxiliary
 from sengu.models.assembly.configs.config import Config
 from sengu.models.assembly.configs.parsing import Parser, parse_lines, parse_plain
-from sengu.models.assembly.configs.programs import IN_ORDER
+from sengu.models.assembly.configs.programs import PROGRAMS_BY_PRECEDENCE
 from sengu.models.base.files.containers import Container
 from sengu.models.base.files.directives import Directive
 from sengu.models.base.files.errors import Mark
@@ -49,11 +49,11 @@ class EmbeddedConfig:
         """Return its configurations; ``lines`` are the lines of the enclosing file."""
         if self.program and self.root:
             return [Config(self.program, self.mark.source, self.root, (), self.hosts)]
-        configs = parse_lines(block_at(self.text, self.mark, lines), self.name, parse)
+        configs = parse_lines(scalar_lines(self.text, self.mark, lines), self.name, parse)
         return [replace(config, hosts=self.hosts or config.hosts) for config in configs]
 
 
-def block_at(text: str, mark: Mark, lines: Sequence[str]) -> Text:
+def scalar_lines(text: str, mark: Mark, lines: Sequence[str]) -> Text:
     """Return the lines of a YAML scalar. Each line of a literal block gets its own number."""
     first = text.split("\n", 1)[0].strip()
     in_place = mark.line < len(lines) and lines[mark.line].strip() == first
@@ -103,7 +103,7 @@ def _decode_base64(encoded: str) -> str:
 def settings_of(container: Container, hosts: tuple[str, ...]) -> Iterator[EmbeddedConfig]:
     """Yield the settings in a container's command and environment, for each program."""
     name = hosts[0] if hosts else "container"
-    for program in IN_ORDER:
+    for program in PROGRAMS_BY_PRECEDENCE:
         for root in program.from_command(container):
             if root.words:  # a variable that holds a whole file
                 yield EmbeddedConfig(name, root.mark, root.value, hosts=hosts)

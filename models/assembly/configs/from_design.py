@@ -27,7 +27,7 @@ Locator = Callable[[Sequence[str]], Mark]
 
 def deployments_of(design: DesignSpec, find: Locator) -> Iterator[Deployment]:
     """Yield a deployment for each data store and its managers, then one for all other programs."""
-    files = FilesOfDesign(design, find)
+    files = DesignFileBuilder(design, find)
     sites = {name: host.site for name, host in design.hosts.items()}
     stores = (*design.redis, *design.redis_cluster, *design.postgresql, *design.mysql)
     for store in (*stores, *design.group_replication, *design.galera, ""):
@@ -39,7 +39,7 @@ def deployments_of(design: DesignSpec, find: Locator) -> Iterator[Deployment]:
 
 
 @dataclass(frozen=True)
-class FilesOfDesign:
+class DesignFileBuilder:
     """A builder of configuration files that are equivalent to a design."""
 
     design: DesignSpec

@@ -11,7 +11,7 @@ from collections.abc import Mapping
 from pathlib import Path
 from typing import Final
 
-from sengu.models.assembly.configs.text import text_or_nothing
+from sengu.models.assembly.configs.text import read_text_or_empty
 from sengu.models.base.files.directives import Directive
 from sengu.models.base.files.errors import Mark
 
@@ -58,15 +58,17 @@ def _closing_brace(text: str, start: int) -> int | None:
     return None
 
 
-def interpolated(line: Directive, values: Mapping[str, str]) -> Directive:
+def interpolate_directive(line: Directive, values: Mapping[str, str]) -> Directive:
     """Return a directive with the variables in it and in its children substituted."""
     words = tuple(interpolate(word, values) if "$" in word else word for word in line.words)
-    return Directive(words, line.mark, tuple(interpolated(child, values) for child in line.inside))
+    return Directive(
+        words, line.mark, tuple(interpolate_directive(child, values) for child in line.inside)
+    )
 
 
 def read_env_file(file: Path, values: Mapping[str, str] | None = None) -> dict[str, Directive]:
     """Return the variables of an env file; values may refer to ``values`` and to earlier lines."""
-    text, known = text_or_nothing(file), dict(values or {})
+    text, known = read_text_or_empty(file), dict(values or {})
     variables, line, position = {}, 1, 0
     for match in _ASSIGNMENT.finditer(text):
         name, literal, quoted, plain = match.groups()

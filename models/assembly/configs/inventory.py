@@ -20,16 +20,20 @@ from sengu.models.application.config import Connection, connections
 from sengu.models.assembly.configs.host_assignment import host_of_file, place_group, placed_hosts
 from sengu.models.assembly.configs.kubernetes.workloads import first_clusters
 from sengu.models.assembly.configs.machines import Machines, hosts_by_path
-from sengu.models.assembly.configs.programs import IN_DESIGN_ORDER, OF_STORES, PROGRAMS
+from sengu.models.assembly.configs.programs import (
+    PROGRAMS,
+    PROGRAMS_IN_DESIGN_ORDER,
+    STORE_PROGRAMS,
+)
 from sengu.models.base.files.directives import Directive
 from sengu.models.base.files.errors import Mark, SpecError
 from sengu.models.base.files.gaps import Gap
 from sengu.models.base.files.groups import Group, Member
-from sengu.models.base.files.hosts import HostAliases, names_nobody
+from sengu.models.base.files.hosts import HostAliases, is_generic_host
 from sengu.models.base.files.placeholders import is_placeholder
 from sengu.models.base.files.programs import ConfiguredProgram
 from sengu.models.base.files.servers import Server
-from sengu.models.base.files.sourced import ASSUMED, ASSUMED_HOSTS, MOST_HOSTS, as_name
+from sengu.models.base.files.sourced import ASSUMED, ASSUMED_HOSTS, MAX_HOSTS, as_name
 from sengu.models.haproxy.config import HAPROXY_FILES
 from sengu.models.kubernetes.config import pod_sets, running_pods
 from sengu.models.kubernetes.pods import PodSet
@@ -38,7 +42,7 @@ if TYPE_CHECKING:
     from sengu.models.assembly.configs.config import Config
     from sengu.models.assembly.configs.deployment import Deployment
 
-_LOCATORS: Final = tuple(program.locate for program in IN_DESIGN_ORDER)
+_LOCATORS: Final = tuple(program.locate for program in PROGRAMS_IN_DESIGN_ORDER)
 
 
 class Inventory:
@@ -169,9 +173,9 @@ class Inventory:
     def host(self, address: str, origin: str = ASSUMED) -> str:
         """Register the host with this address, and return its name in the design."""
         address = self._nodes.get(address, address)
-        name = "host1" if names_nobody(address) else as_name(self.machines.name(address))
-        if len(self.hosts) > MOST_HOSTS:
-            message = f"asks for more than {MOST_HOSTS} hosts; is a number in the files too high?"
+        name = "host1" if is_generic_host(address) else as_name(self.machines.name(address))
+        if len(self.hosts) > MAX_HOSTS:
+            message = f"asks for more than {MAX_HOSTS} hosts; is a number in the files too high?"
             raise SpecError(self.deployment.configs[0].name, 0, 0, message)
         if self.hosts.get(name, ASSUMED) == ASSUMED:
             self.hosts[name] = origin
@@ -254,8 +258,8 @@ class Inventory:
 
     def assumes(self, store: str) -> bool:
         """Return whether a data store must be assumed, because the files only connect to it."""
-        remote = [link for link in self.connections(store) if link.may_fall_silent]
-        if not remote or any(map(self.deployment.of, OF_STORES)):
+        remote = [link for link in self.connections(store) if link.is_remote]
+        if not remote or any(map(self.deployment.of, STORE_PROGRAMS)):
             return False
         self.uncertain.append(f"how {store} fails over (only a connection to it is in the files)")
         self.doubts.append(
@@ -274,7 +278,7 @@ class Inventory:
             yield from program.before(self.deployment, store)
 
 
-def take_inventory(deployment: Deployment) -> Inventory:
+def build_inventory(deployment: Deployment) -> Inventory:
     """Build the inventory for the rules, which issue their own warnings about invalid values."""
     with warnings.catch_warnings():
         warnings.simplefilter("ignore")

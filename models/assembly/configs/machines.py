@@ -13,8 +13,8 @@ from functools import partial
 from pathlib import PurePath
 from typing import TYPE_CHECKING
 
-from sengu.models.assembly.configs.programs import HOSTS, IN_ORDER
-from sengu.models.base.files.hosts import HostAliases, calls, is_address, names_site
+from sengu.models.assembly.configs.programs import HOSTS, PROGRAMS_BY_PRECEDENCE
+from sengu.models.base.files.hosts import HostAliases, is_address, is_site_name, own_aliases
 from sengu.models.base.files.placeholders import is_placeholder
 
 if TYPE_CHECKING:
@@ -29,7 +29,7 @@ class Machines:
     def __init__(self, deployment: Deployment) -> None:
         self._words: dict[str, list[str]] = {}
         self._short: dict[str, set[str]] = {}
-        files = [deployment.of(program) for program in IN_ORDER]
+        files = [deployment.of(program) for program in PROGRAMS_BY_PRECEDENCE]
         declared = {
             name for config in deployment.configs if config.instance for name in config.hosts
         }
@@ -120,7 +120,7 @@ def hosts_by_path(inventory: Inventory, configs: Sequence[Config]) -> list[str]:
     servers = [
         (PurePath(_source(config)).parents, inventory.machine(aliases))
         for config in inventory.deployment.configs
-        for aliases in (calls(config) if config.program.store else ())
+        for aliases in (own_aliases(config) if config.program.store else ())
     ]
 
     def from_copy(path: str) -> set[str]:
@@ -132,7 +132,7 @@ def hosts_by_path(inventory: Inventory, configs: Sequence[Config]) -> list[str]:
 
     def from_neighbour(path: str) -> set[str]:
         directories = (
-            directory for directory in PurePath(path).parents if not names_site(directory.name)
+            directory for directory in PurePath(path).parents if not is_site_name(directory.name)
         )
         candidates = (
             [host for parents, host in servers if directory in parents] for directory in directories
@@ -210,10 +210,13 @@ def _own_aliases(configs: Sequence[Config]) -> Iterator[HostAliases]:
     placed = {(_source(c), c.hosts): c for c in configs if c.hosts and not c.pod_set}.values()
     owners = Counter(name for config in placed for name in config.hosts)
     claims = Counter(
-        w for c in placed for aliases in calls(c) for w in {*aliases.addresses, *aliases.names}
+        w
+        for c in placed
+        for aliases in own_aliases(c)
+        for w in {*aliases.addresses, *aliases.names}
     )
     for config in configs:
-        for aliases in calls(config):
+        for aliases in own_aliases(config):
             addresses, names = (
                 tuple(
                     word for word in words if (owners if word in config.hosts else claims)[word] < 2
@@ -225,14 +228,14 @@ def _own_aliases(configs: Sequence[Config]) -> Iterator[HostAliases]:
 
 def _declared_aliases(config: Config) -> Iterator[HostAliases]:
     """Yield the container or host of a program whose file does not name its machine."""
-    if config.instance and config.hosts and not any(calls(config)):
+    if config.instance and config.hosts and not any(own_aliases(config)):
         yield HostAliases((), config.hosts, config.name)
 
 
 def _copied_aliases(deployment: Deployment, config: Config) -> Iterator[HostAliases]:
     """Yield the machine that a file was copied from, as named by its directory."""
     if names := deployment.host_in(config.name):
-        addresses = {aliases.addresses for aliases in calls(config)}
+        addresses = {aliases.addresses for aliases in own_aliases(config)}
         yield HostAliases(addresses.pop() if len(addresses) == 1 else (), names, config.name)
 
 

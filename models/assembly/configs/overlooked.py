@@ -11,7 +11,7 @@ from typing import Final, NamedTuple
 
 from sengu.models.assembly.configs.config import Config
 from sengu.models.assembly.configs.programs import PROGRAMS
-from sengu.models.assembly.configs.text import text_or_nothing
+from sengu.models.assembly.configs.text import read_text_or_empty
 
 _BLOCKS: Final = {
     name: program.block
@@ -25,7 +25,7 @@ _SETTING: Final = re.compile(
 _MAX_CHARACTERS: Final = 250_000
 
 
-class Overlooked(NamedTuple):
+class OverlookedTimer(NamedTuple):
     """A timer setting, with its program's block and its file and line."""
 
     block: str
@@ -33,14 +33,16 @@ class Overlooked(NamedTuple):
     place: str
 
 
-def find_overlooked(files: Iterable[str], configs: Sequence[Config]) -> Iterator[Overlooked]:
+def find_overlooked(files: Iterable[str], configs: Sequence[Config]) -> Iterator[OverlookedTimer]:
     """Yield each timer in these files whose value is in none of the configurations."""
     lines = (line for config in configs for line in config.root.everywhere())
     known = {(word.replace("_", "-"), line.value) for line in lines for word in line.words[:2]}
     for file in files:
-        text = re.sub(r"(?m)^[ \t]*#.*", "", text_or_nothing(file)[:_MAX_CHARACTERS])
+        text = re.sub(r"(?m)^[ \t]*#.*", "", read_text_or_empty(file)[:_MAX_CHARACTERS])
         for match in _SETTING.finditer(text):
             if (pair := (match[1].replace("_", "-"), match[2])) not in known:
                 known.add(pair)
                 number = text.count("\n", 0, match.start()) + 1
-                yield Overlooked(_BLOCKS[pair[0]], f"{match[1]} {match[2]}", f"{file}:{number}")
+                yield OverlookedTimer(
+                    _BLOCKS[pair[0]], f"{match[1]} {match[2]}", f"{file}:{number}"
+                )

@@ -13,13 +13,13 @@ from typing import Final
 from sengu.models.application.config import APPLICATION_FILES
 from sengu.models.assembly.configs.config import TEMPLATE_NOTE, Config
 from sengu.models.assembly.configs.includes import Includes
-from sengu.models.assembly.configs.programs import SYSTEMD, is_guess, is_unit, program_of
+from sengu.models.assembly.configs.programs import SYSTEMD, is_unit, is_weak_match, program_of
 from sengu.models.base.files.directives import Directive
 from sengu.models.base.files.errors import Mark, SpecError
 from sengu.models.base.files.formats.mappings import read_documents
 from sengu.models.base.files.placeholders import strip_template, trim_blocks
 from sengu.models.base.files.programs import ConfiguredProgram
-from sengu.models.base.files.shell.files import Text, joined, lines_at
+from sengu.models.base.files.shell.files import Text, join_lines, lines_at
 from sengu.models.consul_template.config import CONSUL_TEMPLATE_FILES, HOSTS_TEMPLATES
 from sengu.models.etcd.config import ETCD_FILES
 from sengu.models.mysqlfailover.config import MYSQLFAILOVER_FILES
@@ -65,7 +65,7 @@ def parse_lines(lines: Text, name: str, parse: Parser = parse_plain) -> list[Con
             perhaps=config.perhaps and relocate(config.perhaps),
             unread=tuple(note.replace(f"{virtual_name}:", f"{source}:") for note in config.unread),
         )
-        for config in parse(joined(lines), virtual_name)
+        for config in parse(join_lines(lines), virtual_name)
     ]
 
 
@@ -80,7 +80,7 @@ def parse_detected(program: ConfiguredProgram, text: str, name: str) -> list[Con
     try:
         configs = parse_as(program, text, name)
     except SpecError:
-        if is_guess(program, text):
+        if is_weak_match(program, text):
             return []
         raise
     if program in (SYSTEMD, MYSQLFAILOVER_FILES) and is_unit(text):
@@ -123,7 +123,9 @@ def _parse_template(program: ConfiguredProgram, template: str, name: str) -> _Pa
             continue
         full_roots: list[Directive] = []
         with contextlib.suppress(SpecError):  # both branches of a condition may conflict
-            full_roots = _parse_roots(program, strip_template(text, perhaps=True).text, name)
+            full_roots = _parse_roots(
+                program, strip_template(text, keep_conditionals=True).text, name
+            )
         return [*zip_longest(roots, full_roots[: len(roots)])]
     problem = last_error.message.partition(";")[0]
     reason = f"a template that is invalid or has too many unknowns: {problem}"

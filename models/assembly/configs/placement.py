@@ -14,9 +14,9 @@ from pathlib import PurePath
 from typing import Final
 
 from sengu.models.assembly.configs.config import Config, with_notes
-from sengu.models.assembly.configs.processes import overlaid
+from sengu.models.assembly.configs.processes import overlay_settings
 from sengu.models.base.files.directives import Directive
-from sengu.models.base.files.hosts import calls
+from sengu.models.base.files.hosts import own_aliases
 from sengu.models.base.files.placeholders import is_placeholder
 from sengu.models.redis.config import master_line
 
@@ -191,7 +191,7 @@ def _adopt_files(configs: list[Config]) -> list[Config]:
         ]
         if program.in_parts and loose and all(map(_is_template, loose)):  # alternatives
             loose = [max(loose, key=lambda config: len([*config.root.everywhere()]))]
-        names = [name for file in loose for aliases in calls(file) for name in aliases.names]
+        names = [name for file in loose for aliases in own_aliases(file) for name in aliases.names]
         is_shared = len(bare) == 1 or all(map(is_placeholder, names))
         if program.images and bare and len(loose) == 1 and not loose[0].hosts and is_shared:
             adopted = {id(config): _with_file(config, loose[0]) for config in bare}
@@ -211,7 +211,7 @@ def _with_file(config: Config, file: Config) -> Config:
     assert config.instance is not None
     return replace(
         file,
-        root=overlaid(file.root, config.root) if config.program.store else file.root,
+        root=overlay_settings(file.root, config.root) if config.program.store else file.root,
         unread=(*config.unread, *file.unread),
         hosts=config.hosts,
         perhaps=None,

@@ -14,7 +14,7 @@ from typing import Final
 
 from sengu.models.assembly.configs.config import Config, Instance, Release, with_notes
 from sengu.models.assembly.configs.embedded import settings_of
-from sengu.models.assembly.configs.interpolation import interpolated
+from sengu.models.assembly.configs.interpolation import interpolate_directive
 from sengu.models.assembly.configs.parsing import parse_as, parse_lines, parse_plain
 from sengu.models.assembly.configs.programs import PROGRAMS
 from sengu.models.base.files.containers import Container
@@ -79,7 +79,7 @@ def release_of(reference: str, line: Directive) -> Release | None:
     return None
 
 
-def scripted(commands: Sequence[Command]) -> Iterator[Config]:
+def configs_from_commands(commands: Sequence[Command]) -> Iterator[Config]:
     """Yield the settings made by commands such as ``redis-cli --cluster create``."""
     for program in PROGRAMS:
         if lines := tuple(line for command in commands for line in program.in_script(command)):
@@ -87,7 +87,7 @@ def scripted(commands: Sequence[Command]) -> Iterator[Config]:
             yield Config(program, mark.source, Directive((), mark, lines), instance=Instance(mark))
 
 
-class Processes:
+class ContainerPrograms:
     """The programs in one container.
 
     Attributes:
@@ -112,8 +112,10 @@ class Processes:
         container = self.container
         if TOOLS.search(container.image):
             return [*dict.fromkeys(programs)]
-        is_default = not any(container.started(".*")) or any(container.started(_IMAGE_LAUNCHER))
-        if not is_default and (programs or any(container.started(_CLIENTS))):
+        is_default = not any(container.find_commands(".*")) or any(
+            container.find_commands(_IMAGE_LAUNCHER)
+        )
+        if not is_default and (programs or any(container.find_commands(_CLIENTS))):
             return [*dict.fromkeys(programs)]
         likely = self._programs_of_image()
         evident = [p for p in likely if self._files(p) or any(p.in_container(container))]
@@ -143,7 +145,9 @@ class Processes:
         return [program for program in _RUNNABLE if re.search(program.images, base)] or by_name
 
     def _commands(self, program: ConfiguredProgram) -> Iterator[Command]:
-        return self.container.started(rf"(?:{'|'.join(program.started_as) or '(?!)'})(?:\.py)?")
+        return self.container.find_commands(
+            rf"(?:{'|'.join(program.started_as) or '(?!)'})(?:\.py)?"
+        )
 
     def _parse_file(self, path: str, program: ConfiguredProgram | None = None) -> list[Config]:
         """Parse a file of the container, detecting its program unless that is given."""
@@ -181,7 +185,7 @@ class Processes:
 
         is_redis = program in (REDIS_FILES, SENTINEL_FILES)
         commands = [*self._commands(program), *[*self._commands(REDIS_FILES)] * is_redis]
-        for command in (*commands, *self.container.started(_IMAGE_LAUNCHER)):
+        for command in (*commands, *self.container.find_commands(_IMAGE_LAUNCHER)):
             words = (span.text.rpartition("=")[2] for span in command.spans)
             paths = (posixpath.normpath(posixpath.join(command.directory, word)) for word in words)
             named = [*filter(None, map(files.find, filter(CONFIG_NAME.search, paths)))]
@@ -247,14 +251,14 @@ class Processes:
         files = self._files(program)
         values = {name: line.value for name, line in self.container.variables.items()}
         mark = files[0].root.mark if files else self.container.mark
-        lines = (line for file in files for line in interpolated(file.root, values).inside)
+        lines = (line for file in files for line in interpolate_directive(file.root, values).inside)
         root = Directive((), mark, tuple(lines))
         derived = program.in_container(self.container) if program.in_parts or not files else ()
         for layer in (
             *derived,
             *(inline.root for inline in self.inline_configs if inline.program is program),
         ):
-            root = overlaid(root, layer)
+            root = overlay_settings(root, layer)
         sources = (line.mark.source for file in files for line in file.root.everywhere())
         return Config(
             program,
@@ -266,13 +270,13 @@ class Processes:
         )
 
 
-def overlaid(base: Directive, overlay: Directive) -> Directive:
+def overlay_settings(base: Directive, overlay: Directive) -> Directive:
     """Append settings to others. A section that occurs once in both is merged."""
     inside = [*base.inside]
     for line in overlay.inside:
         positions = [n for n, old in enumerate(inside) if old.words == line.words and old.inside]
         if line.inside and len(positions) == len([*overlay.each(*line.words)]) == 1:
-            inside[positions[0]] = overlaid(inside[positions[0]], line)
+            inside[positions[0]] = overlay_settings(inside[positions[0]], line)
         else:
             inside.append(line)
     return replace(base, inside=tuple(inside))

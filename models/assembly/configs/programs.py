@@ -13,7 +13,7 @@ from sengu.models.base.files.formats.mappings import is_yaml
 from sengu.models.base.files.formats.sections import read_unit
 from sengu.models.base.files.hosts import host_aliases
 from sengu.models.base.files.known_options import KnownOptions
-from sengu.models.base.files.programs import ConfiguredProgram, keys
+from sengu.models.base.files.programs import ConfiguredProgram, key_pattern
 from sengu.models.cloudnative_pg.config import CLOUDNATIVE_PG_FILES
 from sengu.models.consul.config import CONSUL_FILES, CONSUL_SCRIPTS
 from sengu.models.consul_template.config import CONSUL_TEMPLATE_FILES, HOSTS_TEMPLATES
@@ -26,7 +26,7 @@ from sengu.models.keepalived.config import KEEPALIVED_FILES
 from sengu.models.kubernetes.config import KUBECTL, MANIFESTS
 from sengu.models.mysql.config import MYSQL_FILES
 from sengu.models.mysql.drafting import REPLICATION_FILES
-from sengu.models.mysql.listed import LISTED_FILES
+from sengu.models.mysql.topology import TOPOLOGY_FILES
 from sengu.models.mysql_router.config import ROUTER_FILES
 from sengu.models.mysqlfailover.config import MYSQLFAILOVER_FILES
 from sengu.models.names.config import NAME_FILES
@@ -60,7 +60,7 @@ PROGRAMS: Final = (
     MYSQLFAILOVER_FILES,
     ORCHESTRATOR_FILES,
     REPLICATION_FILES,
-    LISTED_FILES,
+    TOPOLOGY_FILES,
     GROUP_FILES,
     GALERA_FILES,
     GARBD_FILES,
@@ -91,7 +91,7 @@ PROGRAMS: Final = (
 )
 """All supported programs; in a tie, file type detection picks the earlier one."""
 
-OF_STORES: Final = (
+STORE_PROGRAMS: Final = (
     REDIS_FILES,
     SENTINEL_FILES,
     CLUSTER_NODES,
@@ -103,12 +103,12 @@ OF_STORES: Final = (
 )
 """The programs whose files alone are enough to draft a design."""
 
-IN_ORDER: Final = tuple(dict.fromkeys((PATRONI_FILES, *OF_STORES, *PROGRAMS)))
+PROGRAMS_BY_PRECEDENCE: Final = tuple(dict.fromkeys((PATRONI_FILES, *STORE_PROGRAMS, *PROGRAMS)))
 """The programs in order of precedence, for example when they name a host."""
 
 _SYSTEMS: Final = [system.name.replace("_", "-") for system in SYSTEMS]
 
-IN_DESIGN_ORDER: Final = tuple(
+PROGRAMS_IN_DESIGN_ORDER: Final = tuple(
     program
     for block in (*_SYSTEMS, "applications")
     for program in PROGRAMS
@@ -124,10 +124,12 @@ MANAGERS: Final = re.compile(
 )
 """Names of services that decide how a data store fails over, whether supported or not."""
 
-_DESIGN_KEYS: Final = keys("title|hosts|network|applications|faults|people|operator|description")
+_DESIGN_KEYS: Final = key_pattern(
+    "title|hosts|network|applications|faults|people|operator|description"
+)
 """The keys of designs and profiles, which could otherwise be mistaken for a program's file."""
 
-_ANY_KEY: Final = keys(r"[\w-]+")
+_ANY_KEY: Final = key_pattern(r"[\w-]+")
 
 _ADDRESS: Final = re.compile(r"[0-9]{1,3}(?:\.[0-9]{1,3}){3}|[0-9a-fA-F]*:[0-9a-fA-F:]*[%\w]*")
 
@@ -163,7 +165,7 @@ def program_of(text: str, name: str) -> ConfiguredProgram | None:
     if _LOOKALIKES.search(text):
         return None
     if _IMPORT.search(text) or name.endswith(_SOURCE_FILES):
-        in_code = (APPLICATION_FILES, LISTED_FILES)  # MySQL Shell runs JavaScript and Python
+        in_code = (APPLICATION_FILES, TOPOLOGY_FILES)  # MySQL Shell runs JavaScript and Python
         return next((program for program in in_code if program.signature.search(text)), None)
     likely = [program for program in PROGRAMS if program.in_yaml or not is_yaml(name)]
     scores = {program: _count_words(program.signature, text) for program in likely}
@@ -192,7 +194,7 @@ def _detect_by_lines(text: str) -> ConfiguredProgram | None:
     return None
 
 
-def is_guess(program: ConfiguredProgram, text: str) -> bool:
+def is_weak_match(program: ConfiguredProgram, text: str) -> bool:
     """Return whether Consul was detected only by one common word, such as ``server``."""
     is_json = text.lstrip().startswith("{")
     return program is CONSUL_FILES and not is_json and _count_words(program.signature, text) == 1
@@ -203,7 +205,7 @@ def is_unit(text: str) -> bool:
     return SYSTEMD.signature.search(text) is not None
 
 
-def may_be_own(text: str, name: str) -> bool:
+def may_be_design_or_profile(text: str, name: str) -> bool:
     """Return whether the file may be a design or a profile."""
     return is_yaml(name) or name.endswith(".json") or _count_words(_DESIGN_KEYS, text) > 0
 

@@ -36,7 +36,7 @@ from sengu.models.assembly.configs.non_config import (
 from sengu.models.assembly.configs.parsing import parse_detected
 from sengu.models.assembly.configs.programs import (
     PROGRAMS,
-    may_be_own,
+    may_be_design_or_profile,
     program_of,
 )
 from sengu.models.assembly.configs.scripts import is_script, read_script
@@ -47,7 +47,7 @@ from sengu.models.base.files.errors import Mark, SpecError
 from sengu.models.base.files.formats.mappings import is_yaml, read_documents
 from sengu.models.base.files.placeholders import strip_template
 from sengu.models.consul.config import CONSUL_SCRIPTS
-from sengu.models.mysql.listed import LISTED_FILES
+from sengu.models.mysql.topology import TOPOLOGY_FILES
 from sengu.models.mysqlfailover.config import MYSQLFAILOVER_FILES
 
 URL: Final = "URL"
@@ -67,11 +67,11 @@ _HAS_CONTAINERS: Final = re.compile(
     r"^[\s{\"]*(?:apiVersion|services|image|build)\"?\s*:|[{,]\"(?:apiVersion|services)\":", re.M
 )
 
-_IN_SCRIPTS: Final = (MYSQLFAILOVER_FILES, APPLICATION_FILES, CONSUL_SCRIPTS, LISTED_FILES)
+_IN_SCRIPTS: Final = (MYSQLFAILOVER_FILES, APPLICATION_FILES, CONSUL_SCRIPTS, TOPOLOGY_FILES)
 """Programs whose settings are read from scripts. For any other, a script only writes files."""
 
 
-def read_by(configs: Iterable[Config], clients: Iterable[str]) -> list[Config]:
+def assign_clients(configs: Iterable[Config], clients: Iterable[str]) -> list[Config]:
     """Assign these clients to the URLs that do not name their client library."""
     assigned = [*configs]
     for client in clients:
@@ -147,11 +147,16 @@ def read_configs(
         raise ForeignFileError(path, 0, 0, reason)
     configs = parse_configs(text, path, patches, overrides)
     is_code = is_script(text, path) or text.startswith("#!") or path.endswith(".py")
-    if not configs and not is_code and is_postgresql_file(text) and not may_be_own(text, path):
+    if (
+        not configs
+        and not is_code
+        and is_postgresql_file(text)
+        and not may_be_design_or_profile(text, path)
+    ):
         raise ForeignFileError(path, 0, 0, POSTGRESQL_HINT)
     if not configs and program_of(text, path) is APPLICATION_FILES:
         raise ForeignFileError(path, 0, 0, "has no connection to a data store that sengu knows")
-    if not configs and not may_be_own(text, path):
+    if not configs and not may_be_design_or_profile(text, path):
         raise ForeignFileError(path, 0, 0, f"{UNKNOWN}; {SUPPORTED}")
     return configs
 
@@ -185,7 +190,7 @@ def parse_configs(
         mentioned = parse_detected(program, text, name) if program in _IN_SCRIPTS else []
         return [*configs, *mentioned]
     if program is None:
-        if is_yaml(name) and "values" in Path(name).name and not may_be_own(text, ""):
+        if is_yaml(name) and "values" in Path(name).name and not may_be_design_or_profile(text, ""):
             reason = "values of a chart that sengu does not know: give what helm template prints"
             raise ForeignFileError(name, 1, 1, reason)
         return []

@@ -15,7 +15,7 @@ from typing import Final
 
 from sengu.models.assembly.configs.config import Config
 from sengu.models.assembly.configs.programs import PROGRAMS
-from sengu.models.assembly.configs.text import text_or_nothing
+from sengu.models.assembly.configs.text import read_text_or_empty
 from sengu.models.base.files.programs import ConfiguredProgram
 
 _IGNORED: Final = re.compile(
@@ -37,7 +37,7 @@ _KNOWN_CHART: Final = re.compile(
     r"(?m)^name: *(?:redis-ha|(?P<bitnami>redis|valkey|redis-cluster|postgresql-ha|common)) *$"
 )
 
-_PARTS: Final = {
+_COMPONENT_PATHS: Final = {
     "Patroni": "patroni|spilo",
     "Sentinel": "redis.*sentinel|sentinel.*(?:redis|\\.conf)",
     "Galera": "galera|xtradb|\\bpxc",
@@ -61,7 +61,7 @@ def select_files(files: Sequence[str]) -> list[str]:
     """Drop the files that never hold settings, and the templates of charts that sengu knows."""
     vendored = []
     for chart in (file for file in files if Path(file).name == "Chart.yaml"):
-        name = _KNOWN_CHART.search(text := text_or_nothing(chart))
+        name = _KNOWN_CHART.search(text := read_text_or_empty(chart))
         if name and (not name["bitnami"] or "bitnami" in text):
             vendored.append(Path(chart).with_name("templates"))
     remaining = (file for file in files if not any(map(Path(file).is_relative_to, vendored)))
@@ -101,6 +101,6 @@ def find_mentions(paths: Iterable[str]) -> dict[str, str]:
     all_paths = [*paths]
     mentions = {
         name: next((path for path in all_paths if re.search(pattern, path, re.IGNORECASE)), "")
-        for name, pattern in _PARTS.items()
+        for name, pattern in _COMPONENT_PATHS.items()
     }
     return {name: path for name, path in mentions.items() if path}

@@ -16,9 +16,9 @@ from typing import Final
 from sengu.models.assembly.configs.compose import read_compose
 from sengu.models.assembly.configs.config import Config
 from sengu.models.assembly.configs.parsing import Parser, parse_lines
-from sengu.models.assembly.configs.processes import CONFIG_NAME, scripted
+from sengu.models.assembly.configs.processes import CONFIG_NAME, configs_from_commands
 from sengu.models.assembly.configs.programs import PROGRAMS
-from sengu.models.assembly.configs.text import text_or_nothing
+from sengu.models.assembly.configs.text import read_text_or_empty
 from sengu.models.base.files.directives import Directive
 from sengu.models.base.files.errors import Mark, SpecError
 from sengu.models.base.files.shell.expansion import is_known
@@ -88,7 +88,7 @@ def read_script(text: str, name: str, parse: Parser) -> list[Config]:
     script_path = f"{_HOME}/{Path(name).name}"
     shell = Shell(
         {"PWD": _HOME, "0": script_path, "BASH_SOURCE": script_path},
-        Files(text_or_nothing, mounts),
+        Files(read_text_or_empty, mounts),
         _HOME,
     )
     shell.run(lines_at(text, Mark(name, 1, 1), numbered=True))
@@ -97,7 +97,7 @@ def read_script(text: str, name: str, parse: Parser) -> list[Config]:
 
 def configs_of(shell: Shell, parse: Parser) -> list[Config]:
     """Return the configurations of the containers, files and commands of an evaluated script."""
-    configs = [*containers_of(shell), *scripted(shell.commands)]
+    configs = [*containers_of(shell), *configs_from_commands(shell.commands)]
     for path, lines in shell.files.written.items():
         if CONFIG_NAME.search(path) or path.startswith("/etc/") or path.endswith(".service"):
             with contextlib.suppress(SpecError):

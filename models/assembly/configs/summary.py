@@ -172,10 +172,14 @@ class Summary:
             for name, group in self.programs
         ]
         guessed = [*self.uncertain, *self.guesses]
-        return {"programs": programs, "guessed": guessed, "conclusive": not self.obstacle}
+        return {
+            "programs": programs,
+            "guessed": guessed,
+            "conclusive": not self.inconclusive_reason,
+        }
 
     @property
-    def obstacle(self) -> str:
+    def inconclusive_reason(self) -> str:
         """The reason why the reading is inconclusive; empty if it is conclusive."""
         draft = self._draft
         if draft.errors:

@@ -15,7 +15,7 @@ from pathlib import Path
 from typing import Final
 
 from sengu.models.base.files.contents import MAX_BYTES as MAX_YAML_BYTES
-from sengu.models.base.files.contents import is_stream, read_bytes, too_big
+from sengu.models.base.files.contents import is_stream, read_bytes, size_error
 from sengu.models.base.files.errors import SpecError
 from sengu.models.base.files.formats.mappings import is_yaml
 from sengu.sim.encoding import decode_text
@@ -39,7 +39,7 @@ def read_text(path: Path) -> str:
     """Decode a file, whatever its encoding and line ends; raises SpecError as `read_bytes` does."""
     data = read_bytes(path, MAX_BYTES)
     if is_yaml(path.name) and len(data) > MAX_YAML_BYTES and b"\nkind:" not in data:
-        raise too_big(str(path), f"has {len(data):,} bytes", MAX_YAML_BYTES)
+        raise size_error(str(path), f"has {len(data):,} bytes", MAX_YAML_BYTES)
     if data[:2].count(b"\0") == 1:  # UTF-16 without a byte order mark
         data = data.decode("utf-16-be" if data[0] == 0 else "utf-16-le", "replace").encode()
     try:
@@ -49,7 +49,7 @@ def read_text(path: Path) -> str:
     return _UNPRINTABLE.sub("\ufffd", text.replace("\r\n", "\n").replace("\r", "\n"))
 
 
-def text_or_nothing(file: str | Path) -> str:
+def read_text_or_empty(file: str | Path) -> str:
     """Return the text of a file that another one refers to; empty if it cannot be read."""
     try:
         return read_text(Path(file)) if os.path.isfile(file) or str(file) in _STREAMS.get() else ""

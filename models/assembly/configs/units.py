@@ -11,7 +11,7 @@ from typing import Final
 from sengu.models.assembly.configs.config import Config
 from sengu.models.assembly.configs.paths import closeness
 from sengu.models.assembly.configs.programs import PROGRAMS, SYSTEMD
-from sengu.models.base.files.containers import Container, start_of
+from sengu.models.base.files.containers import Container, start_command
 from sengu.models.base.files.directives import Directive
 
 _STARTED_AS: Final = {
@@ -72,7 +72,7 @@ def apply_unit_options(configs: Sequence[Config]) -> list[Config]:
         nearest = [index for index in distances if distances[index] == max(distances.values())]
         if name == "consul":  # the files in a directory belong to one agent
             nearest = [*{PurePath(configs[i].name).parent: i for i in reversed(nearest)}.values()]
-        command = start_of(unit.root.section("service"), "execstart")
+        command = start_command(unit.root.section("service"), "execstart")
         container = Container(unit.root, "", {}, start=command)
         for index in nearest:
             program, root = result[index].program, result[index].root

@@ -5,7 +5,7 @@ from __future__ import annotations
 import re
 from typing import TYPE_CHECKING, Final, NamedTuple
 
-from sengu.models.base.files.hosts import is_address, names_nobody
+from sengu.models.base.files.hosts import is_address, is_generic_host
 
 if TYPE_CHECKING:
     from sengu.models.assembly.configs.machines import Machines
@@ -49,5 +49,5 @@ def address_of(word: str, port: str = "") -> Address:
     if not colon or "]" in explicit_port:
         host, explicit_port = word, port
     host = host.strip("[]")
-    is_specific = _HOST.fullmatch(host) is not None and not names_nobody(host)
+    is_specific = _HOST.fullmatch(host) is not None and not is_generic_host(host)
     return Address(host.lower() if is_specific else "", explicit_port)

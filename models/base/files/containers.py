@@ -50,7 +50,7 @@ class Container:
     @cached_property
     def commands(self) -> list[Command]:
         """The commands that it starts, with its scripts evaluated."""
-        words = [*self.start] or start_of(self.service, "entrypoint", "command", "args")
+        words = [*self.start] or start_command(self.service, "entrypoint", "command", "args")
         if words and words[0].text.startswith("-"):
             words.insert(0, Span(ENTRYPOINT, words[0].mark))
         values = {name: line.value for name, line in self.variables.items()}
@@ -63,7 +63,7 @@ class Container:
                     shell.run(lines_at(program[1], mark))
         started = len(shell.commands)
         # docker-entrypoint.sh of docker-library/mysql runs these at the first start.
-        for path in self.files.within("/docker-entrypoint-initdb.d"):
+        for path in self.files.list_directory("/docker-entrypoint-initdb.d"):
             if path.endswith(".sh"):
                 shell.call([Span("sh", self.mark), Span(path, self.mark)])
             elif path.endswith(".sql") and (sql := self.files.get(path)):
@@ -72,12 +72,12 @@ class Container:
         initial = (replace(command, host=name) for command in shell.commands[started:])
         return [*shell.commands[:started], *initial]
 
-    def written(self) -> dict[str, Text]:
+    def written_files(self) -> dict[str, Text]:
         """Return the container's in-memory files after its commands have been evaluated."""
         _ = self.commands
         return self.files.written
 
-    def started(self, executable: str) -> Iterator[Command]:
+    def find_commands(self, executable: str) -> Iterator[Command]:
         """Yield the commands whose executable matches a pattern."""
         for command in (command for command in self.commands if not command.host):
             spans = command.spans if _LAUNCHER.fullmatch(command.name) else command.spans[:1]
@@ -88,7 +88,9 @@ class Container:
 
     def flags(self, executable: str) -> Iterator[Directive]:
         """Yield the ``--name=value`` flags of an executable, or else those of the entrypoint."""
-        commands = [*self.started(executable)] or [*self.started(r".*entrypoint(?:\.sh)?")]
+        commands = [*self.find_commands(executable)] or [
+            *self.find_commands(r".*entrypoint(?:\.sh)?")
+        ]
         spans = max((command.spans[1:] for command in reversed(commands)), key=len, default=())
         for (word, mark), (next_word, _) in zip(
             spans, [*spans[1:], ("-", self.mark)], strict=False
@@ -107,7 +109,7 @@ class Container:
         return [Directive((*words, value), line.mark if line else self.mark)] if value else []
 
 
-def start_of(entry: Directive, *keys: str) -> list[Span]:
+def start_command(entry: Directive, *keys: str) -> list[Span]:
     """Return the start command under these keys. A single string is split unless it is a script."""
     words: list[Span] = []
     for key in keys:

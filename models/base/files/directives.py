@@ -72,6 +72,6 @@ class Directive:
             yield from line.everywhere()
 
 
-def placed(line: Directive, mark: Mark) -> Directive:
+def with_mark(line: Directive, mark: Mark) -> Directive:
     """Give a directive and its children one position, for settings that an image generates."""
-    return Directive(line.words, mark, tuple(placed(child, mark) for child in line.inside))
+    return Directive(line.words, mark, tuple(with_mark(child, mark) for child in line.inside))

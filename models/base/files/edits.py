@@ -33,15 +33,15 @@ class Edit(NamedTuple):
     wanted: str
 
 
-def by_hand(line: str) -> None:
+def manual_edit(line: str) -> None:
     """Reject every line. This is the edit for a change that must be made manually."""
 
 
-def other_value(words: Sequence[str], value: str) -> LineEdit:
+def replace_value(words: Sequence[str], value: str) -> LineEdit:
     """Replace the last of these words with another value, unless it is a placeholder."""
     *names, old = words
     if is_placeholder(old):
-        return by_hand
+        return manual_edit
     option = _SEPARATOR.join(map(re.escape, names))
     pattern = re.compile(
         rf"(?<![\w-])({option}{_SEPARATOR}){re.escape(old)}(?![\w.-])", re.IGNORECASE
@@ -54,12 +54,12 @@ def other_value(words: Sequence[str], value: str) -> LineEdit:
     return change
 
 
-def line_before(text: str) -> LineEdit:
+def insert_line_before(text: str) -> LineEdit:
     """Insert a line above, with the same indentation."""
     return lambda line: f"{_indentation(line)}{text}\n{line}"
 
 
-def entry_before(key: str, value: str, *, alone: bool) -> LineEdit:
+def insert_entry_before(key: str, value: str, *, alone: bool) -> LineEdit:
     """Insert a YAML or JSON entry above another, copying its quotes and comma.
 
     If a quoted entry is ``alone`` in its section, the edit fails: it is unclear whether a comma is
@@ -77,7 +77,7 @@ def entry_before(key: str, value: str, *, alone: bool) -> LineEdit:
     return change
 
 
-def entry_within(section: str, key: str, value: str) -> LineEdit:
+def insert_inline_entry(section: str, key: str, value: str) -> LineEdit:
     """Insert an entry into a one-line section such as ``dcs: {ttl: 30}``."""
     name = rf"""(?<![\w-]){re.escape(section)}["']?\s*:""" if section else "^"
     opening = re.compile(rf"""{name}\s*\{{\s*(?=(["']?)\w)""")
@@ -92,12 +92,12 @@ def entry_within(section: str, key: str, value: str) -> LineEdit:
     return change
 
 
-def line_after(text: str) -> LineEdit:
+def insert_line_after(text: str) -> LineEdit:
     """Insert a line below, with the same indentation."""
     return lambda line: f"{line}\n{_indentation(line)}{text}"
 
 
-def behind(word: str, text: str) -> LineEdit:
+def insert_after_word(word: str, text: str) -> LineEdit:
     """Insert words after a given word of the line."""
 
     def change(line: str) -> str | None:
@@ -107,7 +107,7 @@ def behind(word: str, text: str) -> LineEdit:
     return change
 
 
-def in_style(value: str, old: str, unit: str) -> str:
+def format_like(value: str, old: str, unit: str) -> str:
     """Format a duration such as ``20s`` in the file's style; bare numbers are in ``unit``.
 
     A value without a unit is returned unchanged. The design's unit ``min`` is never used, because

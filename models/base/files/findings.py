@@ -103,7 +103,7 @@ def find(rules: Sequence[Rule], deployment: Deployment) -> list[Finding]:
             for finding in findings
             if (finding.rule.name, finding.breach.mark.source) in confirmed
         ]
-    return sorted(findings, key=place_of)
+    return sorted(findings, key=finding_sort_key)
 
 
 def _run_rules(rules: Sequence[Rule], deployment: Deployment) -> list[Finding]:
@@ -120,7 +120,7 @@ def _with_conditional_lines(deployment: Deployment) -> Deployment:
     return replace(deployment, configs=configs)
 
 
-def place_of(finding: Finding) -> tuple[int, str, int, str]:
+def finding_sort_key(finding: Finding) -> tuple[int, str, int, str]:
     """Return the sort key of a finding: severity, then file and line."""
     mark = finding.breach.mark
     return LEVELS.index(finding.rule.level), mark.source, mark.line, finding.rule.name

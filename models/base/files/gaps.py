@@ -81,7 +81,9 @@ def refuse(error: SpecError) -> None:
         log.refusals.append(error)
 
 
-def unevaluated(subject: str, mark: Mark, remedy: str = "", *, hides_lines: bool = False) -> Gap:
+def unevaluated_gap(
+    subject: str, mark: Mark, remedy: str = "", *, hides_lines: bool = False
+) -> Gap:
     """Return the gap for a key, function or command that sengu does not evaluate."""
     place = f"{mark.source}:{mark.line}"
     return Gap(f"the effect of {subject}", place, remedy, hides_lines=hides_lines)

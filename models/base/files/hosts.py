@@ -10,7 +10,7 @@ if TYPE_CHECKING:
     from sengu.models.assembly.configs.config import Config
     from sengu.models.base.files.directives import Directive
 
-_BLANK: Final = re.compile(r"(?=.*x)[x\d]+(?:\.[x\d]+)+", re.IGNORECASE)
+_PLACEHOLDER_ADDRESS: Final = re.compile(r"(?=.*x)[x\d]+(?:\.[x\d]+)+", re.IGNORECASE)
 """A placeholder address such as ``10.0.x.x``."""
 
 _ADDRESS: Final = re.compile(r"[0-9.]+|[0-9a-fA-F]*:[0-9a-fA-F:.]*")
@@ -24,7 +24,7 @@ _SITE: Final = re.compile(
 )
 
 
-def names_site(directory: str) -> bool:
+def is_site_name(directory: str) -> bool:
     """Return whether a directory is named after a site, such as ``room-a`` or ``dc1``."""
     words = re.findall(r"[a-z-]*[a-z]", directory.lower())
     return any(_SITE.fullmatch(part) for word in words for part in (word, *word.split("-")))
@@ -35,7 +35,7 @@ def is_local(word: str) -> bool:
     return _LOCAL.search(word) is not None
 
 
-def names_nobody(host: str) -> bool:
+def is_generic_host(host: str) -> bool:
     """Return whether a host identifies no machine: the loopback, a wildcard address, or empty."""
     return host in _ANY or _LOCAL.fullmatch(host) is not None
 
@@ -68,7 +68,7 @@ class HostAliases(NamedTuple):
     file: str = ""
 
 
-def calls(config: Config) -> Iterator[HostAliases]:
+def own_aliases(config: Config) -> Iterator[HostAliases]:
     """Yield the aliases of the machine of each server in a configuration."""
     program = config.program
     for section in program.machines(config.root) if program.addresses else ():
@@ -104,6 +104,8 @@ def host_aliases(
     """Return the aliases of a machine, without generic ones such as localhost."""
     hosts = (host_of(part.lstrip("-")) for word in addresses for part in word.split(","))
     usable = dict.fromkeys(
-        host for host in hosts if not (names_nobody(host) or _BLANK.fullmatch(host))
+        host
+        for host in hosts
+        if not (is_generic_host(host) or _PLACEHOLDER_ADDRESS.fullmatch(host))
     )
     return HostAliases(tuple(usable), tuple(name for name in names if name), file)

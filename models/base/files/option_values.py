@@ -11,7 +11,7 @@ from typing import Annotated, Any, Final, Literal, get_origin
 from pydantic import TypeAdapter, ValidationError
 
 from sengu.models.base.files.directives import Directive
-from sengu.models.base.files.values import duration, on
+from sengu.models.base.files.values import is_enabled, to_duration
 from sengu.models.base.spec.base import StrictModel
 from sengu.models.base.spec.shapes import shape_of
 
@@ -31,7 +31,7 @@ _BYTES: Final = {
 _OFF: Final = ("no", "false", "off", "0")
 
 
-def is_single(annotation: Any) -> bool:
+def is_scalar(annotation: Any) -> bool:
     """Return whether a field holds a scalar: a number, a string or a Boolean."""
     shape = shape_of(annotation)
     origins: list[Any] = [get_origin(part) for part in shape]
@@ -41,7 +41,7 @@ def is_single(annotation: Any) -> bool:
     )
 
 
-def reader(spec: type[StrictModel], name: str, unit: str) -> Callable[[Directive], Any]:
+def make_converter(spec: type[StrictModel], name: str, unit: str) -> Callable[[Directive], Any]:
     """Build a converter to the first type that the spec's field accepts."""
     is_text = str in shape_of(spec.model_fields[name].annotation)
 
@@ -56,13 +56,13 @@ def reader(spec: type[StrictModel], name: str, unit: str) -> Callable[[Directive
 def _interpretations(line: Directive, unit: str) -> Iterator[Any]:
     """Yield the possible values of the last word. An option without a value is switched on."""
     text, word = line.value, line.value.lower()
-    if not text or on(line):
+    if not text or is_enabled(line):
         yield from ("yes", "on")
     if word in _OFF:
         yield from ("no", "off")
     if _NUMBER.fullmatch(text):
         yield int(text)
-    if (as_duration := duration(text, unit)) is not None:
+    if (as_duration := to_duration(text, unit)) is not None:
         yield as_duration
     if size := _SIZE.fullmatch(text):
         yield int(size[1]) * _BYTES[size[2].lower()]
@@ -71,14 +71,14 @@ def _interpretations(line: Directive, unit: str) -> Iterator[Any]:
 
 def _accepts(spec: type[StrictModel], name: str, value: Any) -> bool:
     try:
-        _type_of(spec, name).validate_json(json.dumps(value))
+        _type_adapter(spec, name).validate_json(json.dumps(value))
     except ValidationError:
         return False
     return True
 
 
 @cache
-def _type_of(spec: type[StrictModel], name: str) -> TypeAdapter[Any]:
+def _type_adapter(spec: type[StrictModel], name: str) -> TypeAdapter[Any]:
     field = spec.model_fields[name]
     annotation: Any = field.annotation
     for constraint in field.metadata:

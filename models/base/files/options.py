@@ -53,13 +53,17 @@ class Options(Mapping[str, Option]):
         self,
         spec: str,
         *,
-        sign: str = "-",
-        also: Mapping[str, str] | None = None,
-        but: Collection[str] = (),
-        **by_hand: Read,
+        separator: str = "-",
+        synonyms: Mapping[str, str] | None = None,
+        exclude: Collection[str] = (),
+        **converters: Read,
     ) -> None:
-        self._spec, self._sign = spec, sign
-        self._also, self._but, self._by_hand = also or {}, (*_DESIGN_ONLY, *but), by_hand
+        self._spec, self._separator = spec, separator
+        self._synonyms, self._exclude, self._converters = (
+            synonyms or {},
+            (*_DESIGN_ONLY, *exclude),
+            converters,
+        )
 
     def __getitem__(self, name: str) -> Option:
         return self._table[name]
@@ -79,20 +83,22 @@ class Options(Mapping[str, Option]):
 
     @cached_property
     def _table(self) -> dict[str, Option]:
-        from sengu.models.base.files.option_values import is_single, reader
+        from sengu.models.base.files.option_values import is_scalar, make_converter
         from sengu.models.base.spec.shapes import unit_of
 
         spec, table = self.spec, {}
         for name, field in spec.model_fields.items():
-            if name in self._but or not (name in self._by_hand or is_single(field.annotation)):
+            if name in self._exclude or not (
+                name in self._converters or is_scalar(field.annotation)
+            ):
                 continue
             unit = unit_of(file_key(name), (spec,)) or "s"
-            read = self._by_hand.get(name) or reader(spec, name, unit)
+            read = self._converters.get(name) or make_converter(spec, name, unit)
             synonym = name
-            for word, replacement in self._also.items():
+            for word, replacement in self._synonyms.items():
                 synonym = synonym.replace(word, replacement)
             for spelling in (name, synonym):
-                table[spelling.replace("_", self._sign)] = Option(file_key(name), read, unit)
+                table[spelling.replace("_", self._separator)] = Option(file_key(name), read, unit)
         return table
 
 

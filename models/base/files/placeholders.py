@@ -87,11 +87,11 @@ class StrippedTemplate(NamedTuple):
 _TAG_LINE: Final = re.compile(r"(?P<indent>[ \t]*)(?P<tag>\{%[^\n]*%\})")
 
 
-def strip_template(text: str, *, perhaps: bool = False) -> StrippedTemplate:
+def strip_template(text: str, *, keep_conditionals: bool = False) -> StrippedTemplate:
     """Drop conditional blocks, keep loop bodies once, and turn ``{{ a.name }}`` into ``<a_name>``.
 
     No format then mistakes a placeholder for several words or for its own brackets. With
-    ``perhaps``, conditional lines are kept.
+    ``keep_conditionals``, conditional lines are kept.
     """
     parts: list[str] = []
     position = block_start = 0
@@ -117,7 +117,8 @@ def strip_template(text: str, *, perhaps: bool = False) -> StrippedTemplate:
             template = template or text.count("\n", 0, tag.start()) + 1
         if is_conditional or (is_unconditional and kind != "remark"):
             hidden.append(
-                is_conditional and not (perhaps and _has_only_tags(text, tag.start(), tag.end()))
+                is_conditional
+                and not (keep_conditionals and _has_only_tags(text, tag.start(), tag.end()))
             )
         elif is_end and hidden:
             is_unconditional = not hidden.pop()

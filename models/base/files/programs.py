@@ -20,7 +20,7 @@ if TYPE_CHECKING:
     from sengu.models.assembly.configs.config import Config
     from sengu.models.assembly.configs.deployment import Deployment
     from sengu.models.assembly.configs.draft import Draft
-    from sengu.models.assembly.configs.from_design import FilesOfDesign
+    from sengu.models.assembly.configs.from_design import DesignFileBuilder
     from sengu.models.assembly.configs.inventory import Inventory
     from sengu.models.base.files.containers import Container
     from sengu.models.base.files.directives import Directive
@@ -105,7 +105,7 @@ class ConfiguredProgram:
     block: str = ""
     locate: Callable[[Inventory], None] = lambda inventory: None
     add: Callable[[Draft], None] = lambda draft: None
-    written: Callable[[FilesOfDesign, str], Iterator[Config]] = lambda *asked: iter(())
+    written: Callable[[DesignFileBuilder, str], Iterator[Config]] = lambda *asked: iter(())
     store: str = ""
     listens: Callable[[Deployment], Iterator[Address]] = lambda deployment: iter(())
     groups: Callable[[Deployment], Iterator[Mapping[str, Address]]] = lambda deployment: iter(())
@@ -145,16 +145,16 @@ class ConfiguredProgram:
         return (group for group, _ in deployment.inventory.quorums(self.block))
 
 
-def lines(words: str) -> re.Pattern[str]:
+def line_pattern(words: str) -> re.Pattern[str]:
     """Return a pattern for lines that begin with one of these words."""
     return re.compile(rf"^[ \t]*({words})(?=[ \t{{]|$)", re.MULTILINE | re.IGNORECASE)
 
 
-def keys(words: str) -> re.Pattern[str]:
+def key_pattern(words: str) -> re.Pattern[str]:
     """Return a pattern for top-level YAML keys, and for quoted JSON keys at any depth."""
     return re.compile(rf"(?:^[\"']?|(?:^|[{{,])\s*\")({words})[\"']?[ \t]*:(?!//)", re.MULTILINE)
 
 
-def names(words: str) -> re.Pattern[str]:
+def name_pattern(words: str) -> re.Pattern[str]:
     """Return a pattern for names in HCL, and in JSON that may be a single line."""
     return re.compile(rf"(?:^|[{{,])\s*\"?({words})\"?\s*(?=[:={{\"])", re.MULTILINE)

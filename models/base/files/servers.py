@@ -13,7 +13,7 @@ from typing import TYPE_CHECKING, Final
 
 from sengu.models.base.files.directives import Directive
 from sengu.models.base.files.groups import Member
-from sengu.models.base.files.hosts import HostAliases, calls, host_aliases, is_address
+from sengu.models.base.files.hosts import HostAliases, host_aliases, is_address, own_aliases
 from sengu.models.base.files.placeholders import is_placeholder
 from sengu.models.base.files.sourced import ASSUMED, as_name
 
@@ -34,7 +34,7 @@ class Server:
         settings: the options of its own file, if it has one.
     """
 
-    called: HostAliases
+    aliases: HostAliases
     lines: list[Directive] = field(default_factory=list)
     port: str = ""
     first: bool | None = None
@@ -43,13 +43,13 @@ class Server:
     @property
     def addresses(self) -> tuple[str, ...]:
         """The addresses that are not placeholders."""
-        return tuple(word for word in self.called.addresses if not is_placeholder(word))
+        return tuple(word for word in self.aliases.addresses if not is_placeholder(word))
 
 
 class Roster:
     """The servers of one data store, collected from their own files and then from lists.
 
-    It is ``closed`` if Compose or Ansible declares the servers. A list then cannot add one.
+    ``is_closed`` is true if Compose or Ansible declares the servers. A list then cannot add one.
     """
 
     def __init__(self, inventory: Inventory, from_files: Iterable[Server]) -> None:
@@ -58,16 +58,16 @@ class Roster:
         self._listed: set[int] = set()
         self._unknown: set[str] = set()
         servers = [(server, self._match_declared(server)) for server in from_files]
-        self.closed = sum(is_declared for _, is_declared in servers) > 1
+        self.is_closed = sum(is_declared for _, is_declared in servers) > 1
         for entry, is_declared in servers:
-            if self.closed and not is_declared:
+            if self.is_closed and not is_declared:
                 continue
             known = (
                 self._find_same(entry, self.servers)
-                if inventory.machines.find(entry.called)
+                if inventory.machines.find(entry.aliases)
                 else None
             )
-            if known is not None and self.closed and known.lines[0] != entry.lines[0]:
+            if known is not None and self.is_closed and known.lines[0] != entry.lines[0]:
                 known = None  # two containers, whose files were copied with the same address
             if known is not None and (known.port == entry.port or "" in (known.port, entry.port)):
                 known.lines += entry.lines
@@ -79,28 +79,28 @@ class Roster:
         """Return whether a server is a declared container or host; if so, add that name as an
         address.
         """
-        names = [name for name in server.called.names if name in self.inventory.instances]
+        names = [name for name in server.aliases.names if name in self.inventory.instances]
         if names:
             server.lines.insert(0, Directive((), self.inventory.instances[names[0]].mark))
-            server.called = server.called._replace(addresses=(*server.addresses, *names))
+            server.aliases = server.aliases._replace(addresses=(*server.addresses, *names))
         return bool(names)
 
     def _find_same(self, server: Server, servers: Iterable[Server]) -> Server | None:
         """Return the known server that is certainly the same as this one."""
-        name = self.inventory.machines.find(server.called)
+        name = self.inventory.machines.find(server.aliases)
         candidates = [
             other
             for other in servers
-            if self.inventory.machines.find(other.called) == name
+            if self.inventory.machines.find(other.aliases) == name
             and (name or _may_be_same(server, other))
         ]
         at_port = (other for other in candidates if other.port == server.port != "")
         return next(at_port, next(iter(candidates), None) if name else None)
 
-    def knows(self, listed: Iterable[Server]) -> bool:
+    def contains_any(self, listed: Iterable[Server]) -> bool:
         """Return whether any of these servers is certainly in the roster."""
         return any(
-            self.inventory.machines.find(server.called) and self._find_same(server, self.servers)
+            self.inventory.machines.find(server.aliases) and self._find_same(server, self.servers)
             for server in listed
         )
 
@@ -127,7 +127,7 @@ class Roster:
             compatible = next(
                 (other for other in unmatched if not _are_distinct(entry, other)), None
             )
-            if compatible is None and self.closed:
+            if compatible is None and self.is_closed:
                 self._report_unknown(entry, size)
             elif compatible is None:
                 self.servers.append(entry)
@@ -151,24 +151,24 @@ class Roster:
         names = [
             name
             for server in (entry, known)
-            if (name := self.inventory.machines.find(server.called))
+            if (name := self.inventory.machines.find(server.aliases))
         ]
         if not any(map(is_placeholder, names)):
             self.inventory.machines.join(*names)
         elif entry.addresses:  # a server whose own file has no address takes the listed one
-            known.called = known.called._replace(addresses=(), names=())
+            known.aliases = known.aliases._replace(addresses=(), names=())
         self._listed.add(id(known))
         known.lines += entry.lines
         known.port = known.port or entry.port
         known.first = known.first if entry.first is None else entry.first
-        addresses = (*known.addresses, *entry.addresses) or entry.called.addresses
-        known.called = HostAliases(
-            addresses, (*known.called.names, *entry.called.names), known.called.file
+        addresses = (*known.addresses, *entry.addresses) or entry.aliases.addresses
+        known.aliases = HostAliases(
+            addresses, (*known.aliases.names, *entry.aliases.names), known.aliases.file
         )
 
     def _report_match(self, known: Server, listed: Server) -> None:
         """Report the guess that two differently named entries are the same server."""
-        names = [self.inventory.machines.find(server.called) for server in (known, listed)]
+        names = [self.inventory.machines.find(server.aliases) for server in (known, listed)]
         is_named = all(names) and not any(map(is_placeholder, names))
         if is_named and known.lines and listed.lines:
             first, second = (
@@ -188,8 +188,8 @@ class Roster:
         """
         used: set[str] = set()
         unlisted = [server for server in self.servers if id(server) not in self._listed]
-        if self.closed and unlisted and len(self._listed) > 1:
-            names = ", ".join(self.inventory.machine(server.called) for server in unlisted)
+        if self.is_closed and unlisted and len(self._listed) > 1:
+            names = ", ".join(self.inventory.machine(server.aliases) for server in unlisted)
             self.inventory.guesses.append(f"that the cluster includes {names} (in no server list)")
         ports = {server.port for server in self.servers if not server.addresses}
         if len(ports - {""}) > 1:
@@ -198,10 +198,10 @@ class Roster:
                 f"Your files name no hosts, but ports ({', '.join(sorted(ports))}). If these "
                 "servers share a host, they fail together. The design gives each its own host"
             )
-        named = {as_name(self.inventory.machine(server.called)) for server in self.servers}
+        named = {as_name(self.inventory.machine(server.aliases)) for server in self.servers}
         for number, entry in enumerate(sorted(self.servers, key=_role_order), 1):
             origin = self.inventory.origin(*entry.lines) or ASSUMED
-            name = self.inventory.machines.find(entry.called)
+            name = self.inventory.machines.find(entry.aliases)
             if is_placeholder(name):
                 (assumed,) = self.inventory.further(prefix, named | used, 1, number)
                 self.inventory.machines.join(name, assumed)
@@ -217,7 +217,7 @@ class Roster:
             if not host or host in used:
                 (host,) = self.inventory.further(prefix, named | used, 1, number)
             used.add(host)
-            evidence = origin if entry.lines else self.inventory.label(entry.called.file)
+            evidence = origin if entry.lines else self.inventory.label(entry.aliases.file)
             yield Member(host, evidence.partition("; ")[0], entry.settings)
 
 
@@ -232,7 +232,7 @@ def server_configs(inventory: Inventory, configs: Sequence[Config]) -> Iterator[
     """Yield the files that each represent a server, except address-less files of containers."""
     containers = any(config.hosts for config in configs)
     for config in configs:
-        addresses = next(calls(config)).addresses
+        addresses = next(own_aliases(config)).addresses
         if not containers or config.hosts or inventory.machine(host_aliases(addresses)):
             yield config
 
@@ -241,7 +241,7 @@ def _role_order(server: Server) -> tuple[int, int]:
     """Return a sort key: the initial primary, unknown roles, then replicas; names break ties."""
     roles = [
         *ROLE.finditer(
-            " ".join((server.called.file, *server.called.addresses, *server.called.names))
+            " ".join((server.aliases.file, *server.aliases.addresses, *server.aliases.names))
         )
     ]
     hint = (0 if roles[-1][1] else 2) if roles else 1
@@ -250,7 +250,7 @@ def _role_order(server: Server) -> tuple[int, int]:
 
 def _may_be_same(server: Server, other: Server) -> bool:
     """Return whether two servers without addresses may be the same, judging by their names."""
-    names, other_names = server.called.names, other.called.names
+    names, other_names = server.aliases.names, other.aliases.names
     return not (names and other_names) or bool({*names} & {*other_names})
 
 

@@ -10,7 +10,7 @@ from typing import Any, Final
 Values = Mapping[tuple[str, ...], str]
 """Timeouts by their paths in a design, such as ``("patroni", "pg", "ttl")``."""
 
-MOST_HOSTS: Final = 500
+MAX_HOSTS: Final = 500
 """The maximum number of hosts in a draft. More than this suggests a wrong number in the files."""
 
 ASSUMED: Final = "assumed"

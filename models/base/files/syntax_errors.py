@@ -19,7 +19,9 @@ MAX_CHARACTERS = 1_000_000
 
 _CONTROL = re.compile("[\x00-\x08\x0b\x0c\x0e-\x1f\x7f\ud800-\udfff\ufffe\uffff]")
 
-_ODD_SPACE = re.compile("^[ ]*[\u00a0\u2007\u202f\u3000]|[:-][ ]*[\u00a0\u2007\u202f\u3000]", re.M)
+_NO_BREAK_SPACE = re.compile(
+    "^[ ]*[\u00a0\u2007\u202f\u3000]|[:-][ ]*[\u00a0\u2007\u202f\u3000]", re.M
+)
 
 _COLON = (
     "a ':' is not allowed here; check the indentation and the line above, "
@@ -37,9 +39,9 @@ def check_text(text: str, name: str) -> None:
         raise SpecError(name, line, column, message)
 
 
-def odd_space(text: str, name: str) -> SpecError | None:
+def no_break_space_error(text: str, name: str) -> SpecError | None:
     """Return a `SpecError` for the first no-break space where YAML needs a plain one."""
-    match = _ODD_SPACE.search(text)
+    match = _NO_BREAK_SPACE.search(text)
     if match is None:
         return None
     line, column = _line_and_column(text, match.end() - 1)
@@ -48,7 +50,7 @@ def odd_space(text: str, name: str) -> SpecError | None:
     return SpecError(name, line, column, message)
 
 
-def is_half_a_number(before: Any, key: Any, value: Any) -> bool:
+def is_split_by_decimal_comma(before: Any, key: Any, value: Any) -> bool:
     """Return whether a decimal comma has split a number into a value and an empty key.
 
     The arguments are parser events. In ``{log-sd: 0,8}``, the parser sees the key ``8`` without a

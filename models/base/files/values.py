@@ -23,27 +23,29 @@ _TIME: Final = re.compile(r"(\d+(?:\.\d+)?)\s*([a-z]*)")
 class TimeSetting:
     """A duration setting in seconds; ``mark`` is None if the program's default applies.
 
-    ``sure`` is false if the file has a placeholder or another invalid value.
+    ``is_valid`` is false if the file has a placeholder or another invalid value.
     """
 
     name: str
-    held_s: float
+    value_s: float
     mark: Mark | None
-    sure: bool = True
+    is_valid: bool = True
 
     def __str__(self) -> str:
         default = "" if self.mark else " (default)"
-        return f"{self.name} {seconds(self.held_s)}{default}"
+        return f"{self.name} {format_seconds(self.value_s)}{default}"
 
 
-def time(name: str, line: Directive | None, default_s: float, *, unit: str = "s") -> TimeSetting:
+def time_setting(
+    name: str, line: Directive | None, default_s: float, *, unit: str = "s"
+) -> TimeSetting:
     """Read the duration that a directive sets; a bare number is in ``unit``."""
     if line is None or not line.value:
         return TimeSetting(name, default_s, None)
     value_s = read_time(line.value, unit)
     if value_s is None:
         _warn_invalid(line, "time")
-        return TimeSetting(name, default_s, None, sure=False)
+        return TimeSetting(name, default_s, None, is_valid=False)
     return TimeSetting(name, value_s, line.mark)
 
 
@@ -55,12 +57,12 @@ def read_time(text: str, unit: str) -> float | None:
     return float(match[1]) * _SECONDS[match[2] or unit]
 
 
-def seconds(value_s: float) -> str:
+def format_seconds(value_s: float) -> str:
     """Format seconds: ``20 s``, ``0.5 s``."""
     return f"{value_s:g} s"
 
 
-def number(line: Directive | None, default: int) -> int:
+def read_int(line: Directive | None, default: int) -> int:
     """Read an integer, or return the default if there is none."""
     if line is None or not line.value:
         return default
@@ -84,12 +86,12 @@ def _warn_invalid(line: Directive, kind: str) -> None:
     )
 
 
-def on(line: Directive | None) -> bool:
+def is_enabled(line: Directive | None) -> bool:
     """Return whether a switch is on, in any program's spelling."""
     return line is not None and line.value.lower() in ("yes", "true", "on", "1")
 
 
-def duration(text: str, unit: str) -> str | None:
+def to_duration(text: str, unit: str) -> str | None:
     """Convert a word to a duration such as ``20s``; a bare number is in this unit."""
     value_s = read_time(text, unit)
     try:

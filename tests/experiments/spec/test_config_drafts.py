@@ -11,7 +11,7 @@ import yaml
 import sengu
 from sengu.experiments.api.designs import Design
 from sengu.experiments.cli import main
-from sengu.experiments.spec.configs.drafts.every import drafted, template, templates
+from sengu.experiments.spec.configs.drafts.build import draft_yaml, template, templates
 from sengu.models.assembly.configs.deployment import Deployment
 from sengu.models.assembly.configs.reading import parse_configs
 from sengu.models.base.files.errors import SpecError
@@ -48,7 +48,7 @@ sentinel:
 
 
 def draft(**files: str) -> str:
-    return drafted(deployment({f"{name}.conf": text for name, text in files.items()}))
+    return draft_yaml(deployment({f"{name}.conf": text for name, text in files.items()}))
 
 
 def deployment(files: dict[str, str], sites: dict[str, str] | None = None) -> Deployment:
@@ -92,7 +92,7 @@ def test_one_hosts_files_are_enough(files: dict[str, str]) -> None:
 def test_the_assumed_application_survives_its_host() -> None:
     """A single application host would dominate the downtime: an hour a year, against a minute."""
     sites = {"192.0.2.11": "east", "192.0.2.12": "west", "192.0.2.13": "west"}
-    text = drafted(deployment({"sentinel.conf": SENTINEL}, sites))
+    text = draft_yaml(deployment({"sentinel.conf": SENTINEL}, sites))
     spec = sengu.parse_design(text).spec
     assert spec.applications["app"].instances == {"app1": "app1", "app2": "app2"}
     assert spec.sites == ("east", "west")
@@ -255,7 +255,7 @@ def test_load_balancers_are_spread_over_sites() -> None:
     """Both would be at one of two sites, and fail with it."""
     files = {"patroni": PATRONI, "proxy": PROXY, "address": ADDRESS}
     sites = {"192.0.2.11": "a", "192.0.2.12": "b"}
-    hosts = sengu.parse_design(drafted(deployment(files, sites))).spec.hosts
+    hosts = sengu.parse_design(draft_yaml(deployment(files, sites))).spec.hosts
     assert {name: hosts[name].site for name in ("app1", "app2", "proxy1", "proxy2")} == {
         "app1": "a",
         "app2": "b",
@@ -303,7 +303,7 @@ def test_vip_manager_follows_patroni(scope: str) -> None:
         "patroni.yml": "scope: pg\netcd3: {hosts: 'e1:2379,e2:2379,e3:2379'}\n",
         "vip.yml": VIP_MANAGER.format(scope=scope),
     }
-    text = drafted(deployment(files))
+    text = draft_yaml(deployment(files))
     design = sengu.parse_design(text)
     address = yaml.safe_load(text)["vip-manager"]["address"]
     assert address["interval"] == "2s" and address["dcs-type"] == "etcd"
@@ -318,7 +318,7 @@ def test_vip_manager_that_asks_patroni_counts_in_milliseconds() -> None:
         "patroni.yml": "scope: pg\netcd3: {hosts: 'e1:2379,e2:2379,e3:2379'}\n",
         "vip.yml": "interval: 2000\ndcs-type: patroni\ntrigger-key: /leader\ntrigger-value: 200\n",
     }
-    address = yaml.safe_load(drafted(deployment(files)))["vip-manager"]["address"]
+    address = yaml.safe_load(draft_yaml(deployment(files)))["vip-manager"]["address"]
     assert (address["interval"], address["trigger-key"]) == ("2s", "/leader")
 
 
@@ -436,7 +436,7 @@ listen readers
   server db2 192.0.2.12:5432 check port 8008
 """
     patroni = "scope: pg\netcd3: {hosts: 'e1:2379'}\n"
-    text = drafted(deployment({"haproxy.cfg": haproxy, "patroni.yml": patroni}))
+    text = draft_yaml(deployment({"haproxy.cfg": haproxy, "patroni.yml": patroni}))
     block = yaml.safe_load(text)["haproxy"]["proxy"]
     assert block["retries"] == 7
     assert block["listen"]["readers"]["uri"] == "/replica?lag=1MB"
@@ -537,7 +537,7 @@ def test_sites_come_from_directories() -> None:
             ("keepalived.conf", BALANCER.format(102 - number)),
         )
     }
-    hosts = sengu.parse_design(drafted(deployment(files))).spec.hosts
+    hosts = sengu.parse_design(draft_yaml(deployment(files))).spec.hosts
     site_hosts = {"pg1", "10.40.1.21", "10.40.1.22", "proxy1"}
     assert {name for name, entry in hosts.items() if entry.site == "room-a"} == site_hosts | {
         "app1"
@@ -558,7 +558,7 @@ NAMES = {
 
 def test_names_from_scripts_are_in_the_design() -> None:
     """The talk's files would not reproduce its failure: a name that stays wrong."""
-    text = drafted(deployment(NAMES))
+    text = draft_yaml(deployment(NAMES))
     spec = sengu.parse_design(text).spec
     use, (group,) = spec.applications["app"].stores["shop"], spec.redis.values()
     assert (use.resolver, use.lookup, group.published) == ("system", *["redis-master"] * 2)
@@ -569,7 +569,7 @@ def test_names_from_scripts_are_in_the_design() -> None:
 
 def test_a_name_follows_the_master_only_with_a_consul_leader() -> None:
     """A failover would look complete while no client finds the new master."""
-    design = sengu.parse_design(drafted(deployment(NAMES)))
+    design = sengu.parse_design(draft_yaml(deployment(NAMES)))
     down = "down redis@192.0.2.11 at 60s"
     alone = [f"down consul@{host} at 50s for 5min" for host in ("a", "b")]
     actual = [

@@ -8,7 +8,7 @@ from typing import Any
 import pytest
 
 import sengu
-from sengu.experiments.spec.configs.drafts.every import drafted
+from sengu.experiments.spec.configs.drafts.build import draft_yaml
 from sengu.models.assembly.configs.deployment import Deployment
 from sengu.models.assembly.configs.reading import parse_configs
 from sengu.models.base.files.errors import SpecError
@@ -64,7 +64,7 @@ def draft(*texts: str) -> str:
     for text, name in named:
         ending = next((end for begin, end in endings.items() if text.startswith(begin)), ".conf")
         configs += parse_configs(text, name + ending)
-    return drafted(Deployment(configs))
+    return draft_yaml(Deployment(configs))
 
 
 def machines(spec: Any) -> dict[str, list[str]]:

@@ -7,7 +7,7 @@ from pathlib import Path
 import pytest
 
 from sengu.experiments.api.designs import Profile, parse_profile
-from sengu.experiments.commands.check.documents import described
+from sengu.experiments.commands.check.documents import describe_document
 from sengu.experiments.spec.catalogue import load_profile
 from sengu.models.base.files.errors import SpecError
 
@@ -57,5 +57,5 @@ def test_invalid_base_is_reported_with_its_line(tmp_path: Path, extends: str, me
 def test_check_counts_inherited_faults(tmp_path: Path) -> None:
     """If this fails, `sengu check` would report one kind of fault and nobody to repair it."""
     (tmp_path / "ours.yaml").write_text(OWN.format(extends="own-rooms"), encoding="utf-8")
-    own, base = (described(word)[0] for word in (str(tmp_path / "ours.yaml"), "own-rooms"))
+    own, base = (describe_document(word)[0] for word in (str(tmp_path / "ours.yaml"), "own-rooms"))
     assert own == base.replace("own-rooms", "ours")

@@ -17,7 +17,7 @@ from sengu.models.assembly.configs import text as config_text
 from sengu.models.assembly.design.design import DesignSpec
 from sengu.models.base.files import contents
 from sengu.models.base.files.formats import hcl, mappings
-from sengu.models.base.files.sourced import MOST_HOSTS
+from sengu.models.base.files.sourced import MAX_HOSTS
 from sengu.sim.clock import YEAR_NS
 from sengu.sim.distributions import mapping
 from tests.support.paths import ROOT
@@ -33,7 +33,7 @@ PAGE = (ROOT / "docs/reference/limits.md").read_text()
         f"| {config_text.MAX_BYTES / 1e6:.0f} MB, {reading.MAX_LINES:,} lines, "
         f"blocks {hcl._MAX_DEPTH} deep; in YAML {yaml_document.MAX_CHARACTERS / 1e6:.0f} MB "
         f"and {mappings._MAX_VALUES:,} values; {includes._MAX_INCLUDES} files",
-        f"| {MOST_HOSTS} hosts |",
+        f"| {MAX_HOSTS} hosts |",
         f"| {mapping._MAX_TRACE_BYTES / 1e6:.0f} MB: a million",
         f"| {LONGEST_NS // YEAR_NS} years |",
         f"| {MAX_POINTS:,} |",

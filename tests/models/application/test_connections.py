@@ -7,11 +7,11 @@ import time
 import pytest
 
 import sengu
-from sengu.experiments.spec.configs.drafts.every import drafted
+from sengu.experiments.spec.configs.drafts.build import draft_yaml
 from sengu.models.application.config import Connection, connections
 from sengu.models.application.spec import StoreUseSpec
 from sengu.models.assembly.configs.deployment import Deployment
-from sengu.models.assembly.configs.reading import parse_configs, read_by
+from sengu.models.assembly.configs.reading import assign_clients, parse_configs
 from tests.validation.real_programs.clients import Case, back_s
 
 SECRET = "hunter2"
@@ -228,7 +228,7 @@ def test_monitoring_and_replication_urls_are_ignored(line: str) -> None:
 def stores(**files: str) -> dict[str, StoreUseSpec]:
     """Return the application's stores in the design drafted from these files."""
     configs = [config for name, text in files.items() for config in parse_configs(text, name)]
-    return sengu.parse_design(drafted(Deployment(configs))).spec.applications["app"].stores
+    return sengu.parse_design(draft_yaml(Deployment(configs))).spec.applications["app"].stores
 
 
 def test_a_design_has_the_client_and_its_values() -> None:
@@ -251,7 +251,7 @@ def test_a_pooler_is_the_client_if_it_may_lose_the_server() -> None:
 @pytest.mark.parametrize("client", ["psycopg", "sqlalchemy", "node-postgres", "pgx", "npgsql"])
 def test_the_time_is_that_of_the_simulated_client(client: str) -> None:
     """A finding would report a different time from `sengu faults` and the page on clients."""
-    (config,) = read_by(parse_configs("URL=postgres://db1/shop", "x.env"), [client])
+    (config,) = assign_clients(parse_configs("URL=postgres://db1/shop", "x.env"), [client])
     (connection,) = connections(Deployment([config]))
     one_worker = Case("", "", "silent", "one", 0.5).request_options
     simulated_s = back_s("silent", {"client": client, **one_worker}, 3 * 3600.0)
@@ -272,7 +272,7 @@ def test_the_time_is_that_of_the_simulated_client(client: str) -> None:
 )
 def test_an_option_counts_only_for_its_client(url: str, client: str, waits: bool) -> None:
     """No problem would be reported, although the application would hang for 15 min."""
-    (config,) = read_by(parse_configs(f"URL={url}", "x.env"), [client])
+    (config,) = assign_clients(parse_configs(f"URL={url}", "x.env"), [client])
     (connection,) = connections(Deployment([config]))
     assert connection.waits is waits
 

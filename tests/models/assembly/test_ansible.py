@@ -6,8 +6,8 @@ from pathlib import Path
 
 import pytest
 
-from sengu.experiments.spec.configs.drafts.every import drafted, summarise
-from sengu.experiments.spec.configs.folders import read_files
+from sengu.experiments.spec.configs.drafts.build import draft_yaml, summarise
+from sengu.experiments.spec.configs.file_set import read_files
 from sengu.models.assembly.configs.ansible import plays
 from sengu.models.assembly.configs.deployment import Deployment
 from sengu.models.base.files.errors import SpecError
@@ -192,7 +192,7 @@ def test_settings_follow_facts_and_edits(tmp_path: Path) -> None:
   - replace: {path: /etc/sentinel.conf, regexp: WAIT, replace: "{{ wait }}"}
 """)
     text = "sentinel monitor shop a 6379 2\nsentinel down-after-milliseconds shop WAIT\n"
-    design = drafted(read(tmp_path, files | {"files/sentinel.conf": text}))
+    design = draft_yaml(read(tmp_path, files | {"files/sentinel.conf": text}))
     (line,) = (line for line in design.split("\n") if "down-after" in line)
     assert "7" in line.partition("#")[0] and line.endswith("sentinel.conf:2")
 
@@ -333,6 +333,6 @@ def test_a_template_may_strip_the_indentation_of_its_tags(tmp_path: Path) -> Non
         "  dcs:\n    loop_wait: 5\n    {% if true %}\n    ttl: 45\n    {% endif %}\n"
     )
     files = tasks("  - template: src=patroni.yml.j2 dest=/etc/patroni.yml\n")
-    design = drafted(read(tmp_path, files | {"patroni.yml.j2": template}))
+    design = draft_yaml(read(tmp_path, files | {"patroni.yml.j2": template}))
     (line,) = (line for line in design.split("\n") if "ttl:" in line)
     assert "45s" in line and line.endswith("patroni.yml.j2:8")

@@ -12,9 +12,9 @@ from sengu.experiments.api.configs import check_configs, check_design
 from sengu.experiments.commands.inject.answer import ordered_trials
 from sengu.experiments.commands.tune.waits import masters_of
 from sengu.experiments.simulation.trials.trial import run_trial
-from sengu.experiments.spec.configs.drafts.every import drafted
+from sengu.experiments.spec.configs.drafts.build import draft_yaml
 from sengu.models.assembly.configs.deployment import Deployment
-from sengu.models.assembly.configs.rules.every import RULES
+from sengu.models.assembly.configs.rules.registry import RULES
 from sengu.models.base.files.findings import Breach
 from tests.support.config_advice_cases import (
     ADVICE,
@@ -200,7 +200,7 @@ def test_advice_on_pods_prevents_the_harm(rule: str) -> None:
     assert [rule in findings({"db.yaml": text}) for text in texts] == [True, False]
     harms_s = []
     for text in texts:  # without --site, which would override the zones
-        result = sengu.parse_design(drafted(Deployment(read({"db.yaml": text}))))
+        result = sengu.parse_design(draft_yaml(Deployment(read({"db.yaml": text}))))
         (host,) = masters_of(result.spec)
         struck = fault.format(host=host, site=result.spec.hosts[host].site)
         harms_s.append(harm_s(f"{struck} at 60s for 10min", result))

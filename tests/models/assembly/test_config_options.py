@@ -7,7 +7,7 @@ from typing import Any
 import pytest
 
 import sengu
-from sengu.experiments.spec.configs.drafts.every import drafted
+from sengu.experiments.spec.configs.drafts.build import draft_yaml
 from sengu.models.assembly.configs.deployment import Deployment
 from sengu.models.assembly.configs.reading import parse_configs
 from sengu.models.assembly.design.design import DesignSpec
@@ -306,7 +306,7 @@ def test_each_option_round_trips(name: str) -> None:
     """A setting would be ignored silently, and a default would decide the outcome."""
     files, tables = FILES[name]
     configs = [entry for file, text in files.items() for entry in parse_configs(text, file)]
-    text = drafted(Deployment(configs))
+    text = draft_yaml(Deployment(configs))
     spec = sengu.parse_design(text).spec
     text = text.replace('"', "")
     assert "No value that sengu understands" not in text
@@ -322,7 +322,7 @@ def test_each_option_round_trips(name: str) -> None:
 def test_a_backup_server_stays_a_backup() -> None:
     """Applications would use it from the start, and its failure would count."""
     files = {"patroni.yml": PATRONI, "haproxy.cfg": HAPROXY}
-    text = drafted(Deployment([parse_configs(text, file)[0] for file, text in files.items()]))
+    text = draft_yaml(Deployment([parse_configs(text, file)[0] for file, text in files.items()]))
     section = sengu.parse_design(text).spec.haproxy["proxy"].listen["shop"]
     assert section.backup == ("db2",)
 
@@ -330,7 +330,7 @@ def test_a_backup_server_stays_a_backup() -> None:
 def test_unsupported_options_are_reported() -> None:
     """Users would trust a design that lacks some of their settings."""
     files = {"my.cnf": MYSQL, "monitor.sh": f"{MONITOR.rstrip()} --daemon=start --exec-after=/x"}
-    text = drafted(Deployment([parse_configs(text, file)[0] for file, text in files.items()]))
+    text = draft_yaml(Deployment([parse_configs(text, file)[0] for file, text in files.items()]))
     unsimulated = text.partition("not-simulated:")[2]
     for name in ("read-only", "master-fail-retry", "exec-after"):
         assert name in unsimulated
@@ -486,4 +486,4 @@ def test_only_significant_values_are_reported(
 )
 def test_chart_values_that_are_not_read_are_reported(values: str, reported: str) -> None:
     """A chart's defaults would silently stand in for the user's own configuration."""
-    assert reported in drafted(Deployment(parse_configs(f"{values}\n", "values.yaml")))
+    assert reported in draft_yaml(Deployment(parse_configs(f"{values}\n", "values.yaml")))

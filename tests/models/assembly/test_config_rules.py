@@ -9,7 +9,7 @@ import pytest
 
 from sengu.experiments.api.configs import check_configs
 from sengu.models.assembly.configs.reading import parse_configs
-from sengu.models.assembly.configs.rules.every import RULES
+from sengu.models.assembly.configs.rules.registry import RULES
 from tests.support.config_rule_cases import (
     CASES,
     SITES,

@@ -6,11 +6,11 @@ import pytest
 
 from sengu.experiments.api.configs import deployment_of
 from sengu.experiments.cli import main
-from sengu.experiments.spec.configs.drafts.every import summarise
+from sengu.experiments.spec.configs.drafts.build import summarise
 from sengu.models.assembly.configs.dockerfile import read_dockerfile
 from sengu.models.base.files.errors import Mark, SpecError
 from sengu.models.base.files.formats.mappings import read_yaml
-from sengu.models.redis_cluster.config import host_at
+from sengu.models.redis_cluster.config import node_host
 from sengu.models.redis_cluster.creation import cluster_nodes
 from sengu.sim.clock import to_seconds
 from tests.support.deployments import design_of, programs, rules, write
@@ -139,7 +139,7 @@ def test_a_redis_cluster_has_the_shards_that_create_it(files, shards, is_guess, 
 
 def test_a_replica_is_not_on_the_host_of_its_master():
     """Two nodes on each of three hosts would lose a whole shard with one host."""
-    hosts = [*map(host_at, cluster_nodes([*"aabbcc"], 3, Mark("up.sh", 1, 1)).inside)]
+    hosts = [*map(node_host, cluster_nodes([*"aabbcc"], 3, Mark("up.sh", 1, 1)).inside)]
     assert hosts == [*"abcbca"]
 
 

@@ -7,7 +7,7 @@ from random import Random
 import pytest
 
 from sengu.experiments.api.configs import check_configs
-from sengu.experiments.spec.configs.drafts.every import drafted
+from sengu.experiments.spec.configs.drafts.build import draft_yaml
 from sengu.models.assembly.configs.deployment import Deployment
 from sengu.models.assembly.configs.reading import parse_configs
 from sengu.models.base.files.errors import SpecError
@@ -41,7 +41,7 @@ def test_damaged_files_end_in_no_traceback() -> None:
         read += 1
         check_configs(configs, SITES)
         try:
-            drafted(Deployment(configs))
+            draft_yaml(Deployment(configs))
         except SpecError:
             continue
     assert read > 200

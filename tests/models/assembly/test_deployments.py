@@ -17,7 +17,7 @@ from sengu.experiments.cli import main
 from sengu.experiments.commands.tune.patch import edits_of, patch_of
 from sengu.experiments.fmea.clauses import hosts_of_masters
 from sengu.experiments.results.assumed_parts import assumed_targets
-from sengu.experiments.spec.configs.drafts.every import drafted, left_out, summarise
+from sengu.experiments.spec.configs.drafts.build import draft_yaml, list_not_simulated, summarise
 from sengu.models.application.system import APPLICATION
 from tests.support.deployments import design_of, programs, rules, write
 
@@ -233,7 +233,7 @@ def test_containers_are_counted_by_what_they_run(kind: str, tmp_path: Path) -> N
     deployment = deployment_of([write(tmp_path, files)])
     assert (programs(deployment), summarise(deployment).uncertain) == (hosts, ())
     assert not sengu.check(tmp_path).at_least("error")
-    sengu.parse_design(drafted(deployment)).require_service()
+    sengu.parse_design(draft_yaml(deployment)).require_service()
 
 
 def test_the_rules_count_the_sentinels_of_compose(tmp_path: Path) -> None:
@@ -286,7 +286,7 @@ def test_ansible_renders_templates_for_the_hosts_of_their_play(tmp_path: Path) -
     """One etcd and two PostgreSQL would become three of each, which hides the weak point."""
     deployment = deployment_of([write(tmp_path, ANSIBLE)])
     assert programs(deployment) == {"Patroni": "pg1 pg2", "etcd": "192.0.2.9"}
-    assert "ttl: 40s" in (text := drafted(deployment)) and "patroni.yml.j2:14" in text
+    assert "ttl: 40s" in (text := draft_yaml(deployment)) and "patroni.yml.j2:14" in text
     (single,) = (entry for entry in sengu.check(tmp_path) if entry.rule.name == "single-member")
     assert single.breach.mark.line == 10
     assert "staging/hosts (another inventory" in deployment.unread[0]
@@ -322,7 +322,7 @@ def test_the_production_overlay_is_applied(patch: str, tmp_path: Path) -> None:
     }
     text = deployment_of([write(tmp_path, files)])
     assert programs(text) == programs(deployment_of([tmp_path / "prod"])) == PODS
-    assert "failover-delay: 7s" in drafted(text)
+    assert "failover-delay: 7s" in draft_yaml(text)
     assert "dev/kustomization.yaml (another overlay" in text.unread[0]
 
 
@@ -364,9 +364,9 @@ def test_an_option_is_reported_unless_it_is_used_or_harmless(
     name: str, line: str, reported: str, tmp_path: Path
 ) -> None:
     """An unforeseen option would be dropped silently, or buried among harmless ones."""
-    assert left_out(deployment_of([write(tmp_path, {name: ORDINARY[name]})])) == []
+    assert list_not_simulated(deployment_of([write(tmp_path, {name: ORDINARY[name]})])) == []
     write(tmp_path, {name: f"{ORDINARY[name]}{line}\n"})
-    assert left_out(deployment_of([tmp_path])) == [f"{name}: {reported}"]
+    assert list_not_simulated(deployment_of([tmp_path])) == [f"{name}: {reported}"]
 
 
 @pytest.mark.parametrize(
@@ -378,7 +378,7 @@ def test_an_option_is_reported_unless_it_is_used_or_harmless(
 )
 def test_settings_behind_reported_outages_are_named(name: str, reported: str) -> None:
     """The result would look as certain as one that takes the setting into account."""
-    assert reported in "\n".join(left_out(deployment_of([DATA / name])))
+    assert reported in "\n".join(list_not_simulated(deployment_of([DATA / name])))
 
 
 def test_a_number_with_a_point_is_read() -> None:

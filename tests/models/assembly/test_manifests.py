@@ -11,7 +11,7 @@ from sengu.experiments.api.configs import check_configs
 from sengu.experiments.api.designs import Design
 from sengu.experiments.commands.plan.command_rewriter import CommandRewriter
 from sengu.experiments.fmea.failure_modes import REPAIRED_NS, possible_faults
-from sengu.experiments.spec.configs.drafts.every import drafted, left_out
+from sengu.experiments.spec.configs.drafts.build import draft_yaml, list_not_simulated
 from sengu.models.assembly.configs.deployment import Deployment
 from sengu.models.assembly.configs.reading import parse_configs
 from sengu.models.assembly.design.design import DesignSpec
@@ -20,7 +20,7 @@ from sengu.models.patroni.system import PATRONI, propose_default_lease
 
 
 def design_of(text: str) -> DesignSpec:
-    return sengu.parse_design(drafted(Deployment(parse_configs(text, "orders.yaml")))).spec
+    return sengu.parse_design(draft_yaml(Deployment(parse_configs(text, "orders.yaml")))).spec
 
 
 HEAD = "apiVersion: {}\nkind: {}\nmetadata: {{name: orders}}\n"
@@ -57,7 +57,7 @@ def test_a_single_instance_is_down_until_its_node_is_back() -> None:
     """The rule for a single instance would claim an outage, or a fix, that is not simulated."""
     text, down_s = RESOURCES["CloudNativePG"], list[float]()
     for count in (1, 3):
-        result = drafted(Deployment(parse_configs(text.replace("3", str(count)), "orders.yaml")))
+        result = draft_yaml(Deployment(parse_configs(text.replace("3", str(count)), "orders.yaml")))
         trial = sengu.inject(sengu.parse_design(result), "down orders-1 at 60s for 10min")
         down_s.append(trial.rows[0]["down_s"])
     alone_s, replaced_s = down_s
@@ -80,14 +80,14 @@ def test_pods_are_in_one_zone_unless_spread() -> None:
     """The design would survive a zone loss that the real cluster does not."""
     text = RESOURCES["CloudNativePG"].replace(ZONES, "affinity: {}")
     deployment = Deployment(parse_configs(text, "orders.yaml"))
-    assert "in which zones the nodes" in " ".join(left_out(deployment))
+    assert "in which zones the nodes" in " ".join(list_not_simulated(deployment))
     assert len(design_of(text).sites) == 1
 
 
 def test_pods_are_drained_and_not_logged_in_to() -> None:
     """The runbook would contain ``ssh redis-node-0 systemctl reboot``."""
     design = sengu.parse_design(
-        drafted(Deployment(parse_configs("redis: {architecture: replication}\n", "values.yaml")))
+        draft_yaml(Deployment(parse_configs("redis: {architecture: replication}\n", "values.yaml")))
     )
     sheet = str(sengu.plan(design, hosts=["redis-replicas-0"], trials=1))
     assert "kubectl drain $NODE" in sheet
@@ -103,14 +103,14 @@ def test_kubectl_output_places_the_pods() -> None:
     )
     text = RESOURCES["CloudNativePG"].replace(ZONES, "affinity: {}")
     configs = [*parse_configs(text, "orders.yaml"), *parse_configs(table, "pods.txt")]
-    design = sengu.parse_design(drafted(Deployment(configs))).spec
+    design = sengu.parse_design(draft_yaml(Deployment(configs))).spec
     assert {design.hosts[f"orders-{entry}"].site for entry in (4, 5)} == {"n7"}
     assert design.hosts["orders-2"].site == "n4"
 
 
 def test_an_upgrade_of_the_control_plane_is_a_fault_of_its_own() -> None:
     """An upgrade that stops the writes of untouched databases would not be simulated."""
-    design = sengu.parse_design(drafted(deployment_of(**{"a.yaml": RESOURCES["Zalando"]})))
+    design = sengu.parse_design(draft_yaml(deployment_of(**{"a.yaml": RESOURCES["Zalando"]})))
     tried = {entry.name: entry.orders for entry in possible_faults(design.spec, REPAIRED_NS)}
     assert {"drain orders-0", "evict orders-0"} <= tried.keys()
     result = sengu.inject(design, [*tried["upgrade kubernetes"]], until="35min")
@@ -225,7 +225,7 @@ STATEFUL_SET = HEAD.format("apps/v1", "StatefulSet") + (
 
 def test_a_stateful_set_says_how_many_pods_read_a_config_map() -> None:
     """The output of Helm and Kustomize would be simulated on invented hosts."""
-    text = drafted(deployment_of(**{"a.yaml": SETTINGS, "b.yaml": STATEFUL_SET}))
+    text = draft_yaml(deployment_of(**{"a.yaml": SETTINGS, "b.yaml": STATEFUL_SET}))
     design, pods = sengu.parse_design(text).spec, tuple(f"orders-{entry}" for entry in range(4))
     assert design.redis["shop"].hosts == tuple(design.sentinel["shop"].processes.values()) == pods
     assert design.redis["shop"].min_replicas_to_write == 1
@@ -278,7 +278,7 @@ def test_kubectl_output_gives_names_primary_and_operator() -> None:
     )
     nodes = "NAME  STATUS  ZONE\nn1  Ready  eu-a\nn2  Ready  eu-b\nn3  Ready  eu-b\n"
     files = {"a.yaml": cnpg("instances: 2"), "pods": pods, "nodes": nodes}
-    design = sengu.parse_design(drafted(deployment_of(**files))).spec
+    design = sengu.parse_design(draft_yaml(deployment_of(**files))).spec
     assert design.postgresql["orders"].primary == "orders-7"
     assert design.postgresql["orders"].replicas == ("orders-4",)
     (operator,) = design.cloudnative_pg["orders"].operator
@@ -287,7 +287,9 @@ def test_kubectl_output_gives_names_primary_and_operator() -> None:
 
 def test_the_hook_of_a_chart_makes_a_drain_cheap() -> None:
     """A drain would cost the chart's minute, as the loss of a node does."""
-    design = sengu.parse_design(drafted(deployment_of(**{"v.yaml": "sentinel: {enabled: true}"})))
+    design = sengu.parse_design(
+        draft_yaml(deployment_of(**{"v.yaml": "sentinel: {enabled: true}"}))
+    )
     drained, lost = (
         sengu.inject(design, f"{kind} redis-node-0 at 60s for 2min", until="5min").rows[0]
         for kind in ("drain", "down")
@@ -323,7 +325,7 @@ def test_every_command_accepts_a_manifest(tmp_path: Path) -> None:
 def test_an_operators_budget_holds_a_second_drain_until_a_replica_is_back() -> None:
     """Draining quickly would show an outage that the disruption budget prevents."""
     drains = ["drain orders-0 at 60s for 2min", "drain orders-1 at 90s for 2min"]
-    design = sengu.parse_design(drafted(deployment_of(**{"a.yaml": ZALANDO})))
+    design = sengu.parse_design(draft_yaml(deployment_of(**{"a.yaml": ZALANDO})))
     assert sengu.inject(design, drains, until="10min").rows[0]["down_s"] < 15
 
 
@@ -332,7 +334,7 @@ def test_a_runbook_switches_over_and_lifts_a_single_instances_budget() -> None:
     two, entry = (
         str(
             sengu.plan(
-                sengu.parse_design(drafted(deployment_of(**{"a.yaml": text}))),
+                sengu.parse_design(draft_yaml(deployment_of(**{"a.yaml": text}))),
                 hosts=["orders-1"],
                 trials=1,
             )
@@ -381,13 +383,13 @@ def test_the_role_of_a_pod_may_be_in_any_column(columns: str) -> None:
     """The guide's command lists the role labels of three operators, and two are empty."""
     table = f"NAME  IP  NODE  ROLE  SPILO-ROLE  ROLE\norders-1  10.0.0.1  n1  {columns}\n"
     table += "orders-0  10.0.0.2  n2  replica\n"
-    design = sengu.parse_design(drafted(deployment_of(**{"a.yaml": ZALANDO, "pods.txt": table})))
+    design = sengu.parse_design(draft_yaml(deployment_of(**{"a.yaml": ZALANDO, "pods.txt": table})))
     assert design.spec.postgresql["orders"].primary == "orders-1"
 
 
 def test_psql_in_a_pod_names_its_user() -> None:
     """Spilo's container runs as root, so the printed command would fail."""
-    design = sengu.parse_design(drafted(deployment_of(**{"a.yaml": ZALANDO})))
+    design = sengu.parse_design(draft_yaml(deployment_of(**{"a.yaml": ZALANDO})))
     command = CommandRewriter(design, None)("ssh orders-0 runuser -u postgres psql")
     assert command == "kubectl exec -i orders-0 -- psql -U postgres"
 
@@ -397,7 +399,7 @@ def test_the_version_of_the_nodes_decides_the_grace_period(version: str, grace_s
     """A lost node of an older cluster would cost 10 s too much."""
     nodes = f"NAME  STATUS  VERSION  ZONE\nn1  Ready  {version}  a\n"
     files = {"a.yaml": cnpg("instances: 3"), "nodes.txt": nodes}
-    kubernetes = sengu.parse_design(drafted(deployment_of(**files))).spec.kubernetes
+    kubernetes = sengu.parse_design(draft_yaml(deployment_of(**files))).spec.kubernetes
     assert kubernetes is not None
     assert kubernetes.node_monitor_grace_period == grace_s * 10**9
 
@@ -408,5 +410,5 @@ def test_the_version_of_the_nodes_decides_the_grace_period(version: str, grace_s
 def test_the_failover_on_a_failed_status_call_is_stated(version: str, stated: bool) -> None:
     """An old operator would appear to rely on readiness alone, as the model does."""
     configs = parse_configs(cnpg("instances: 3"), "orders.yaml")
-    notes = left_out(Deployment(configs, versions={"cloudnative-pg": version}))
+    notes = list_not_simulated(Deployment(configs, versions={"cloudnative-pg": version}))
     assert ("status call" in " ".join(notes)) is stated

@@ -8,7 +8,7 @@ import pytest
 
 import sengu
 from sengu.experiments.api.configs import deployment_of
-from sengu.experiments.spec.configs.drafts.every import left_out, summarise
+from sengu.experiments.spec.configs.drafts.build import list_not_simulated, summarise
 from sengu.models.assembly.configs.programs import program_of
 from sengu.models.assembly.design.design import DesignSpec
 
@@ -88,7 +88,7 @@ done"""
     assert spec.read_only == "replicas"
     assert not rules(tmp_path)
     assert "survives a restart" in guesses(tmp_path)
-    assert "up.sh: master-delay" in left_out(deployment_of([tmp_path]))
+    assert "up.sh: master-delay" in list_not_simulated(deployment_of([tmp_path]))
 
 
 @pytest.mark.parametrize(
@@ -134,7 +134,7 @@ INSERT INTO scheduler (id, filename) VALUES (1, 'check');
     spec = design_of(tmp_path).proxysql["mysql"]
     assert (spec.hosts, spec.max_writers, spec.weights["b"]) == (("p",), 2, 9)
     assert spec.monitor_galera_healthcheck_max_timeout_count == 7
-    assert f"{name}: scheduler" in left_out(deployment_of([tmp_path]))
+    assert f"{name}: scheduler" in list_not_simulated(deployment_of([tmp_path]))
 
 
 def test_proxysql_without_settings_is_simulated_with_guesses(tmp_path: Path) -> None:

@@ -5,10 +5,10 @@ from pathlib import Path
 import pytest
 
 import sengu
-from sengu.experiments.spec.configs.drafts.every import drafted, summarise
-from sengu.experiments.spec.configs.folders import read_files
+from sengu.experiments.spec.configs.drafts.build import draft_yaml, summarise
+from sengu.experiments.spec.configs.file_set import read_files
 from sengu.models.assembly.configs.kubernetes.helm import render
-from sengu.models.base.files.shell.files import joined
+from sengu.models.base.files.shell.files import join_lines
 
 
 def resource(kind: str, name: str, body: str, version: str = "v1") -> str:
@@ -41,7 +41,7 @@ def read(folder: Path, files: dict[str, str]) -> tuple[dict[str, str], str, str]
         (folder / name).parent.mkdir(parents=True, exist_ok=True)
         (folder / name).write_text(text)
     deployment = read_files([folder]).require_readable().deployment()
-    summary, design = summarise(deployment), drafted(deployment)
+    summary, design = summarise(deployment), draft_yaml(deployment)
     sengu.parse_design(design)
     guesses = "; ".join((*(f"UNCERTAIN {text}" for text in summary.uncertain), *summary.guesses))
     return {name: " ".join(group.hosts) for name, group in summary.programs}, guesses, design
@@ -266,7 +266,7 @@ def test_independent_pods_are_no_certain_replicas(tmp_path: Path) -> None:
 def test_templates_are_rendered_like_helm(template: str, output: str, tmp_path: Path) -> None:
     """Member lists and names that a chart computes would stay placeholders."""
     (tmp_path / "values.yaml").write_text("size: 2\nm: {k: v}\n")
-    assert joined(render(template, str(tmp_path / "templates/a.yaml")) or ()) == output
+    assert join_lines(render(template, str(tmp_path / "templates/a.yaml")) or ()) == output
 
 
 @pytest.mark.parametrize(

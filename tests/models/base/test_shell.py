@@ -9,9 +9,9 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from sengu.models.assembly.configs.text import text_or_nothing
+from sengu.models.assembly.configs.text import read_text_or_empty
 from sengu.models.base.files.errors import Mark
-from sengu.models.base.files.shell.files import Files, joined, lines_at
+from sengu.models.base.files.shell.files import Files, join_lines, lines_at
 from sengu.models.base.files.shell.interpreter import Shell
 
 WRITE_OUT = [
@@ -36,7 +36,7 @@ WRITE_OUT = [
 
 
 def evaluated(script, mounts=()):
-    shell = Shell({"ROLE": "replica"}, Files(text_or_nothing, [*mounts]))
+    shell = Shell({"ROLE": "replica"}, Files(read_text_or_empty, [*mounts]))
     shell.run(lines_at(script, Mark("setup.sh", 1, 1), numbered=True))
     return shell
 
@@ -52,7 +52,9 @@ def test_files_are_those_that_bash_writes(script, tmp_path):
     """A design would have settings that the deployment does not have."""
     environment = {"ROLE": "replica", "PATH": "/usr/bin:/bin"}
     subprocess.run([shutil.which("bash"), "-c", script], cwd=tmp_path, env=environment, check=True)
-    assert joined(evaluated(script).files.written["/out"]) + "\n" == (tmp_path / "out").read_text()
+    assert (
+        join_lines(evaluated(script).files.written["/out"]) + "\n" == (tmp_path / "out").read_text()
+    )
 
 
 def test_a_written_line_keeps_its_place():
@@ -86,7 +88,7 @@ def test_only_mounted_files_are_read_and_none_is_written(tmp_path):
     (tmp_path / "secret").write_text("outside\n")
     script = f"cat /m/a /m/../secret {tmp_path}/secret > /m/b; echo x > /m/a; touch {tmp_path}/c"
     shell = evaluated(script, [("/m", str(tmp_path / "in"))])
-    assert joined(shell.files.written["/m/b"]) == "inside"
+    assert join_lines(shell.files.written["/m/b"]) == "inside"
     assert sorted(path.name for path in tmp_path.rglob("*")) == ["a", "in", "secret"]
     assert (tmp_path / "in" / "a").read_text() == "inside\n"
 
@@ -107,7 +109,7 @@ def test_only_mounted_files_are_read_and_none_is_written(tmp_path):
 def test_work_is_bounded(script):
     """One script would hang `sengu .`, or exhaust its memory."""
     shell = evaluated(script)
-    assert sum(len(joined(text)) for text in shell.files.written.values()) < 10_000_000
+    assert sum(len(join_lines(text)) for text in shell.files.written.values()) < 10_000_000
     assert len(shell.commands) <= 20_000
 
 

@@ -14,7 +14,7 @@ from sengu.experiments.cli import main
 from sengu.experiments.commands.tune.patch import edited, edits_of
 from sengu.experiments.fmea.candidates import proposed_changes
 from sengu.experiments.simulation.trials.trial import TrialConfig, parse_script, run_trial
-from sengu.experiments.spec.configs.drafts.every import drafted, left_out
+from sengu.experiments.spec.configs.drafts.build import draft_yaml, list_not_simulated
 from sengu.models.assembly.configs.config import Config
 from sengu.models.assembly.configs.deployment import Deployment
 from sengu.models.assembly.configs.reading import parse_configs, read_configs
@@ -31,7 +31,7 @@ def read(files: dict[str, str]) -> list[Config]:
 
 
 def design(files: dict[str, str]) -> DesignSpec:
-    return sengu.parse_design(drafted(Deployment(read(files)))).spec
+    return sengu.parse_design(draft_yaml(Deployment(read(files)))).spec
 
 
 def set_up_by_the_shell() -> dict[str, str]:
@@ -233,7 +233,7 @@ def test_options_of_the_other_plugin_do_nothing() -> None:
 
 def test_manual_failover_is_offered_orchestrator() -> None:
     """`sengu improve` would not try the change that removes the wait for an operator."""
-    made = sengu.parse_design(drafted(Deployment(read({"my.cnf": "[mysqld]\nsync_binlog = 0"}))))
+    made = sengu.parse_design(draft_yaml(Deployment(read({"my.cnf": "[mysqld]\nsync_binlog = 0"}))))
     changed = [sengu.Design.of(made, one.settings).spec for one in proposed_changes(made.spec)]
     assert sum(bool(one.orchestrator) for one in changed) == 1
     assert sum(one.mysql["mysql"].commits_per_sync for one in changed) == 1
@@ -285,7 +285,7 @@ def test_a_rule_follows_the_source_of_its_program(
 @pytest.mark.parametrize("url", ["mysql:loadbalance://one,two,three/db", FAILS_OVER])
 def test_unmodelled_connector_j_behaviour_is_reported(url: str) -> None:
     """The simulated 10 s would appear to be the driver's whole delay."""
-    assert "that the driver" in " ".join(left_out(Deployment(read(GALERA | jdbc(url)))))
+    assert "that the driver" in " ".join(list_not_simulated(Deployment(read(GALERA | jdbc(url)))))
 
 
 @pytest.mark.parametrize(
@@ -323,7 +323,7 @@ def test_the_parameters_of_a_route_are_reported() -> None:
     """A Router that closes its connections would silently be simulated as one that does not."""
     uri = "metadata-cache://c/?role=PRIMARY&disconnect_on_metadata_unavailable=yes"
     files = set_up_by_the_shell() | {"mysqlrouter.conf": f"{ROUTER}destinations = {uri}\n"}
-    assert "mysqlrouter.conf: disconnect_on_metadata_unavailable" in left_out(
+    assert "mysqlrouter.conf: disconnect_on_metadata_unavailable" in list_not_simulated(
         Deployment(read(files))
     )
 
@@ -341,4 +341,4 @@ def test_a_member_that_always_bootstraps_is_reported_with_every_answer() -> None
     files = set_up_by_the_shell() | {
         "one/etc/my.cnf": "[mysqld]\ngroup_replication_bootstrap_group = ON\n"
     }
-    assert "bootstrap" in " ".join(left_out(Deployment(read(files))))
+    assert "bootstrap" in " ".join(list_not_simulated(Deployment(read(files))))

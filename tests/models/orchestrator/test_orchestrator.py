@@ -10,7 +10,7 @@ import pytest
 import sengu
 from sengu.experiments.commands.tune.timeouts import list_timeouts
 from sengu.experiments.simulation.trials.trial import Trial, TrialConfig, parse_script, run_trial
-from sengu.experiments.spec.configs.drafts.every import drafted
+from sengu.experiments.spec.configs.drafts.build import draft_yaml
 from sengu.experiments.spec.profile import PeopleSpec
 from sengu.models.assembly.configs.deployment import Deployment
 from sengu.models.assembly.configs.reading import parse_configs
@@ -230,7 +230,7 @@ def draft_of(versions: dict[str, str] | None = None, **own: Any) -> str:
     if own:
         files["orchestrator.conf.json"] = json.dumps(own, indent=2)
     configs = [config for name, text in files.items() for config in parse_configs(text, name)]
-    return drafted(Deployment(configs, versions=versions or {}))
+    return draft_yaml(Deployment(configs, versions=versions or {}))
 
 
 def test_its_file_becomes_a_design() -> None:

@@ -19,7 +19,7 @@ from typing import Final, NamedTuple
 from sengu.models.application import rules
 from sengu.models.application.config import connections
 from sengu.models.assembly.configs.deployment import Deployment
-from sengu.models.assembly.configs.reading import parse_configs, read_by
+from sengu.models.assembly.configs.reading import assign_clients, parse_configs
 from sengu.models.base.files.findings import Rule
 from tests.validation.report import Fact, Report
 
@@ -250,7 +250,7 @@ class Advice(NamedTuple):
 
 def advice_for(text: str, client: str = "", file: str = "shop.env") -> Advice:
     """Return the advice of ``sengu check`` for the single connection in a file."""
-    deployment = Deployment(read_by(parse_configs(text, file), [client] if client else []))
+    deployment = Deployment(assign_clients(parse_configs(text, file), [client] if client else []))
     (connection,) = connections(deployment)
     findings = (rule.look(deployment) for rule in vars(rules).values() if isinstance(rule, Rule))
     sentences = (breach.instead for breaches in findings for breach in breaches)

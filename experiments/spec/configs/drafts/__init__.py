@@ -2,5 +2,5 @@
 
 sites.py     the site of each host
 writing.py   the draft as a YAML file with comments
-every.py     from a deployment to the text of a design
+build.py     from a deployment to the text of a design
 """

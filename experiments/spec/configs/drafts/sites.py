@@ -18,7 +18,7 @@ from sengu.models.assembly.configs.config import Config
 from sengu.models.assembly.configs.deployment import Deployment
 from sengu.models.assembly.configs.draft import Draft
 from sengu.models.base.files.errors import SpecError
-from sengu.models.base.files.hosts import calls, host_in_path, names_site
+from sengu.models.base.files.hosts import host_in_path, is_site_name, own_aliases
 from sengu.models.base.files.servers import ROLE
 from sengu.models.base.files.sourced import ASSUMED, ASSUMED_HOSTS, as_name
 from sengu.models.base.spec.host_ranges import natural_key
@@ -72,7 +72,7 @@ def sites_of_directories(deployment: Deployment) -> dict[str, str]:
         if (site := by_file.get(config.name))
         for name in (
             *host_in_path(config.name),
-            *(w for aliases in calls(config) for w in aliases.addresses),
+            *(w for aliases in own_aliases(config) for w in aliases.addresses),
         )
         for word in deployment.machines.words(name)
     }
@@ -98,7 +98,7 @@ def _own_files(draft: Draft) -> dict[str, str]:
     # A file that all hosts share may name one of them; a server's own file comes first.
     for config in sorted(draft.deployment.configs, key=lambda config: not config.program.store):
         for machine in filter(
-            None, (*map(draft.machine, calls(config)), *host_in_path(config.name))
+            None, (*map(draft.machine, own_aliases(config)), *host_in_path(config.name))
         ):
             files.setdefault(as_name(machine), config.name)
     return {host: file for host, file in files.items() if host in draft.hosts}
@@ -149,13 +149,13 @@ def _extend_by_subnet(
             # Assume the worse case: a witness whose site is unknown is not at a third site.
             site_of[host] = min(candidates or {*known_sites.values()})
     sites = sorted({*site_of.values()})
-    draft.sited = f"sites are the {source}: {', '.join(sites)}"
+    draft.sites_note = f"sites are the {source}: {', '.join(sites)}"
     if unknown:
-        draft.sited += (
+        draft.sites_note += (
             f". No file says where {join_words(unknown)} stand{'s' * (len(unknown) == 1)}: "
             f"{site_of[unknown[-1]]} is assumed. If not: --site {sites[-1]}={unknown[-1]}"
         )
-    draft.doubts.append(draft.sited)
+    draft.doubts.append(draft.sites_note)
     return site_of
 
 
@@ -169,7 +169,7 @@ def _sites_of_files(deployment: Deployment, files: Iterable[str]) -> dict[str, s
     parents = {config.name: _host_parent(config) for config in deployment.configs}
     of_store: dict[str, set[str]] = {}
     for config in deployment.configs:
-        if config.program.store and any(aliases.addresses for aliases in calls(config)):
+        if config.program.store and any(aliases.addresses for aliases in own_aliases(config)):
             of_store.setdefault(config.program.name, set()).add(parents[config.name])
     spread = any(len(entry) > 1 and "" not in entry for entry in of_store.values())
     sites = {file: _site_in(file) or parents.get(file, "") * spread for file in files}
@@ -178,7 +178,9 @@ def _sites_of_files(deployment: Deployment, files: Iterable[str]) -> dict[str, s
 
 def _host_parent(config: Config) -> str:
     """Return the parent of a host's directory, which contains ``etc`` or has the host's name."""
-    words = (word for aliases in calls(config) for word in (*aliases.addresses, *aliases.names))
+    words = (
+        word for aliases in own_aliases(config) for word in (*aliases.addresses, *aliases.names)
+    )
     host_names = {*host_in_path(config.name), *(word.partition(".")[0] for word in words)}
     directories = Path(config.name).parts[:-1]
     site = next((parent for parent, entry in pairwise(directories) if entry in host_names), "")
@@ -188,7 +190,7 @@ def _host_parent(config: Config) -> str:
 def _site_in(file: str) -> str:
     """Return the innermost directory that is named like a site; empty if there is none."""
     for directory in reversed(Path(file).parts[:-1]):
-        if names_site(directory):
+        if is_site_name(directory):
             return as_name(directory)
     return ""
 

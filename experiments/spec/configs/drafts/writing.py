@@ -119,12 +119,16 @@ def _assumptions(draft: Draft) -> dict[str, Any]:
             for name, use in draft.stores.items()
         }
         applications["app"]["stores"] = uses
-    if draft.called:
+    if draft.services:
         applications["app"]["calls"] = {
-            name: {"resolver": "consul", **draft.ways.get(name, {}), "request-rate": RATE}
-            for name in draft.called
+            name: {
+                "resolver": "consul",
+                **draft.service_resolvers.get(name, {}),
+                "request-rate": RATE,
+            }
+            for name in draft.services
         }
-    for name, service_hosts in draft.called.items():
+    for name, service_hosts in draft.services.items():
         instances = {f"{name}{number}": host for number, host in enumerate(service_hosts, 1)}
         applications[name] = {"instances": instances, "traffic": "internal", "restart": RESTART}
     return {

@@ -8,30 +8,30 @@ from __future__ import annotations
 from collections import Counter
 from dataclasses import replace
 
-from sengu.models.assembly.configs.ansible.hosts import Hosts
+from sengu.models.assembly.configs.ansible.hosts import AnsibleInventory
 from sengu.models.assembly.configs.config import Config
-from sengu.models.base.files.hosts import is_address, names_nobody
+from sengu.models.base.files.hosts import is_address, is_generic_host
 
 
-def aliases(inventory: Hosts) -> dict[tuple[str, str], list[str]]:
+def find_aliases(inventory: AnsibleInventory) -> dict[tuple[str, str], list[str]]:
     """Return the names that share an ``ansible_host``, by that address and the SSH port."""
     by_address: dict[tuple[str, str], list[str]] = {}
     for name, variables in inventory.host_vars.items():
         address = str(variables.get("ansible_host"))
-        if is_address(address) and not names_nobody(address):
+        if is_address(address) and not is_generic_host(address):
             by_address.setdefault((address, str(variables.get("ansible_port", 22))), []).append(
                 name
             )
     return {key: names for key, names in by_address.items() if len(names) > 1}
 
 
-def merge_aliases(inventory: Hosts, configs: list[Config]) -> list[Config]:
+def merge_aliases(inventory: AnsibleInventory, configs: list[Config]) -> list[Config]:
     """Put the programs of a machine's aliases on one host.
 
     Aliases that run the same program stay separate, because their address is probably an example.
     """
     merged: dict[str, tuple[str, ...]] = {}
-    for (address, _), names in aliases(inventory).items():
+    for (address, _), names in find_aliases(inventory).items():
         aliased = [config for config in configs if config.hosts and config.hosts[0] in names]
         runs = {(config.program, config.hosts[0]) for config in aliased}
         if max(Counter(program for program, _ in runs).values(), default=0) == 1:

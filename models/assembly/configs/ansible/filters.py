@@ -13,7 +13,7 @@ from collections.abc import Callable, Iterable
 from functools import reduce
 from typing import Any, Final
 
-from sengu.models.assembly.configs.ansible.sources import listed, load_yaml
+from sengu.models.assembly.configs.ansible.sources import as_list, load_yaml
 
 
 def is_true(value: object) -> bool:
@@ -71,7 +71,7 @@ FILTERS: Final[dict[str, Callable[..., Any]]] = {
     **dict.fromkeys(("from_json", "from_yaml"), load_yaml),
     "comment": lambda text, *_, **__: re.sub("(?m)^", "# ", text),
     "ternary": lambda test, then, otherwise=None: then if test else otherwise,
-    "extract": lambda key, table, keys=None: reduce(operator.getitem, listed(keys), table[key]),
+    "extract": lambda key, table, keys=None: reduce(operator.getitem, as_list(keys), table[key]),
     "regex_escape": lambda value: re.escape(str(value)),
     "regex_replace": lambda value, old, new="": re.sub(old, new.translate(_GROUPS), str(value)),
     "regex_search": lambda value, pattern: (match := re.search(pattern, str(value))) and match[0],

@@ -14,11 +14,11 @@ from fnmatch import fnmatchcase
 from pathlib import Path
 from typing import Final
 
-from sengu.models.assembly.configs.ansible.sources import Variables, listed, load_yaml, mapping
+from sengu.models.assembly.configs.ansible.sources import Variables, as_list, as_mapping, load_yaml
 from sengu.models.base.files.errors import Mark
 from sengu.models.base.files.gaps import Gap, report_gap
-from sengu.models.base.files.hosts import names_nobody
-from sengu.models.base.files.sourced import MOST_HOSTS
+from sengu.models.base.files.hosts import is_generic_host
+from sengu.models.base.files.sourced import MAX_HOSTS
 from sengu.models.base.spec.host_ranges import expand_range, is_range
 
 _GROUP: Final = re.compile(r"\[([\w.-]+)(?::(vars|children))?\]")
@@ -35,7 +35,7 @@ _MAX_HOSTS: Final = 5_000
 
 
 @dataclass
-class Hosts:
+class AnsibleInventory:
     """An Ansible inventory.
 
     Attributes:
@@ -60,7 +60,7 @@ class Hosts:
             self.members.setdefault(group, []).append(host)
             self.host_vars.setdefault(host, {}).update(variables)
 
-    def assume(self, names: list[str], servers: int = 3) -> None:
+    def add_assumed_hosts(self, names: list[str], servers: int = 3) -> None:
         """Add assumed hosts for the host patterns of plays, when there is no inventory.
 
         Each name becomes a single host, a group of similarly named hosts, or a group of a typical
@@ -77,7 +77,7 @@ class Hosts:
             for host in hosts:
                 self.add(name, host, {})
 
-    def absorb(self, other: Hosts, *, is_part: bool = False) -> bool:
+    def merge(self, other: AnsibleInventory, *, is_part: bool = False) -> bool:
         """Merge in a later file of the same inventory; return False if it is a separate inventory.
 
         Without ``is_part``, the file must be in the same inventory directory and define other
@@ -99,7 +99,7 @@ class Hosts:
                 tables.setdefault(name, {}).update(later[name])
         return True
 
-    def by_precedence(self) -> list[str]:
+    def groups_by_precedence(self) -> list[str]:
         """Return the groups except ``all``, lowest precedence first: by depth, priority, name."""
         depths = dict.fromkeys(self.groups(), 1)
         for _ in range(min(len(depths), 50)):
@@ -127,14 +127,14 @@ class Hosts:
         hosts_of.pop("all", None)
         return {"all": [*self.marks]} | hosts_of
 
-    def matching(self, pattern: object) -> list[str]:
+    def match_pattern(self, pattern: object) -> list[str]:
         """Return the hosts of a pattern such as ``db[0]:&east:!db3``."""
         hosts_of = {host: [host] for host in self.marks} | self.groups()
         hosts: list[str] = []
         # Ansible applies intersections and exclusions last, wherever they are written.
-        for word in sorted(words_of(pattern), key=lambda word: word[0] in "!&"):
+        for word in sorted(split_pattern(pattern), key=lambda word: word[0] in "!&"):
             hosts = hosts or [*self.marks] * (
-                word[0] in "!&" and all(w[0] in "!&" for w in words_of(pattern))
+                word[0] in "!&" and all(w[0] in "!&" for w in split_pattern(pattern))
             )
             name, _, index = word.lstrip("!&").rstrip("]").partition("[")
             named = [
@@ -153,18 +153,20 @@ class Hosts:
         return [*dict.fromkeys(hosts)]
 
 
-def words_of(pattern: object) -> list[str]:
+def split_pattern(pattern: object) -> list[str]:
     """Split a pattern of hosts."""
     text = ",".join(map(str, pattern)) if isinstance(pattern, list) else str(pattern)
     return re.findall(r"(?:\[[^\]]*\]|[^\s:,\[])+", text)
 
 
-def read_hosts(file: str, text: str, terraform: str = "", *, is_part: bool = False) -> Hosts | None:
+def read_hosts(
+    file: str, text: str, terraform: str = "", *, is_part: bool = False
+) -> AnsibleInventory | None:
     """Parse an inventory; None if the file is not one.
 
     ``terraform`` is the code that renders it. With ``is_part``, it may have no hosts.
     """
-    inventory = Hosts(file)
+    inventory = AnsibleInventory(file)
     try:
         if file.endswith("Vagrantfile"):
             _add_vagrant_machines(inventory, text)
@@ -173,14 +175,14 @@ def read_hosts(file: str, text: str, terraform: str = "", *, is_part: bool = Fal
         elif re.search(r"(?m)^\s+\"?(?:hosts|children)\"?:", text):
             lines = reversed([*enumerate(text.split("\n"), 1)])
             numbers = {line.strip().partition(":")[0]: number for number, line in lines}
-            for group, content in mapping(load_yaml(text, file)).items():
-                _add_group(inventory, str(group), mapping(content), numbers)
+            for group, content in as_mapping(load_yaml(text, file)).items():
+                _add_group(inventory, str(group), as_mapping(content), numbers)
         else:
             _add_ini(inventory, text, terraform)
     except (ValueError, RecursionError):
         return None
     # A role's test has only localhost.
-    hosts = [host for host in inventory.marks if not names_nobody(host)]
+    hosts = [host for host in inventory.marks if not is_generic_host(host)]
     if len(hosts) > _MAX_HOSTS:
         reason = f"it has {len(hosts):,} hosts; the limit is {_MAX_HOSTS:,}"
         report_gap(
@@ -197,30 +199,32 @@ def is_resolved(text: str) -> bool:
     return text.lstrip().startswith("{") and '"_meta"' in text and '"hostvars"' in text
 
 
-def _add_resolved(inventory: Hosts, text: str) -> None:
+def _add_resolved(inventory: AnsibleInventory, text: str) -> None:
     """Read the JSON of ``ansible-inventory --list``, whose host variables are merged."""
     groups = json.loads(text, object_hook=lambda table: table.get("__ansible_unsafe", table))
-    variables = mapping(mapping(groups.pop("_meta", None)).get("hostvars"))
+    variables = as_mapping(as_mapping(groups.pop("_meta", None)).get("hostvars"))
     inventory.is_resolved = True
     for group, content in groups.items():
-        inventory.children[group] = [*map(str, listed(mapping(content).get("children")))]
-        inventory.group_vars[group] = mapping(mapping(content).get("vars"))
-        for host in map(str, listed(mapping(content).get("hosts"))):
-            inventory.add(group, host, mapping(variables.get(host)))
+        inventory.children[group] = [*map(str, as_list(as_mapping(content).get("children")))]
+        inventory.group_vars[group] = as_mapping(as_mapping(content).get("vars"))
+        for host in map(str, as_list(as_mapping(content).get("hosts"))):
+            inventory.add(group, host, as_mapping(variables.get(host)))
 
 
-def _add_group(inventory: Hosts, group: str, content: Variables, lines: dict[str, int]) -> None:
-    inventory.group_vars.setdefault(group, {}).update(mapping(content.get("vars")))
-    for host, variables in mapping(content.get("hosts")).items():
+def _add_group(
+    inventory: AnsibleInventory, group: str, content: Variables, lines: dict[str, int]
+) -> None:
+    inventory.group_vars.setdefault(group, {}).update(as_mapping(content.get("vars")))
+    for host, variables in as_mapping(content.get("hosts")).items():
         if re.search(r"[${]", str(host)):
             raise ValueError(host)
-        inventory.add(group, str(host), mapping(variables), lines.get(host, 1))
-    for child, inner in mapping(content.get("children")).items():
+        inventory.add(group, str(host), as_mapping(variables), lines.get(host, 1))
+    for child, inner in as_mapping(content.get("children")).items():
         inventory.children.setdefault(group, []).append(str(child))
-        _add_group(inventory, str(child), mapping(inner), lines)
+        _add_group(inventory, str(child), as_mapping(inner), lines)
 
 
-def _add_ini(inventory: Hosts, text: str, terraform: str) -> None:
+def _add_ini(inventory: AnsibleInventory, text: str, terraform: str) -> None:
     """Read the INI format; raises ValueError for a line that no inventory has."""
     group, kind, loop = "ungrouped", None, ""
     for number, raw in enumerate(text.split("\n"), 1):
@@ -239,7 +243,7 @@ def _add_ini(inventory: Hosts, text: str, terraform: str) -> None:
             for name in names:
                 inventory.add(group, name, _parse_variables(shlex.split(line)[1:]), number)
             if not names:
-                inventory.assume([group])
+                inventory.add_assumed_hosts([group])
         elif _HOST.fullmatch(line := re.sub(r"^<(.*?)>", r"\1", line)):
             host, *pairs = shlex.split(re.sub(r"\{\{ *(.*?) *\}\}", r"{{\1}}", line))
             inventory.add(group, host, _parse_variables(pairs), number)
@@ -271,13 +275,13 @@ def _terraform_hosts(words: str, terraform: str) -> Iterator[str]:
     count_line = re.search(r"(?m)^  (?:count|for_each) *= *(\S+)", block[0])
     name_line = re.search(r'(?m)^  (?:host)?name *= *"(.*)"', block[0])
     count = count_line[1] if count_line else "1"
-    for index in range(min(int(count), MOST_HOSTS + 1) if count.isdecimal() else 0):
+    for index in range(min(int(count), MAX_HOSTS + 1) if count.isdecimal() else 0):
         name = name_line[1].replace("${count.index}", str(index)) if name_line else ""
         name = re.sub(r"\$\{count.index *\+ *1\}", str(index + 1), name)
         yield name if re.fullmatch(r"[\w.-]+", name) else f"{label}{index + 1}"
 
 
-def _add_vagrant_machines(inventory: Hosts, text: str) -> None:
+def _add_vagrant_machines(inventory: AnsibleInventory, text: str) -> None:
     """Read the literal ``vm.define``, ``groups`` and ``host_vars`` of a Vagrantfile."""
     text = re.sub(r"(?m)^\s*#.*", "", text)
     parts = text.split(".vm.define")[1:]
@@ -287,10 +291,10 @@ def _add_vagrant_machines(inventory: Hosts, text: str) -> None:
         inventory.add("ungrouped", name[1], {"ansible_host": "".join(addresses)})
     tables = re.findall(r"\.(groups|host_vars) *= *(\{(?:[^{}]|\{[^{}]*\})*\})", text)
     for kind, table in tables:
-        for key, value in mapping(load_yaml(re.sub(r"\s*=>", ": ", table))).items():
+        for key, value in as_mapping(load_yaml(re.sub(r"\s*=>", ": ", table))).items():
             group, _, part = str(key).partition(":")
             variables = inventory.host_vars if kind == "host_vars" else inventory.group_vars
-            variables.setdefault(group, {}).update(mapping(value))
+            variables.setdefault(group, {}).update(as_mapping(value))
             items = [*map(str, value)] if isinstance(value, list) else []
             children = inventory.children.setdefault(group, [])
             if part:  # "group:children"

@@ -28,8 +28,8 @@ from sengu.models.assembly.configs.ansible.sandbox import (
     LimitExceeded,
 )
 from sengu.models.base.files.errors import Mark
-from sengu.models.base.files.gaps import Gap, unevaluated, with_gap
-from sengu.models.base.files.shell.files import Span, Text, lines_at, tainted
+from sengu.models.base.files.gaps import Gap, unevaluated_gap, with_gap
+from sengu.models.base.files.shell.files import Span, Text, lines_at, taint_lines
 
 _LINE: Final = re.compile("\x1e(\\d+)\x1f")
 """A marker with a template's line number. It is unambiguous, as input has no control characters."""
@@ -49,7 +49,7 @@ _SECRET: Final = re.compile("(?i)pass|secret|token|user")
 REMEDY: Final = "pass the files as they are on the hosts"
 
 
-class Uncertain(NamedTuple):
+class UncertainValue(NamedTuple):
     """A variable that was set under a condition that is known only at run time."""
 
     value: Any
@@ -61,23 +61,23 @@ class Renderer:
 
     Attributes:
         undefined: the names of the placeholders that were printed or tested.
-        lacking: the tested variables that are neither facts nor defined in any file.
-        answers: the sequence of truth values that placeholders evaluate to.
+        undefined_conditions: the tested variables that are neither facts nor defined in any file.
+        truth_values: the sequence of truth values that placeholders evaluate to.
         work: a measure of the time spent; compiling counts as twenty evaluations.
         gaps: the gaps of the values that were read since the caller cleared this list.
         mark: the position of the current task.
-        excessive: the first template that exceeded a limit.
+        oversized_template: the first template that exceeded a limit.
     """
 
     def __init__(self, include: Callable[[str, str], str]) -> None:
         self.undefined: dict[str, None] = {}
-        self.lacking: set[str] = set()
+        self.undefined_conditions: set[str] = set()
         self.file = ""
-        self.answers: Iterator[bool] = repeat(False)
+        self.truth_values: Iterator[bool] = repeat(False)
         self.work = 0
         self.gaps: list[Gap] = []
         self.mark = Mark("", 1, 1)
-        self.excessive = ""
+        self.oversized_template = ""
         self.reads_os = False
         self._budget = budget = Budget()
         self.environment = environment = BoundedEnvironment(
@@ -131,7 +131,7 @@ class Renderer:
         if (is_fact or _is_set_at_run_time(value) or value._undefined_hint) and not _SECRET.search(
             name
         ):
-            gap = unevaluated(f"{name}, which is known only at run time", self.mark, REMEDY)
+            gap = unevaluated_gap(f"{name}, which is known only at run time", self.mark, REMEDY)
             self.gaps.append(replace(gap, value=replacement))
 
     def unknown(self, name: str) -> Undefined:
@@ -141,11 +141,11 @@ class Renderer:
     def evaluate(self, text: str, scope: Scope, *, marked: bool = False) -> Any:
         """Return the text of a template, or the value of one that is a single expression."""
         try:
-            if self.excessive:
+            if self.oversized_template:
                 raise LimitExceeded
             return self._budget.measure(self._evaluate(text, scope, marked=marked))
         except (LimitExceeded, MemoryError):
-            self.excessive = self.excessive or text
+            self.oversized_template = self.oversized_template or text
             raise OverflowError from None
 
     def _evaluate(self, text: str, scope: Scope, *, marked: bool) -> Any:
@@ -203,7 +203,7 @@ class Scope(Mapping[str, Any]):
                 return {"ipv4": self[f"{fact[1] or ''}default_ipv4"]}
             value, gaps = self._values[name], self._renderer.gaps
             first = len(gaps)
-            if isinstance(value, Uncertain):
+            if isinstance(value, UncertainValue):
                 gaps.append(replace(value.gap, value=str(value.value)))
                 value = value.value
             self._known[name] = self._renderer.environment.undefined(name=name)  # ends a cycle
@@ -240,12 +240,12 @@ class Scope(Mapping[str, Any]):
         renderer = self._renderer
         text = str(self.value(condition))
         for answers in product((True, False), repeat=3):
-            renderer.undefined, renderer.answers = {}, chain(answers, repeat(True))
+            renderer.undefined, renderer.truth_values = {}, chain(answers, repeat(True))
             result = self.value(f"{{{{ {text} }}}}")
             is_met = is_true(result) if str(result).lower() in ("no", "false") else bool(result)
             if is_met or not renderer.undefined:
                 break
-        renderer.answers = repeat(False)
+        renderer.truth_values = repeat(False)
         if re.fullmatch(r"<\w+>", text) or (is_met and renderer.undefined):
             return None
         return is_met
@@ -258,25 +258,25 @@ class Scope(Mapping[str, Any]):
         renderer.undefined, renderer.file, self._known = {}, file, {}
         first_gap = len(renderer.gaps)
         for answer in (False, True):
-            renderer.answers = repeat(answer)
+            renderer.truth_values = repeat(answer)
             try:
                 if not answer or renderer.undefined:
                     texts.append(
                         _extract_lines(renderer.evaluate(template, self, marked=True), file)
                     )
             except _FAILURES:
-                gap = unevaluated(
+                gap = unevaluated_gap(
                     "a template that fails", Mark(file, 1, 1), REMEDY, hides_lines=True
                 )
-                texts.append(tainted(lines_at(template, Mark(file, 1, 1), numbered=True), gap))
-        renderer.answers = repeat(False)
+                texts.append(taint_lines(lines_at(template, Mark(file, 1, 1), numbered=True), gap))
+        renderer.truth_values = repeat(False)
         names = ", ".join([*renderer.undefined][:3])
         gap, in_other_variant = (
-            unevaluated(f"a condition on {names}", Mark(file, 1, 1), REMEDY),
+            unevaluated_gap(f"a condition on {names}", Mark(file, 1, 1), REMEDY),
             {*texts[-1]},
         )
         certain = tuple(
-            line if line in in_other_variant else tainted((line,), gap)[0] for line in texts[0]
+            line if line in in_other_variant else taint_lines((line,), gap)[0] for line in texts[0]
         )
         for gap in renderer.gaps[first_gap:][:20]:
             certain = taint_uses(certain, gap)
@@ -316,12 +316,12 @@ def _placeholder_type(renderer: Renderer) -> type[Undefined]:
             name = str(self)[1:-1]
             is_fact = re.search("ansible|distribution", name)
             if not is_fact and not _is_set_at_run_time(self):
-                renderer.lacking.add(name)
-            return next(renderer.answers)
+                renderer.undefined_conditions.add(name)
+            return next(renderer.truth_values)
 
         def __iter__(self) -> Iterator[Any]:
             subject = f"a loop over {str(self)[1:-1]}"
-            renderer.gaps.append(unevaluated(subject, renderer.mark, REMEDY))
+            renderer.gaps.append(unevaluated_gap(subject, renderer.mark, REMEDY))
             return iter(())
 
     for name in ("eq", "lt", "le", "gt", "ge", "contains"):

@@ -17,9 +17,9 @@ from typing import Final
 
 from sengu.models.assembly.configs.ansible.filters import FILTERS, is_true
 from sengu.models.assembly.configs.ansible.jinja import Scope
-from sengu.models.assembly.configs.ansible.sources import Sources, Variables, listed, mapping
+from sengu.models.assembly.configs.ansible.sources import Sources, Variables, as_list, as_mapping
 from sengu.models.base.files.errors import Mark
-from sengu.models.base.files.shell.files import Span, Text, joined, lines_at
+from sengu.models.base.files.shell.files import Span, Text, join_lines, lines_at
 from sengu.models.base.files.shell.interpreter import Shell
 
 
@@ -45,7 +45,7 @@ class Host:
 
 
 @dataclass
-class Call:
+class ModuleCall:
     """One call of a module; ``directories`` are searched for its ``src``."""
 
     module: str
@@ -66,7 +66,7 @@ class Call:
         self.host.shell.call([Span(word, self.mark) for word in words])
 
 
-def _copy(call: Call) -> None:
+def _copy(call: ModuleCall) -> None:
     shell, source, target = call.host.shell, call.text("src"), call.text("dest") or "/"
     if (content := call.arguments.get("content")) is not None:
         text = FILTERS["to_json"](content, 2) if isinstance(content, dict) else str(content)
@@ -88,7 +88,7 @@ def _copy(call: Call) -> None:
             shell.write(f"{target}/{Path(file).name}", _file_content(call, file))
 
 
-def _file_content(call: Call, file: str) -> Text:
+def _file_content(call: ModuleCall, file: str) -> Text:
     if call.module != "template":
         return lines_at(call.sources.text(file), Mark(file, 1, 1), numbered=True)
     certain, with_conditionals, undefined = call.scope.render(call.sources.text(file), file)
@@ -96,10 +96,10 @@ def _file_content(call: Call, file: str) -> Text:
     return certain
 
 
-def _editing_module(edit: Callable[[Call, list[Span]], None]) -> Callable[[Call], None]:
+def _editing_module(edit: Callable[[ModuleCall, list[Span]], None]) -> Callable[[ModuleCall], None]:
     """Build a module that edits a file in place. A package's file is unknown, and starts empty."""
 
-    def module(call: Call) -> None:
+    def module(call: ModuleCall) -> None:
         shell, path = call.host.shell, call.text("path", "dest", "destfile", "name")
         is_mysql = path.endswith(".cnf") and call.module != "ini_file"
         first_line = Span("[mysqld]" if is_mysql else "", call.mark)
@@ -115,12 +115,12 @@ def _matching_indexes(pattern: str, lines: list[Span]) -> list[int]:
     return [index for index, line in enumerate(lines) if pattern and re.search(pattern, line.text)]
 
 
-def _is_package_file(call: Call, lines: list[Span]) -> bool:
+def _is_package_file(call: ModuleCall, lines: list[Span]) -> bool:
     """Return whether a task edits a package's file, whose content is unknown."""
     return lines[0].text in ("", "[mysqld]") and lines[0].mark.source.endswith((".yml", ".yaml"))
 
 
-def _line_in_file(call: Call, lines: list[Span]) -> None:
+def _line_in_file(call: ModuleCall, lines: list[Span]) -> None:
     """Apply ``lineinfile``, or ``blockinfile``, whose block replaces no line."""
     new = call.text("line", "value", "block", "content")
     pattern = call.text("regexp", "regex") or re.escape(call.text("search_string"))
@@ -139,9 +139,9 @@ def _line_in_file(call: Call, lines: list[Span]) -> None:
         lines[index:index] = lines_at(new, call.mark)
 
 
-def _replace(call: Call, lines: list[Span]) -> None:
+def _replace(call: ModuleCall, lines: list[Span]) -> None:
     new, pattern = call.text("replace"), re.compile(call.text("regexp"), re.MULTILINE)
-    texts = pattern.sub(new, joined(tuple(lines))).split("\n")
+    texts = pattern.sub(new, join_lines(tuple(lines))).split("\n")
     if len(texts) != len(lines):
         lines[:] = [Span(text, lines[0].mark) for text in texts]
     elif _is_package_file(call, lines) and not _matching_indexes(pattern.pattern, lines):
@@ -150,38 +150,38 @@ def _replace(call: Call, lines: list[Span]) -> None:
         lines[:] = [Span(text, line.mark) for text, line in zip(texts, lines, strict=True)]
 
 
-def _ini_file(call: Call, lines: list[Span]) -> None:
+def _ini_file(call: ModuleCall, lines: list[Span]) -> None:
     if call.text("state") != "absent":  # a later section of the same name overrides
         text = f"[{call.text('section')}]\n{call.text('option')} = {call.text('value')}"
         lines += lines_at(text, call.mark)
 
 
-def _run_shell(call: Call) -> None:
+def _run_shell(call: ModuleCall) -> None:
     shell, script = call.host.shell, call.text("cmd", "free_form")
     if call.module == "script":
         name, _, rest = script.partition(" ")
         shell.write("/task.sh", _file_content(call, call.sources.find(name, call.directories)))
         script = f"sh /task.sh {rest}"
     shell.directory = posixpath.join("/", call.text("chdir"))
-    if words := listed(call.arguments.get("argv")):
+    if words := as_list(call.arguments.get("argv")):
         call.run(*map(str, words))
     # A placeholder in angle brackets would be a redirection.
     shell.run(lines_at(re.sub(r"<(\w+)>", r"${\1}", script), call.mark))
 
 
-def _run_container(call: Call) -> None:
+def _run_container(call: ModuleCall) -> None:
     if call.text("state") in ("absent", "stopped") or not call.text("image"):
         return
     arguments, command = call.arguments, call.arguments.get("command")
-    options = [f"--env={name}={value}" for name, value in mapping(arguments.get("env")).items()]
-    options += (f"--volume={volume}" for volume in listed(arguments.get("volumes")))
-    words = command.split() if isinstance(command, str) else map(str, listed(command))
+    options = [f"--env={name}={value}" for name, value in as_mapping(arguments.get("env")).items()]
+    options += (f"--volume={volume}" for volume in as_list(arguments.get("volumes")))
+    words = command.split() if isinstance(command, str) else map(str, as_list(command))
     call.run("docker", "run", "--name", call.text("name"), *options, call.text("image"), *words)
 
 
-def _run_sql(call: Call) -> None:
+def _run_sql(call: ModuleCall) -> None:
     """Run the statement that a module of MySQL or ProxySQL sends."""
-    statement = ";".join(map(str, listed(call.arguments.get("query"))))
+    statement = ";".join(map(str, as_list(call.arguments.get("query"))))
     if call.text("mode") in ("changemaster", "changeprimary"):
         host = call.text("primary_host", "master_host")
         statement = f"CHANGE MASTER TO MASTER_HOST='{host}'"
@@ -207,7 +207,7 @@ _TABLES: Final = {
     "proxysql_galera_hostgroups": "mysql_galera_hostgroups",
 }
 
-MODULES: Final[dict[str, Callable[[Call], None]]] = {
+MODULES: Final[dict[str, Callable[[ModuleCall], None]]] = {
     **dict.fromkeys(("template", "copy"), _copy),
     **dict.fromkeys(("lineinfile", "blockinfile"), _editing_module(_line_in_file)),
     **{"replace": _editing_module(_replace), "ini_file": _editing_module(_ini_file)},

@@ -18,11 +18,11 @@ from typing import Final
 from jinja2 import Undefined
 
 from sengu.models.assembly.configs.ansible.filters import is_true
-from sengu.models.assembly.configs.ansible.hosts import Hosts
-from sengu.models.assembly.configs.ansible.jinja import REMEDY, Scope, Uncertain, taint_uses
-from sengu.models.assembly.configs.ansible.modules import MODULES, Call
-from sengu.models.assembly.configs.ansible.results import PART
-from sengu.models.assembly.configs.ansible.sources import Sources, Variables, listed, mapping
+from sengu.models.assembly.configs.ansible.hosts import AnsibleInventory
+from sengu.models.assembly.configs.ansible.jinja import REMEDY, Scope, UncertainValue, taint_uses
+from sengu.models.assembly.configs.ansible.modules import MODULES, ModuleCall
+from sengu.models.assembly.configs.ansible.results import COMPONENT_NAME
+from sengu.models.assembly.configs.ansible.sources import Sources, Variables, as_list, as_mapping
 from sengu.models.assembly.configs.ansible.task_gaps import (
     edits_settings,
     unknown_arguments,
@@ -30,12 +30,12 @@ from sengu.models.assembly.configs.ansible.task_gaps import (
     unknown_keywords,
     unknown_module,
 )
-from sengu.models.assembly.configs.ansible.variables import Frame, State
+from sengu.models.assembly.configs.ansible.variables import Frame, InventoryState
 from sengu.models.assembly.configs.processes import CONFIG_NAME
 from sengu.models.base.files.errors import Mark
-from sengu.models.base.files.gaps import Gap, unevaluated
-from sengu.models.base.files.shell.files import tainted
-from sengu.models.base.files.shell.interpreter import overwritten
+from sengu.models.base.files.gaps import Gap, unevaluated_gap
+from sengu.models.base.files.shell.files import taint_lines
+from sengu.models.base.files.shell.interpreter import taint_changed_lines
 
 _MAX_WORK: Final = 200_000
 _MAX_DEPTH: Final = 20
@@ -59,29 +59,29 @@ _PAIR: Final = re.compile(r"""(\w+)=("[^"]*"|'[^']*'|(?:\{\{.*?\}\}|\S)*)""")
 _PRINTS_ADDRESS: Final = re.compile(r"hostname -[iI]|\bifconfig|\bip (?:-\w+ )*(?:a|addr|route)\b")
 
 
-class Run(State):
+class PlaybookRun(InventoryState):
     """A dry run of playbooks.
 
     Attributes:
         missing: the roles and task files that are not in the repository, with their hosts.
-        rivals: data store files that a later playbook overwrites, each with that playbook.
-        lacking: undefined variables that decide whether a role or template is used.
+        overwritten: data store files that a later playbook overwrites, each with that playbook.
+        undefined_conditions: undefined variables that decide whether a role or template is used.
         gaps: the constructs that were not evaluated.
     """
 
-    def __init__(self, inventory: Hosts, sources: Sources, playbooks: Variables) -> None:
+    def __init__(self, inventory: AnsibleInventory, sources: Sources, playbooks: Variables) -> None:
         super().__init__(inventory, sources, (inventory.file, *playbooks))
         self.missing: dict[str, list[str]] = {}
         self._done: dict[tuple[Path, str, str], str] = {}
-        self.rivals: list[tuple[str, str]] = []
-        self.lacking: set[str] = set()
+        self.overwritten: list[tuple[str, str]] = []
+        self.undefined_conditions: set[str] = set()
         self.gaps: list[Gap] = []
         for file, plays in playbooks.items():
             self._top, before = file, self._origins()
             self._run_playbook(file, plays)
             for (host, path), origin in self._origins().items():
                 if before.get((host, path), origin) != origin:
-                    self.rivals.append((path, Path(file).name))
+                    self.overwritten.append((path, Path(file).name))
 
     def _origins(self) -> dict[tuple[str, str], str]:
         """Return the template of each data store's file, by host and path."""
@@ -96,15 +96,15 @@ class Run(State):
     def is_exhausted(self) -> bool:
         """Whether the run was cut short."""
         is_long = self.renderer.work + self.sources.loaded // 4 > _MAX_WORK
-        return is_long or bool(self.renderer.excessive)
+        return is_long or bool(self.renderer.oversized_template)
 
     def _skip(self, subject: str, file: str, located: object) -> None:
         mark = Mark(file, getattr(located, "line", 1), 1)
-        self.gaps.append(unevaluated(subject, mark, REMEDY))
+        self.gaps.append(unevaluated_gap(subject, mark, REMEDY))
 
     def _run_playbook(self, file: str, plays: object, depth: int = 0) -> None:
         frame = Frame(file, (Path(file).parent,), {}, {"playbook_dir": f"/{file}/.."}, {})
-        for play in map(mapping, listed(plays) if depth < _MAX_DEPTH else ()):
+        for play in map(as_mapping, as_list(plays) if depth < _MAX_DEPTH else ()):
             self.renderer.work += 20
             if "hosts" in play:
                 self._run_play(play, frame)
@@ -119,22 +119,24 @@ class Run(State):
         for subject in unknown_in_play(play):
             self._skip(subject, frame.file, play)
         variables = {
-            key: value for part in listed(play.get("vars")) for key, value in mapping(part).items()
+            key: value
+            for part in as_list(play.get("vars"))
+            for key, value in as_mapping(part).items()
         }
         frame, self.role_defaults = frame._replace(variables=frame.variables | variables), {}
         pattern = self.scope("localhost", frame).value(play["hosts"])
         if re.fullmatch(r"<\w+>", str(pattern)):  # given with -e
             self.gaps.append(Gap("that a play runs on all hosts", frame.file, is_minor=True))
             pattern = "all"
-        hosts = self.inventory.matching(pattern)
+        hosts = self.inventory.match_pattern(pattern)
         if not hosts and pattern == "localhost":
             hosts = ["localhost"]
         if not hosts:
             return
         names = ("play_hosts", "ansible_play_hosts", "ansible_play_hosts_all", "ansible_play_batch")
         self.special |= dict.fromkeys(names, hosts)
-        for names_or_name in listed(play.get("vars_files")):  # of a list, the first that exists
-            values = listed(self.scope(hosts[0], frame).value(names_or_name))
+        for names_or_name in as_list(play.get("vars_files")):  # of a list, the first that exists
+            values = as_list(self.scope(hosts[0], frame).value(names_or_name))
             file = next(
                 filter(None, (self.find(name, frame.search("vars")) for name in values)), ""
             )
@@ -152,8 +154,8 @@ class Run(State):
     def _run_tasks(self, tasks: object, hosts: list[str], frame: Frame) -> None:
         if not hosts or frame.depth >= _MAX_DEPTH:
             return
-        for task in map(mapping, listed(tasks)):
-            if self.is_exhausted or "never" in listed(task.get("tags")):
+        for task in map(as_mapping, as_list(tasks)):
+            if self.is_exhausted or "never" in as_list(task.get("tags")):
                 continue
             self.renderer.work += len(hosts)
             key = next((word for word in task if str(word).rpartition(".")[2] in _ACTIONS), "")
@@ -179,9 +181,9 @@ class Run(State):
 
     def _run_task(self, task: Variables, key: str, hosts: list[str], frame: Frame) -> None:
         module = key.rpartition(".")[2]
-        frame, variables = frame._replace(depth=frame.depth + 1), mapping(task.get("vars"))
+        frame, variables = frame._replace(depth=frame.depth + 1), as_mapping(task.get("vars"))
         self.renderer.mark = Mark(frame.file, getattr(task, "line", 1), 1)
-        parameters = mapping(task.get("role parameters"))
+        parameters = as_mapping(task.get("role parameters"))
         if module.startswith("include") and module != "include_vars":
             parameters, variables = variables, {}
         frame = frame._replace(
@@ -211,7 +213,7 @@ class Run(State):
                     target = next(others, self.hosts["localhost"])
                 mark = Mark(frame.file, getattr(task, "line", 1), 1)
                 directories = frame.search(_SOURCES.get(module, "files"))
-                call = Call(module, arguments, mark, target, scope, self.sources, directories)
+                call = ModuleCall(module, arguments, mark, target, scope, self.sources, directories)
                 if module in MODULES:
                     self._apply(call, inner.gap)
                 else:
@@ -219,14 +221,14 @@ class Run(State):
         for arguments, inner, members in included.values():
             if module == "block":
                 # A rescue block often holds the set-up that follows a failed check.
-                rescue = unevaluated("a rescue block", self.renderer.mark, REMEDY)
+                rescue = unevaluated_gap("a rescue block", self.renderer.mark, REMEDY)
                 for part, gap in ((key, inner.gap), ("rescue", rescue), ("always", inner.gap)):
                     self._run_tasks(task.get(part), members, inner._replace(gap=gap))
             else:
                 follow = self._run_role if "role" in module else self._run_include
                 follow(arguments, members, inner)
 
-    def _apply(self, call: Call, gap: Gap | None) -> None:
+    def _apply(self, call: ModuleCall, gap: Gap | None) -> None:
         """Evaluate a module, and attach gaps to the lines whose change is uncertain."""
         written, value_gaps = call.host.shell.files.written, [*self.renderer.gaps]
         before = dict(written)
@@ -238,15 +240,15 @@ class Run(State):
             )
             if unknown or keeps_existing:
                 subject = f"{(*unknown, 'force')[0]} of {call.module}"
-                written[path] = tainted(
-                    written[path], unevaluated(subject, call.mark, REMEDY, hides_lines=True)
+                written[path] = taint_lines(
+                    written[path], unevaluated_gap(subject, call.mark, REMEDY, hides_lines=True)
                 )
             for value_gap in value_gaps[:5]:
                 if not value_gap.value or value_gap.value not in path:
                     written[path] = taint_uses(written[path], value_gap)
             if gap and (path in before or call.module not in ("template", "copy")):
-                written[path] = overwritten(before.get(path, ()), written[path], gap)
-            elif gap and PART.search(path) and CONFIG_NAME.search(path):
+                written[path] = taint_changed_lines(before.get(path, ()), written[path], gap)
+            elif gap and COMPONENT_NAME.search(path) and CONFIG_NAME.search(path):
                 guess = f"that {Path(path).name} is installed despite an unknown condition"
                 self.gaps.append(Gap(guess, gap.place, is_minor=True))
 
@@ -254,14 +256,14 @@ class Run(State):
         self, task: Variables, host: str, frame: Frame
     ) -> Iterator[tuple[Frame, Scope]]:
         """Yield the context of each loop item for which the task's condition may hold."""
-        frames, control = [frame], mapping(task.get("loop_control"))
+        frames, control = [frame], as_mapping(task.get("loop_control"))
         for key in (key for key in task if key == "loop" or str(key).startswith("with_")):
             scope = self.scope(host, frame)
-            items = listed(scope.value(task[key]))
+            items = as_list(scope.value(task[key]))
             if key != "loop":
-                items = listed(self.lookup(key.removeprefix("with_"), items, scope, frame))
+                items = as_list(self.lookup(key.removeprefix("with_"), items, scope, frame))
             if any(isinstance(item, Undefined) for item in items) or len(items) > _MAX_ITEMS:
-                frame = frame._replace(gap=unevaluated(key, self.renderer.mark, REMEDY))
+                frame = frame._replace(gap=unevaluated_gap(key, self.renderer.mark, REMEDY))
             name, index = str(control.get("loop_var", "item")), str(control.get("index_var"))
             frames = [
                 frame._replace(parameters=frame.parameters | {name: item, index: number})
@@ -269,22 +271,22 @@ class Run(State):
             ]
         for inner in frames:
             scope = self.scope(host, inner)
-            self.renderer.lacking.clear()
+            self.renderer.undefined_conditions.clear()
             self.renderer.gaps.clear()
             results = (
-                scope.evaluate_condition(condition) for condition in listed(task.get("when"))
+                scope.evaluate_condition(condition) for condition in as_list(task.get("when"))
             )
             possible = [*takewhile(lambda result: result is not False, results)]
-            if not self.is_exhausted and len(possible) == len(listed(task.get("when"))):
-                if self.renderer.lacking and _SELECTING_MODULE.search(str([*task])):
-                    self.lacking |= self.renderer.lacking
+            if not self.is_exhausted and len(possible) == len(as_list(task.get("when"))):
+                if self.renderer.undefined_conditions and _SELECTING_MODULE.search(str([*task])):
+                    self.undefined_conditions |= self.renderer.undefined_conditions
                 gap = inner.gap or next(iter(self.renderer.gaps), None)
                 if None in possible:
                     subject = "a condition that is known only at run time"
-                    gap = unevaluated(subject, self.renderer.mark, REMEDY)
+                    gap = unevaluated_gap(subject, self.renderer.mark, REMEDY)
                 yield inner._replace(gap=gap and replace(gap, value="")), scope
 
-    def _set_variables(self, call: Call, task: Variables, gap: Gap | None) -> None:
+    def _set_variables(self, call: ModuleCall, task: Variables, gap: Gap | None) -> None:
         """Evaluate ``set_fact``, ``include_vars`` or ``group_by``."""
         facts, host = call.arguments, call.host.names[0]
         gap = gap or next(iter(self.renderer.gaps), None)
@@ -305,7 +307,7 @@ class Run(State):
                     Gap(f"the file of include_vars {name}", call.mark.source, is_minor=True)
                 )
         if gap:
-            facts = {name: Uncertain(value, gap) for name, value in facts.items()}
+            facts = {name: UncertainValue(value, gap) for name, value in facts.items()}
         for name in self.special["play_hosts"] if is_true(task.get("run_once")) else [host]:
             is_included = call.module == "include_vars"
             self.hosts[name].included |= facts if is_included else {}
@@ -348,11 +350,11 @@ class Run(State):
 
 def _as_tasks(roles: object) -> list[Variables]:
     """Rewrite ``roles`` or ``dependencies`` as tasks."""
-    entries = (role if isinstance(role, dict) else {"role": role} for role in listed(roles))
+    entries = (role if isinstance(role, dict) else {"role": role} for role in as_list(roles))
     return [
         {key: entry[key] for key in ("when", "tags") if key in entry}
         | {"import_role": {"name": entry.get("role", entry.get("name"))}}
-        | {"vars": mapping(entry.get("vars")), "role parameters": entry}
+        | {"vars": as_mapping(entry.get("vars")), "role parameters": entry}
         for entry in entries
     ]
 
@@ -369,4 +371,4 @@ def _arguments(task: Variables, key: str, scope: Scope) -> Variables:
                 values[name] = value[1:-1] if value.startswith(("'", '"')) else value
                 rest = rest.replace(pair[0], "", 1)
         raw = {"free_form": rest.strip()} | values
-    return mapping(scope.value(mapping(task.get("args")) | mapping(raw)))
+    return as_mapping(scope.value(as_mapping(task.get("args")) | as_mapping(raw)))

@@ -13,8 +13,17 @@ from dataclasses import dataclass, field, replace
 from pathlib import Path
 from typing import TYPE_CHECKING, Final
 
-from sengu.models.assembly.configs.ansible.hosts import Hosts, is_resolved, read_hosts, words_of
-from sengu.models.assembly.configs.ansible.results import PART, configs_of, doubts
+from sengu.models.assembly.configs.ansible.hosts import (
+    AnsibleInventory,
+    is_resolved,
+    read_hosts,
+    split_pattern,
+)
+from sengu.models.assembly.configs.ansible.results import (
+    COMPONENT_NAME,
+    collect_guesses,
+    configs_of,
+)
 from sengu.models.assembly.configs.ansible.sources import Sources, Variables
 from sengu.models.assembly.configs.config import Config
 from sengu.models.assembly.configs.parsing import Parser
@@ -22,14 +31,14 @@ from sengu.models.assembly.configs.paths import closeness, production_first
 from sengu.models.assembly.configs.programs import program_of
 from sengu.models.base.files.contents import is_stream
 from sengu.models.base.files.errors import Mark, SpecError
-from sengu.models.base.files.gaps import Gap, refuse, report_gap, unevaluated
-from sengu.models.base.files.hosts import names_nobody
+from sengu.models.base.files.gaps import Gap, refuse, report_gap, unevaluated_gap
+from sengu.models.base.files.hosts import is_generic_host
 from sengu.models.base.files.placeholders import strip_template
 from sengu.models.consul.config import CONSUL_FILES
-from sengu.models.mysql.listed import LISTED_FILES
+from sengu.models.mysql.topology import TOPOLOGY_FILES
 
 if TYPE_CHECKING:
-    from sengu.models.assembly.configs.ansible.plays import Run
+    from sengu.models.assembly.configs.ansible.plays import PlaybookRun
 
 _INVENTORY: Final = re.compile(
     r"(?:^|/)(?:[\w.-]*(?:inventory|hosts)[\w.-]*|inventor(?:y|ies)/[\w.-]+|production|staging)$"
@@ -75,21 +84,23 @@ def read_project(files: Sequence[str], parse: Parser) -> Project:
     ansible_files = {file for file in sources.files if _ANSIBLE_PATH.search(file)}
     skipped: dict[str, str] = {}
     for inventory, plays in _candidates(sources, inventories, playbooks):
-        from sengu.models.assembly.configs.ansible.plays import Run  # Jinja is slow to import
+        from sengu.models.assembly.configs.ansible.plays import (
+            PlaybookRun,  # Jinja is slow to import
+        )
 
-        run = Run(inventory, sources, plays)
-        if run.renderer.excessive:
-            _refuse_template(run.renderer.excessive, sources)
+        run = PlaybookRun(inventory, sources, plays)
+        if run.renderer.oversized_template:
+            _refuse_template(run.renderer.oversized_template, sources)
             return Project([], {*sources.files})
         configs = configs_of(run, parse)
         programs = (config.program for config in configs)
-        if any(program.store or program in (CONSUL_FILES, LISTED_FILES) for program in programs):
+        if any(program.store or program in (CONSUL_FILES, TOPOLOGY_FILES) for program in programs):
             _report_gaps(run, inventories)
             project = _build_project(run, configs, inventories, ansible_files | {*playbooks})
             broken = (file for file in playbooks if sources.load(file) is None)
             project.skipped |= dict.fromkeys(broken, "a playbook that is not valid YAML")
             return project
-        if names := ", ".join(filter(PART.search, run.missing)):
+        if names := ", ".join(filter(COMPONENT_NAME.search, run.missing)):
             reason = f"needs {names}, which is not here; ansible-galaxy install -p roles gets roles"
             skipped.setdefault(next(iter(plays)), reason)
     unused = {hosts.file: "Ansible sets up no supported data store there" for hosts in inventories}
@@ -105,14 +116,16 @@ def _refuse_template(template: str, sources: Sources) -> None:
     refuse(SpecError(file, 0, 0, reason))
 
 
-def _report_gaps(run: Run, inventories: list[Hosts]) -> None:
+def _report_gaps(run: PlaybookRun, inventories: list[AnsibleInventory]) -> None:
     from sengu.models.assembly.configs.ansible.task_gaps import unknown_settings
 
     sources, chosen = run.sources, run.inventory
     gaps = [*run.gaps, *sources.gaps.values()]
     for file in (file for file in sources.files if file.endswith("ansible.cfg")):
         settings = unknown_settings(sources.text(file))
-        gaps += (unevaluated(name, Mark(file, line, 1), _LIST_COMMAND) for name, line in settings)
+        gaps += (
+            unevaluated_gap(name, Mark(file, line, 1), _LIST_COMMAND) for name, line in settings
+        )
     others = (other for other in inventories if not sources.is_test(other.file))
     if not chosen.is_resolved and any(other.file != chosen.file for other in others):
         gaps.append(
@@ -129,7 +142,7 @@ def _report_gaps(run: Run, inventories: list[Hosts]) -> None:
         report_gap(gap)
 
 
-def _configured_inventory(sources: Sources) -> Hosts | None:
+def _configured_inventory(sources: Sources) -> AnsibleInventory | None:
     """Merge the files of the inventory directory, or list of files, that ``ansible.cfg`` names."""
     for settings in (file for file in sources.files if file.endswith("ansible.cfg")):
         names = "".join(re.findall(r"(?m)^inventory *= *(.+)", sources.text(settings))[:1])
@@ -146,12 +159,12 @@ def _configured_inventory(sources: Sources) -> Hosts | None:
         parts = {file: read_hosts(file, sources.text(file), is_part=True) for file in files}
         for file in (file for file, part in parts.items() if part is None):
             if re.search(r"(?m)\A#!|^plugin:", sources.text(file)):
-                sources.gaps[file] = unevaluated(
+                sources.gaps[file] = unevaluated_gap(
                     "a dynamic inventory", Mark(file, 1, 1), _LIST_COMMAND
                 )
         if len(valid := [part for part in parts.values() if part]) > 1:
             for part in valid[1:]:
-                valid[0].absorb(part, is_part=True)
+                valid[0].merge(part, is_part=True)
             sources.used |= {part.file for part in valid}
             sources.inventory_parts |= {part.file for part in valid}
             return valid[0]
@@ -180,11 +193,11 @@ def _host_patterns(sources: Sources) -> list[str]:
     patterns = (
         pattern for file in sources.yaml for pattern in _PATTERN.findall(sources.text(file))
     )
-    names = (re.sub(r"\[.*|[!&*]", "", word) for word in words_of([*patterns]))
+    names = (re.sub(r"\[.*|[!&*]", "", word) for word in split_pattern([*patterns]))
     return [*dict.fromkeys(name for name in names if name not in ("", "all", "localhost"))]
 
 
-def _find_inventories(sources: Sources, playbooks: list[str]) -> list[Hosts]:
+def _find_inventories(sources: Sources, playbooks: list[str]) -> list[AnsibleInventory]:
     """Parse and rank the inventories, preferring production ones with the plays' groups."""
     names = _host_patterns(sources) if playbooks else []
     # An inventory of any name has a connection variable, YAML's "hosts:", or a group of the plays.
@@ -194,7 +207,7 @@ def _find_inventories(sources: Sources, playbooks: list[str]) -> list[Hosts]:
     default = [os.path.normpath(name) for name in re.findall(r"(?m)^inventory *= *(\S+)", settings)]
     directories = (directory for playbook in playbooks for directory in Path(playbook).parents[:2])
     vagrant = dict.fromkeys(str(directory / "Vagrantfile") for directory in directories)
-    inventories: list[Hosts] = [*filter(None, [_configured_inventory(sources)])]
+    inventories: list[AnsibleInventory] = [*filter(None, [_configured_inventory(sources)])]
     for file in (
         *production_first({*sources.files} - {*vagrant, *sources.inventory_parts}),
         *vagrant,
@@ -213,13 +226,13 @@ def _find_inventories(sources: Sources, playbooks: list[str]) -> list[Hosts]:
             )
             terraform = "\n".join(map(sources.text, terraform_files)) if "${" in text else ""
             if hosts := read_hosts(file, text, terraform):
-                if inventories and inventories[-1].absorb(hosts):
+                if inventories and inventories[-1].merge(hosts):
                     sources.used.add(file)
                 else:
                     inventories.append(hosts)
 
-    def rank(hosts: Hosts) -> tuple[object, ...]:
-        file, matched = hosts.file, sum(bool(hosts.matching(name)) for name in names)
+    def rank(hosts: AnsibleInventory) -> tuple[object, ...]:
+        file, matched = hosts.file, sum(bool(hosts.match_pattern(name)) for name in names)
         is_minor = len(hosts.marks) < 2, not matched, sources.is_test(file), bool(hosts.assumed)
         is_default = any(name in file for name in default) or file in sources.inventory_parts
         return not hosts.is_resolved, *is_minor, -matched, "prod" not in file, not is_default
@@ -228,8 +241,8 @@ def _find_inventories(sources: Sources, playbooks: list[str]) -> list[Hosts]:
 
 
 def _candidates(
-    sources: Sources, inventories: list[Hosts], playbooks: list[str]
-) -> Iterator[tuple[Hosts, Variables]]:
+    sources: Sources, inventories: list[AnsibleInventory], playbooks: list[str]
+) -> Iterator[tuple[AnsibleInventory, Variables]]:
     """Yield inventories with their playbooks, the most likely first and the fallbacks last."""
     inventory_files = [other.file for other in inventories[:20] if not sources.is_test(other.file)]
     best = {
@@ -244,11 +257,11 @@ def _candidates(
         ]
         yield inventory, {file: sources.load(file) for file in nearest or playbooks}
     names = _host_patterns(sources) if playbooks else []
-    if playbooks and not (inventories and all(map(inventories[0].matching, names))):
-        assumed = Hosts(playbooks[0])
+    if playbooks and not (inventories and all(map(inventories[0].match_pattern, names))):
+        assumed = AnsibleInventory(playbooks[0])
         is_sharded = any("--cluster-replicas" in sources.text(file) for file in sources.yaml)
-        groups = [name for name in names[:20] if not names_nobody(name)]
-        assumed.assume(groups or ["all"], 6 if is_sharded else 3)
+        groups = [name for name in names[:20] if not is_generic_host(name)]
+        assumed.add_assumed_hosts(groups or ["all"], 6 if is_sharded else 3)
         yield assumed, {file: sources.load(file) for file in playbooks}
     for inventory in inventories[:1]:
         guess = "which hosts get the templates that no task installs"
@@ -260,12 +273,12 @@ def _candidates(
 def _find_templates(sources: Sources) -> Iterator[tuple[str, str]]:
     """Yield each template of a known program, with a pattern of the groups that run it."""
     for file in filter(_TEMPLATE.search, sources.files):
-        program = program_of(strip_template(sources.text(file), perhaps=True).text, file)
+        program = program_of(strip_template(sources.text(file), keep_conditionals=True).text, file)
         if program and (program.store or program.block not in ("", "applications")):
             yield file, "|".join(filter(None, (program.images, program.store, program.block)))
 
 
-def _template_plays(sources: Sources, inventory: Hosts) -> Iterator[Variables]:
+def _template_plays(sources: Sources, inventory: AnsibleInventory) -> Iterator[Variables]:
     for file, pattern in (pair for pair in _find_templates(sources) if pair[0] not in sources.used):
         task = {"template": {"src": f"/{file}", "dest": f"/etc/{file.removesuffix('.j2')}"}}
         roles = (role for role in sources.roles if Path(file).is_relative_to(role))
@@ -277,9 +290,9 @@ def _template_plays(sources: Sources, inventory: Hosts) -> Iterator[Variables]:
 
 
 def _build_project(
-    run: Run, configs: list[Config], inventories: list[Hosts], used: set[str]
+    run: PlaybookRun, configs: list[Config], inventories: list[AnsibleInventory], used: set[str]
 ) -> Project:
-    sources, (uncertain, guesses) = run.sources, doubts(run, configs)
+    sources, (uncertain, guesses) = run.sources, collect_guesses(run, configs)
     reported: set[str] = set()
     for index, config in enumerate(configs):  # report each note once, not once per host
         instance = config.instance

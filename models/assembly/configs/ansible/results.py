@@ -9,18 +9,23 @@ from pathlib import Path
 from typing import TYPE_CHECKING, Final
 
 from sengu.models.application.config import PGBOUNCER
-from sengu.models.assembly.configs.ansible.aliases import aliases, merge_aliases
+from sengu.models.assembly.configs.ansible.aliases import find_aliases, merge_aliases
 from sengu.models.assembly.configs.config import Config, Instance
 from sengu.models.assembly.configs.parsing import Parser, parse_lines, parse_synthetic
-from sengu.models.assembly.configs.processes import CONFIG_NAME, Processes, overlaid, scripted
+from sengu.models.assembly.configs.processes import (
+    CONFIG_NAME,
+    ContainerPrograms,
+    configs_from_commands,
+    overlay_settings,
+)
 from sengu.models.assembly.configs.programs import SYSTEMD
 from sengu.models.assembly.configs.repository import is_false_match
 from sengu.models.assembly.configs.scripts import containers_of
 from sengu.models.base.files.containers import Container
 from sengu.models.base.files.directives import Directive
 from sengu.models.base.files.errors import SpecError
-from sengu.models.base.files.hosts import names_nobody
-from sengu.models.base.files.shell.files import Span, Text, joined
+from sengu.models.base.files.hosts import is_generic_host
+from sengu.models.base.files.shell.files import Span, Text, join_lines
 from sengu.models.base.files.shell.utilities import Command
 from sengu.models.haproxy.config import HAPROXY_FILES
 from sengu.models.mysql.config import MYSQL_FILES
@@ -29,9 +34,9 @@ from sengu.models.proxysql.config import ADMIN_SQL, PROXYSQL_FILES
 
 if TYPE_CHECKING:
     from sengu.models.assembly.configs.ansible.modules import Host
-    from sengu.models.assembly.configs.ansible.plays import Run
+    from sengu.models.assembly.configs.ansible.plays import PlaybookRun
 
-PART: Final = re.compile(
+COMPONENT_NAME: Final = re.compile(
     r"(?i)(haproxy|keepalived|proxysql|etcd|maxscale|pgbouncer)|mysql|maria|galera|percona|pxc"
     r"|redis|sentinel|valkey|patroni|postgres|orchestrator|consul"
 )
@@ -55,9 +60,9 @@ _HOSTNAME: Final = re.compile(r"(?m)^[^#\n]*ansible_(?:hostname|fqdn) *[=!]= *['
 """A comparison of a host's own name, which need not be its name in the inventory."""
 
 
-def configs_of(run: Run, parse: Parser) -> list[Config]:
+def configs_of(run: PlaybookRun, parse: Parser) -> list[Config]:
     """Return the configurations of all hosts, and what their commands set up."""
-    marks = {name: mark for name, mark in run.inventory.marks.items() if not names_nobody(name)}
+    marks = {name: mark for name, mark in run.inventory.marks.items() if not is_generic_host(name)}
     configs: list[Config] = []
     for name, mark in marks.items():
         configs += _configs_on(run.hosts[name], Instance(mark, inventory=run.inventory.file), parse)
@@ -69,10 +74,10 @@ def configs_of(run: Run, parse: Parser) -> list[Config]:
         for command in host.shell.commands
         if not _proxysql_rows(command)
     ]
-    return [*dict.fromkeys(configs), *scripted(commands)]
+    return [*dict.fromkeys(configs), *configs_from_commands(commands)]
 
 
-def _missing_role_configs(run: Run, known: list[Config]) -> list[Config]:
+def _missing_role_configs(run: PlaybookRun, known: list[Config]) -> list[Config]:
     """Assume that a missing role installs the program of its name, with default settings."""
     present = {config.program for config in known if config.root.inside}
     marks = run.inventory.marks
@@ -95,11 +100,13 @@ def _missing_role_configs(run: Run, known: list[Config]) -> list[Config]:
 
 def _proxysql_rows(command: Command) -> tuple[Directive, ...]:
     """Return the rows that a command inserts into a ProxySQL on its own host."""
-    is_local = names_nobody(command.option("-h", "--host"))
+    is_local = is_generic_host(command.option("-h", "--host"))
     return (*ADMIN_SQL.in_script(command),) if is_local else ()
 
 
-def doubts(run: Run, configs: list[Config]) -> tuple[tuple[str, ...], tuple[str, ...]]:
+def collect_guesses(
+    run: PlaybookRun, configs: list[Config]
+) -> tuple[tuple[str, ...], tuple[str, ...]]:
     """Return the guesses that affect the kind or size of the data store, and the other guesses."""
     guesses = dict.fromkeys(run.inventory.guesses, False)  # True if it affects the data store
     for group in run.inventory.assumed:
@@ -112,17 +119,17 @@ def doubts(run: Run, configs: list[Config]) -> tuple[tuple[str, ...], tuple[str,
             unread.setdefault(path, []).append(name)
     for parts, reason in ((run.missing, "it is not here"), (unread, "it cannot be read")):
         for name, hosts in parts.items():
-            if part := PART.search(name.replace("my.cnf", "mysql")):
+            if part := COMPONENT_NAME.search(name.replace("my.cnf", "mysql")):
                 listed = ", ".join(dict.fromkeys(hosts))
                 guesses[f"what {name} does on {listed} ({reason})"] = not part[1]
     guesses |= {
-        f"that {later} runs last (it overwrites {path})": True for path, later in run.rivals
+        f"that {later} runs last (it overwrites {path})": True for path, later in run.overwritten
     }
     placed = {config.hosts[0] for config in configs if config.hosts}
-    for (address, _), names in aliases(run.inventory).items():
+    for (address, _), names in find_aliases(run.inventory).items():
         if (count := len(placed.intersection(names))) > 1:
             guesses[f"that the {count} hosts at {address} are separate machines"] = False
-    for name in sorted(run.lacking)[:3]:
+    for name in sorted(run.undefined_conditions)[:3]:
         guesses[f"that each condition on {name} holds (no file defines it)"] = True
     for name, file in [*_unknown_hostnames(run)][:3]:
         guesses[f"that no host is called {name} (a condition in {file})"] = False
@@ -132,7 +139,7 @@ def doubts(run: Run, configs: list[Config]) -> tuple[tuple[str, ...], tuple[str,
     return on_store, tuple(guess for guess in guesses if not guesses[guess])
 
 
-def _unknown_hostnames(run: Run) -> Iterator[tuple[str, str]]:
+def _unknown_hostnames(run: PlaybookRun) -> Iterator[tuple[str, str]]:
     """Yield the names, each with its file, that conditions expect and the inventory lacks."""
     known = {name for host in run.hosts.values() for name in host.names}
     for file in sorted(run.sources.used):
@@ -194,7 +201,7 @@ def _parse_files(host: Host, parse: Parser) -> Iterator[Config]:
     """
     written = host.shell.files.written
     for path in sorted(written, key=lambda path: path if ".d/" in path else ""):
-        if _IGNORED_PATH.search(path) or joined(lines := written[path]).startswith("#!"):
+        if _IGNORED_PATH.search(path) or join_lines(lines := written[path]).startswith("#!"):
             continue
         other, names = host.rendered.get(lines, (lines, []))
         undefined = [name for name in names if not re.search("(?i)pass|secret|token", name)]
@@ -202,7 +209,7 @@ def _parse_files(host: Host, parse: Parser) -> Iterator[Config]:
         if configs is None and CONFIG_NAME.search(path):
             host.unread.append(path)
         for config in configs or ():
-            if not is_false_match(replace(config, name=path), joined(lines)):
+            if not is_false_match(replace(config, name=path), join_lines(lines)):
                 # The files that it includes are among the written ones, or of a package.
                 notes = [note for note in config.unread if "not read" not in note]
                 if undefined:
@@ -231,7 +238,7 @@ def _flag_configs(host: Host, files: list[Config]) -> Iterator[Config]:
     for start in filter(None, starts):
         service = Directive(host.names[:1], start[0].mark)
         container = Container(service, "host", {}, start=start)
-        configs = Processes(container, ("host",), ()).configs(Instance(service.mark))
+        configs = ContainerPrograms(container, ("host",), ()).configs(Instance(service.mark))
         yield from (config for config in configs if config.root.inside)
 
 
@@ -240,4 +247,6 @@ def _combine(first: Config, second: Config) -> Config:
     if not first.program.in_parts and not (second.hosts or second.instance):
         return max(second, first, key=lambda config: len([*config.root.everywhere()]))
     unread = (*first.unread, *second.unread)
-    return replace(first, root=overlaid(first.root, second.root), unread=unread, perhaps=None)
+    return replace(
+        first, root=overlay_settings(first.root, second.root), unread=unread, perhaps=None
+    )

@@ -11,7 +11,7 @@ from pathlib import Path
 from typing import Any, Final
 
 from sengu.models.assembly.configs.paths import closeness
-from sengu.models.assembly.configs.text import text_or_nothing
+from sengu.models.assembly.configs.text import read_text_or_empty
 from sengu.models.base.files.gaps import Gap
 
 Variables = dict[str, Any]
@@ -27,12 +27,12 @@ def load_yaml(text: str, name: str = "an expression of Ansible") -> Any:
     return load(text, name)
 
 
-def mapping(value: object) -> Variables:
+def as_mapping(value: object) -> Variables:
     """Return the value if it is a mapping, else an empty one."""
     return value if isinstance(value, dict) else {}
 
 
-def listed(value: object) -> list[Any]:
+def as_list(value: object) -> list[Any]:
     """Return a list unchanged, None as an empty list, and any other value as a one-item list."""
     if value is None:
         return []
@@ -55,7 +55,7 @@ class Sources:
         self.loaded = 0
         self.gaps: dict[str, Gap] = {}
         self.inventory_parts: set[str] = set()
-        self.text = cache(text_or_nothing)
+        self.text = cache(read_text_or_empty)
         self._content: Variables = {}
         self._by_stem = {_ENDING.sub("", file, 1): file for file in reversed(self.files)}
         self._by_stem |= {file: file for file in self.files}
@@ -102,7 +102,7 @@ class Sources:
             self.gaps[file] = Gap(f"that {file} has no settings", reason, is_minor=is_vault)
         elif re.search(r"[.-](?:example|sample|dist)$", file):
             self.gaps[file] = Gap("that the example values are used", file)
-        return mapping(content)
+        return as_mapping(content)
 
     def glob(self, pattern: str, directories: Sequence[Path]) -> list[str]:
         """Return the files that match a pattern, in the first directory that has any."""

@@ -9,8 +9,8 @@ import re
 from collections.abc import Iterator
 from typing import Final
 
-from sengu.models.assembly.configs.ansible.results import PART
-from sengu.models.assembly.configs.ansible.sources import Variables, listed, mapping
+from sengu.models.assembly.configs.ansible.results import COMPONENT_NAME
+from sengu.models.assembly.configs.ansible.sources import Variables, as_list, as_mapping
 
 _KEYWORDS: Final = (
     r"name|vars|when|tags|become\w*|sudo\w*|su|user|remote_user|connection|port|environment|no_log"
@@ -70,7 +70,8 @@ def unknown_in_play(play: Variables) -> Iterator[str]:
 def edits_settings(handlers: object) -> bool:
     """Return whether any of these handlers writes a file of a known program."""
     return any(
-        _EDITS_FILES.search(text) and PART.search(text) for text in map(str, listed(handlers))
+        _EDITS_FILES.search(text) and COMPONENT_NAME.search(text)
+        for text in map(str, as_list(handlers))
     )
 
 
@@ -84,7 +85,7 @@ def unknown_module(task: Variables) -> str:
         removes = module == "file" and re.search(
             r"(?=.*\.conf).*\b(?:absent|link)\b", str(arguments)
         )
-        if (removes or not is_known) and PART.search(f"{module} {arguments}"):
+        if (removes or not is_known) and COMPONENT_NAME.search(f"{module} {arguments}"):
             return module
     return ""
 
@@ -101,7 +102,7 @@ def unknown_arguments(module: str, arguments: Variables) -> list[str]:
     if module not in _ARGUMENTS:
         return []
     known = re.compile(f"{_FILE_ARGUMENTS}|{_ARGUMENTS[module]}")
-    names = [str(name) for name in mapping(arguments) if not known.fullmatch(str(name))]
+    names = [str(name) for name in as_mapping(arguments) if not known.fullmatch(str(name))]
     removes = module in ("ini_file", "blockinfile") and arguments.get("state") == "absent"
     return names + ["state"] * removes + ["insertbefore"] * (arguments.get("insertbefore") == "BOF")
 

@@ -13,13 +13,13 @@ from pathlib import Path
 from typing import Any, Final, NamedTuple
 
 from sengu.models.assembly.configs.ansible.filters import FILTERS, flatten
-from sengu.models.assembly.configs.ansible.hosts import Hosts
+from sengu.models.assembly.configs.ansible.hosts import AnsibleInventory
 from sengu.models.assembly.configs.ansible.jinja import Renderer, Scope
 from sengu.models.assembly.configs.ansible.modules import Host
-from sengu.models.assembly.configs.ansible.sources import Sources, Variables, mapping
+from sengu.models.assembly.configs.ansible.sources import Sources, Variables, as_mapping
 from sengu.models.base.files.gaps import Gap
-from sengu.models.base.files.hosts import names_nobody
-from sengu.models.base.files.shell.files import Files, joined
+from sengu.models.base.files.hosts import is_generic_host
+from sengu.models.base.files.shell.files import Files, join_lines
 from sengu.models.base.files.shell.interpreter import Shell
 
 _OWN_ADDRESS: Final = re.compile(
@@ -54,14 +54,16 @@ class Frame(NamedTuple):
         return [base / kind for base in bases for kind in (*kinds, "")]
 
 
-class State:
+class InventoryState:
     """The hosts of an inventory, with their variables.
 
     ``source_files`` are the inventory and playbook files, which may have ``group_vars`` beside
     them.
     """
 
-    def __init__(self, inventory: Hosts, sources: Sources, source_files: Iterable[str]) -> None:
+    def __init__(
+        self, inventory: AnsibleInventory, sources: Sources, source_files: Iterable[str]
+    ) -> None:
         self.inventory, self.sources, self.renderer = inventory, sources, Renderer(sources.included)
         self.groups, self.hostvars = inventory.groups(), dict[str, Scope]()
         self.special: Variables = {"groups": self.groups, "hostvars": self.hostvars, "omit": None}
@@ -71,7 +73,7 @@ class State:
         is_red_hat = len(re.findall(r"\b(?:yum|dnf):", text)) > len(re.findall(r"\bapt:", text))
         self.family, self._system = ("RedHat", "CentOS") if is_red_hat else ("Debian", "Ubuntu")
         self._members = [
-            (group, {*self.groups.get(group, ())}) for group in inventory.by_precedence()
+            (group, {*self.groups.get(group, ())}) for group in inventory.groups_by_precedence()
         ]
         self._variables_at = cache(sources.variables)
         directories = [*dict.fromkeys(Path(file).parent for file in source_files)]
@@ -107,7 +109,7 @@ class State:
         scope = Scope(self.renderer, variables)
         values = (str(scope[name]) for name in variables if _OWN_ADDRESS.fullmatch(str(name)))
         usable = (text for text in values if re.fullmatch(r"[\w.-]+", text))
-        return [*dict.fromkeys(text for text in usable if not names_nobody(text))]
+        return [*dict.fromkeys(text for text in usable if not is_generic_host(text))]
 
     def _gather_facts(self, names: tuple[str, ...], variables: Variables) -> None:
         """Gather the facts that identify a host. Its address is the one Ansible connects to."""
@@ -154,9 +156,9 @@ class State:
         match kind:
             case "file" | "template" if file := self.sources.find(first, frame.search(f"{kind}s")):
                 text = self.sources.text(file)
-                return text.rstrip() if kind == "file" else joined(scope.render(text, file)[0])
+                return text.rstrip() if kind == "file" else join_lines(scope.render(text, file)[0])
             case "first_found":
-                names = flatten(mapping(term).get("files", term) for term in flatten(terms))
+                names = flatten(as_mapping(term).get("files", term) for term in flatten(terms))
                 files = (self.find(name, frame.search("vars", "tasks")) for name in names)
                 return next((f"/{file}" for file in files if file), "")
             case "sequence" if (
@@ -166,7 +168,7 @@ class State:
                 stop = int(ends.get("end", start + int(ends.get("count", 0)) - 1))
                 return [*map(str, range(start, stop + 1)[:100])]
             case "dict":
-                return FILTERS["dict2items"](mapping(first))
+                return FILTERS["dict2items"](as_mapping(first))
             case "items" | "list" | "flattened":
                 return flatten(terms, 1)
         return self.renderer.environment.undefined("a lookup", name=f"lookup_{kind}")

@@ -15,20 +15,20 @@ from pathlib import Path
 from typing import Final
 
 from sengu.models.assembly.configs.kubernetes import mysql_operators, pod_files
-from sengu.models.assembly.configs.kubernetes.operators import cloudnative_pg, pooler
+from sengu.models.assembly.configs.kubernetes.operators import cloudnative_pg_files, pooler_file
 from sengu.models.assembly.configs.kubernetes.pod_files import (
     PodFile,
     directive,
-    lines_in,
+    numbered_pod_set,
+    parse_redis_lines,
     pod_count,
-    pods_named,
 )
-from sengu.models.assembly.configs.processes import overlaid
-from sengu.models.assembly.configs.text import text_or_nothing
+from sengu.models.assembly.configs.processes import overlay_settings
+from sengu.models.assembly.configs.text import read_text_or_empty
 from sengu.models.base.files.directives import Directive
 from sengu.models.base.files.formats.mappings import read_documents
 from sengu.models.base.files.sourced import as_name
-from sengu.models.base.files.values import number, on
+from sengu.models.base.files.values import is_enabled, read_int
 from sengu.models.kubernetes.pods import (
     NODE,
     PREFERS_NODES,
@@ -88,7 +88,7 @@ def _full_name(values: Directive, release: str, chart: str) -> str:
 
 def _bitnami_pods(name: str, section: Directive, key: str, default: int) -> PodSet:
     """Return a set of Bitnami pods. A custom ``affinity`` replaces the preset."""
-    pods = pods_named("redis", name, section, key, default)
+    pods = numbered_pod_set("redis", name, section, key, default)
     preset = section.last("podAntiAffinityPreset")
     presets: dict[str, Spread] = {"soft": PREFERS_NODES, "hard": ((NODE, "required"),)}
     anti_affinity = (
@@ -101,7 +101,7 @@ def _bitnami_pods(name: str, section: Directive, key: str, default: int) -> PodS
         apart=(*pods.apart, *anti_affinity),
         remedy="podAntiAffinityPreset: hard, and no affinity beside it",
         budget=section.last("pdb"),
-        unsimulated=(_VOLATILE,) if persistence is not None and not on(persistence) else (),
+        unsimulated=(_VOLATILE,) if persistence is not None and not is_enabled(persistence) else (),
     )
 
 
@@ -110,14 +110,14 @@ def _bitnami_redis_files(values: Directive, release: str) -> Iterator[PodFile]:
     chart, first = ("valkey", "primary") if is_valkey else ("redis", "master")
     name, replica = _full_name(values, release, chart), values.section("replica")
     defaults = directive(values.mark, "commonConfiguration", 'appendonly yes\nsave ""')
-    common = lines_in(values.last("commonConfiguration") or defaults)
+    common = parse_redis_lines(values.last("commonConfiguration") or defaults)
     sections = (values, values.section(first), replica, sentinel)
     unknown = [key for section in sections for key in unknown_keys(section, _BITNAMI_KEYS)]
     unknown += enabled_paths(values, "sentinel.persistence.enabled", "sentinel.configuration")
     is_alone = values.values("architecture") == ("standalone",)
-    if is_alone or not on(sentinel.last("enabled")):
+    if is_alone or not is_enabled(sentinel.last("enabled")):
         master = _bitnami_pods(f"{name}-{first}", values.section(first), "count", 1)
-        others = 0 if is_alone else min(number(replica.last("replicaCount"), 3), 99)
+        others = 0 if is_alone else min(read_int(replica.last("replicaCount"), 3), 99)
         pods = replace(
             master,
             pods=(master.pods[0], *pod_names(f"{name}-replicas", others)),
@@ -126,31 +126,39 @@ def _bitnami_redis_files(values: Directive, release: str) -> Iterator[PodFile]:
             budget=None,
             unsimulated=(*master.unsimulated, *unknown),
         )
-        yield from pod_files.redis(pods, [*common, *lines_in(values.at(first, "configuration"))])
+        yield from pod_files.redis_files(
+            pods, [*common, *parse_redis_lines(values.at(first, "configuration"))]
+        )
         return
     pods = _bitnami_pods(f"{name}-node", replica, "replicaCount", 3)
     pods = replace(pods, hands_over="safely", unsimulated=(*pods.unsimulated, *unknown))
     policy = replica.last("podManagementPolicy")
-    if policy and policy.value == "Parallel" and not on(sentinel.at("persistence", "enabled")):
+    if (
+        policy
+        and policy.value == "Parallel"
+        and not is_enabled(sentinel.at("persistence", "enabled"))
+    ):
         pods = replace(pods, parallel_start=policy)
-    yield from pod_files.redis(pods, [*common, *lines_in(replica.last("configuration"))])
+    yield from pod_files.redis_files(
+        pods, [*common, *parse_redis_lines(replica.last("configuration"))]
+    )
     options = {
         "quorum": sentinel.last("quorum") or 2,
         "down-after-milliseconds": sentinel.last("downAfterMilliseconds") or 60000,
         "failover-timeout": sentinel.last("failoverTimeout") or 180000,
     }
     master_name = sentinel.text(f"{first}Set") or f"my{first}"
-    yield from pod_files.sentinels(pods, pods.pods[0], master_name, options)
+    yield from pod_files.sentinel_files(pods, pods.pods[0], master_name, options)
 
 
 def _bitnami_redis_cluster_files(values: Directive, release: str) -> Iterator[PodFile]:
     cluster, name = values.section("cluster"), _full_name(values, release, "redis-cluster")
     count, replicas = (
         pod_count(cluster.last("nodes"), 6),
-        max(number(cluster.last("replicas"), 1), 0),
+        max(read_int(cluster.last("replicas"), 1), 0),
     )
     pods = replace(_bitnami_pods(name, values.section("redis"), "", count), mark=cluster.mark)
-    yield pod_files.redis_cluster(pods, max(count // (replicas + 1), 1))
+    yield pod_files.redis_cluster_file(pods, max(count // (replicas + 1), 1))
 
 
 def _redis_ha_files(values: Directive, release: str) -> Iterator[PodFile]:
@@ -159,7 +167,7 @@ def _redis_ha_files(values: Directive, release: str) -> Iterator[PodFile]:
     servers = replace(
         values, inside=tuple(entry for entry in values.inside if entry.words[0] != "haproxy")
     )
-    pods = pods_named(
+    pods = numbered_pod_set(
         "redis", f"{_full_name(values, release, 'redis-ha')}-server", servers, "replicas", 3
     )
     spread = values.at("topologySpreadConstraints", "enabled")
@@ -168,17 +176,17 @@ def _redis_ha_files(values: Directive, release: str) -> Iterator[PodFile]:
         pods,
         called=rf"(?:.+-)?{pods.called}",
         apart=(
-            (NODE, "required" if hard is None or on(hard) else "preferred"),
-            *(pods.apart if spread is None or on(spread) else ()),
+            (NODE, "required" if hard is None or is_enabled(hard) else "preferred"),
+            *(pods.apart if spread is None or is_enabled(spread) else ()),
         ),
         remedy="hardAntiAffinity: true",
         hands_over="plain",
         budget=values.last("podDisruptionBudget"),
-        guesses=(_NO_HAPROXY,) if on(values.at("haproxy", "enabled")) else (),
+        guesses=(_NO_HAPROXY,) if is_enabled(values.at("haproxy", "enabled")) else (),
         unsimulated=(
             *unknown_keys(values, _REDIS_HA_KEYS),
             *enabled_paths(values, *_REDIS_HA_UNREAD),
-            *(() if volume is None or on(volume) else (_VOLATILE,)),
+            *(() if volume is None or is_enabled(volume) else (_VOLATILE,)),
         ),
     )
     defaults = {"min-replicas-to-write": "1", "min-replicas-max-lag": "5", "save": "900 1"}
@@ -188,7 +196,7 @@ def _redis_ha_files(values: Directive, release: str) -> Iterator[PodFile]:
         directive(entry.mark, key, f"{key} " + (entry.value or '""'))
         for key, entry in server.items()
     )
-    yield from pod_files.redis(pods, lines_in(*texts))
+    yield from pod_files.redis_files(pods, parse_redis_lines(*texts))
     config = values.section("sentinel", "config")
     options = {
         "quorum": values.at("sentinel", "quorum") or 2,
@@ -196,7 +204,7 @@ def _redis_ha_files(values: Directive, release: str) -> Iterator[PodFile]:
         "failover-timeout": config.last("failover-timeout") or 180000,
     }
     master_name = values.text("redis", "masterGroupName") or "mymaster"
-    yield from pod_files.sentinels(pods, pods.pods[0], master_name, options)
+    yield from pod_files.sentinel_files(pods, pods.pods[0], master_name, options)
 
 
 def _cloudnative_pg_files(values: Directive, release: str) -> Iterator[PodFile]:
@@ -210,7 +218,7 @@ def _cloudnative_pg_files(values: Directive, release: str) -> Iterator[PodFile]:
     spec = directive(mark, "spec", inside=(*defaults, *passed, affinity))
     metadata = directive(mark, "metadata", inside=cluster.each("annotations"))
     resource = directive(mark, inside=[metadata, spec])
-    for file in cloudnative_pg(resource, spec, _full_name(values, release, "cluster")):
+    for file in cloudnative_pg_files(resource, spec, _full_name(values, release, "cluster")):
         assert file.pod_set is not None
         dropped = tuple(
             line
@@ -223,14 +231,14 @@ def _cloudnative_pg_files(values: Directive, release: str) -> Iterator[PodFile]:
         yield file._replace(pod_set=replace(file.pod_set, dropped=dropped, unsimulated=unsimulated))
     for entry in values.each("poolers"):
         if entry.inside:
-            yield pooler(entry, "instances", 1)
+            yield pooler_file(entry, "instances", 1)
 
 
 def _bitnami_galera_files(values: Directive, release: str) -> Iterator[PodFile]:
     pods = _bitnami_pods(_full_name(values, release, "mariadb-galera"), values, "replicaCount", 3)
     unknown = unknown_keys(values, r"replicaCount|galera|db|rootUser|mariadbConfiguration")
     pods = replace(pods, store="mysql", unsimulated=(*pods.unsimulated, *unknown))
-    return mysql_operators.galera(pods, values.last("mariadbConfiguration"))
+    return mysql_operators.galera_files(pods, values.last("mariadbConfiguration"))
 
 
 def _refuse_repmgr(values: Directive, release: str) -> Iterator[PodFile]:
@@ -248,9 +256,9 @@ def _bitnami_mysql_files(values: Directive, release: str) -> Iterator[PodFile]:
     pods = replace(
         replicas, store="mysql", pods=(*first.pods, *replicas.pods), more="", budget=None
     )
-    yield next(pod_files.mysql(pods, primary.last("configuration")))
+    yield next(pod_files.mysql_files(pods, primary.last("configuration")))
     options, source_option = values.at("secondary", "configuration"), f"master-host={first.pods[0]}"
-    yield from [*pod_files.mysql(pods, options, source_option)][1:]
+    yield from [*pod_files.mysql_files(pods, options, source_option)][1:]
 
 
 def _refuse_without_failover(values: Directive, release: str) -> Iterator[PodFile]:
@@ -307,7 +315,7 @@ def _detect_chart(values: Directive) -> Chart | None:
 
 def charts_in(values: Directive, name: str = "") -> Iterator[tuple[Chart, Directive]]:
     """Yield each known Helm chart with its values; ``name`` is the chart's name, if given."""
-    if (enabled := values.last("enabled")) is not None and not on(enabled):
+    if (enabled := values.last("enabled")) is not None and not is_enabled(enabled):
         return
     if chart := _detect_chart(values) or _BY_NAME.get(name):
         yield chart, values
@@ -332,7 +340,7 @@ def charts_of_release(resource: Directive) -> Iterator[tuple[str, Directive]]:
             root for name in helm.values("valueFiles") for root in _read_values_file(name, helm)
         ]
         if files:
-            values = reduce(overlaid, [*files, *filter(None, [values])])
+            values = reduce(overlay_settings, [*files, *filter(None, [values])])
         if chart or values is not None:
             yield chart.rpartition("/")[2], values or directive(source.mark)
 
@@ -344,4 +352,4 @@ def _read_values_file(name: str, section: Directive) -> list[Directive]:
     )
     files = (directory / name.partition("/")[2] for directory in directories)
     file = str(next(filter(Path.is_file, files), ""))
-    return read_documents(text_or_nothing(file), file)[:1]
+    return read_documents(read_text_or_empty(file), file)[:1]

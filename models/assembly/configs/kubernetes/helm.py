@@ -28,7 +28,7 @@ from sengu.models.assembly.configs.kubernetes.helm_functions import (
     as_text,
     index,
 )
-from sengu.models.assembly.configs.text import text_or_nothing
+from sengu.models.assembly.configs.text import read_text_or_empty
 from sengu.models.base.files.errors import Mark
 from sengu.models.base.files.shell.files import Span, Text
 
@@ -172,7 +172,9 @@ class _Chart:
             top.directory.glob("**/templates/_*"),
             key=lambda file: file.parents[1] == files.directory,
         )
-        blocks = (node for file in libraries for node in _parse(text_or_nothing(file)) if node.body)
+        blocks = (
+            node for file in libraries for node in _parse(read_text_or_empty(file)) if node.body
+        )
         self.named = {node.action.split()[-1].strip('"'): node.body for node in blocks}
         self.functions = FUNCTIONS | {
             **dict.fromkeys(("include", "template"), self._include),
@@ -192,7 +194,7 @@ class _Chart:
 
     def _read_file(self, name: str) -> str:
         file = (self.directory / name).resolve()
-        return text_or_nothing(file) if file.is_relative_to(self.directory.resolve()) else ""
+        return read_text_or_empty(file) if file.is_relative_to(self.directory.resolve()) else ""
 
     def _include(self, name: str, dot: Any = None) -> str:
         if name not in self.named and name.endswith("name"):  # defined by a missing library chart

@@ -13,10 +13,10 @@ from pathlib import Path
 from shlex import join
 from typing import Any, Final
 
-from sengu.models.assembly.configs.kubernetes.helm_functions import load_values, merged
-from sengu.models.assembly.configs.text import text_or_nothing
+from sengu.models.assembly.configs.kubernetes.helm_functions import load_values, merge_values
+from sengu.models.assembly.configs.text import read_text_or_empty
 from sengu.models.base.files.errors import Mark
-from sengu.models.base.files.gaps import Gap, report_gap, unevaluated
+from sengu.models.base.files.gaps import Gap, report_gap, unevaluated_gap
 
 VALUES: Final = "values.yaml"
 
@@ -53,7 +53,7 @@ def _variants(directory: Path) -> list[Path]:
 
 
 def _load(file: Path) -> dict[str, Any]:
-    return load_values(text_or_nothing(file), str(file))
+    return load_values(read_text_or_empty(file), str(file))
 
 
 class ChartFiles:
@@ -78,7 +78,7 @@ class ChartFiles:
         options = ("-f", str(production)) if production else ()
         self.remedy = f"helm template {join((str(self.top), *options))} | sengu check -"
         inherited = self.parent.values if self.parent else {}
-        self.values: dict[str, Any] = merged(
+        self.values: dict[str, Any] = merge_values(
             {"global": inherited.get("global") or {}},
             inherited.get(self.name) or {},
             self._overrides(),
@@ -90,13 +90,13 @@ class ChartFiles:
         """Report a construct that is not evaluated. ``affects`` defaults to the file that contains
         it.
         """
-        gap = unevaluated(subject, mark, self.remedy)
+        gap = unevaluated_gap(subject, mark, self.remedy)
         report_gap(replace(gap, scope=(str(self.top),), affects=(affects or mark.source,)))
 
     def report_if_ignored(self, template: str) -> None:
         """Report a template that a pattern of ``.helmignore`` may exclude."""
         file, inner = self.directory / ".helmignore", os.path.relpath(template, self.directory)
-        for number, line in enumerate(text_or_nothing(file).split("\n"), 1):
+        for number, line in enumerate(read_text_or_empty(file).split("\n"), 1):
             pattern = line.strip().strip("/")
             if pattern and any(fnmatch(name, pattern) for name in (inner, *Path(inner).parts)):
                 self.skip(".helmignore", Mark(str(file), number, 1), template)

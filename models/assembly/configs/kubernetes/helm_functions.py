@@ -111,13 +111,13 @@ def _check_size(value: Any) -> Any:
     return value
 
 
-def merged(first: Any, *others: Any) -> Any:
+def merge_values(first: Any, *others: Any) -> Any:
     """Merge mappings; the earlier one wins."""
     if not isinstance(first, dict):
         return first
     tables = [table for table in (first, *others) if isinstance(table, dict)]
     keys = dict.fromkeys(key for table in tables for key in table)
-    return {key: merged(*(table[key] for table in tables if key in table)) for key in keys}
+    return {key: merge_values(*(table[key] for table in tables if key in table)) for key in keys}
 
 
 def index(value: Any, *keys: Any) -> Any:

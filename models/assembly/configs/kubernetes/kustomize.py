@@ -20,13 +20,13 @@ from typing import Final, NamedTuple
 from sengu.models.assembly.configs.kubernetes.helm_chart import PROGRAM_NAMES
 from sengu.models.assembly.configs.kubernetes.kustomize_gaps import (
     MERGED_BY_NAME,
-    skip,
+    report_unevaluated,
     unknown_in_patch,
     unknown_keys,
 )
 from sengu.models.assembly.configs.kubernetes.pod_files import directive
 from sengu.models.assembly.configs.paths import production_first
-from sengu.models.assembly.configs.text import read_text, text_or_nothing
+from sengu.models.assembly.configs.text import read_text, read_text_or_empty
 from sengu.models.base.files.directives import Directive
 from sengu.models.base.files.errors import Mark, SpecError
 from sengu.models.base.files.formats.mappings import read_documents, read_yaml
@@ -129,13 +129,13 @@ class _Build:
         directories = {os.path.dirname(file) for file in self.used if Path(file).name in _NAMES}
         for file in files:
             if os.path.dirname(file) in directories and file not in self.resources:
-                text = text_or_nothing(file)
+                text = read_text_or_empty(file)
                 if re.search(r"(?m)^kind:", text) and PROGRAM_NAMES.search(text):
                     self.skipped.append(
                         ("a manifest that no kustomization lists", Mark(file, 1, 1))
                     )
         for subject, mark in self.skipped:
-            skip(
+            report_unevaluated(
                 subject,
                 mark,
                 self.top,
@@ -154,7 +154,7 @@ def read_overlays(files: Sequence[str]) -> Overlays:
             builds[file] = build
         except SpecError as error:
             mark = Mark(error.file, error.line or 1, 1)
-            skip("a kustomization with an unreadable file", mark, file, ())
+            report_unevaluated("a kustomization with an unreadable file", mark, file, ())
     included = {other for file, build in builds.items() for other in build.used - {file}}
     known = {file for build in builds.values() for file in (*build.used, *build.resources)}
     chosen: dict[str, _Build] = {}
@@ -198,7 +198,7 @@ def apply_patches(resource: Directive, patches: Sequence[Patch]) -> Directive:
             body = replace(patch.body, inside=tuple(spec))
             is_custom = "." in resource.text("apiVersion").replace(".k8s.io", "")
             for line in _ambiguous_lists(resource, body, is_custom=is_custom):
-                skip(
+                report_unevaluated(
                     f"a patch of the list {line.words[0]}",
                     line.mark,
                     patch.overlay,

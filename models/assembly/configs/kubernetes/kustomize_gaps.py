@@ -15,7 +15,7 @@ from typing import Final
 from sengu.models.assembly.configs.kubernetes.helm_chart import PROGRAM_NAMES
 from sengu.models.base.files.directives import Directive
 from sengu.models.base.files.errors import Mark
-from sengu.models.base.files.gaps import report_gap, unevaluated
+from sengu.models.base.files.gaps import report_gap, unevaluated_gap
 
 MERGED_BY_NAME: Final = ("containers", "initContainers", "env", "volumes", "imagePullSecrets")
 """The lists of a pod whose merge key is ``name``."""
@@ -31,11 +31,11 @@ _CREDENTIAL: Final = re.compile(r"(?i)[\w.-]*(?:pass|secret|token|key|user|auth)
 _OPERATIONS: Final = ("add", "replace", "remove", "test")
 
 
-def skip(subject: str, mark: Mark, overlay: str, files: tuple[str, ...]) -> None:
+def report_unevaluated(subject: str, mark: Mark, overlay: str, files: tuple[str, ...]) -> None:
     """Report a construct of an overlay that may change any setting in these files."""
     remedy = f"kubectl kustomize {quote(str(Path(overlay).parent))} | sengu check -"
     scope = () if PROGRAM_NAMES.search(subject) else files
-    report_gap(replace(unevaluated(subject, mark, remedy), scope=scope, affects=files))
+    report_gap(replace(unevaluated_gap(subject, mark, remedy), scope=scope, affects=files))
 
 
 def unknown_keys(kustomization: Directive) -> Iterator[tuple[str, Mark]]:

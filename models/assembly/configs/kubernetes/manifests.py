@@ -13,7 +13,7 @@ from functools import cached_property
 from typing import Final
 
 from sengu.models.assembly.configs.config import Config
-from sengu.models.assembly.configs.interpolation import interpolated
+from sengu.models.assembly.configs.interpolation import interpolate_directive
 from sengu.models.assembly.configs.kubernetes.charts import Chart, charts_in, charts_of_release
 from sengu.models.assembly.configs.kubernetes.helm import render
 from sengu.models.assembly.configs.kubernetes.helm_chart import ChartFiles, chart_of
@@ -23,7 +23,7 @@ from sengu.models.base.files.directives import Directive
 from sengu.models.base.files.errors import Mark, SpecError
 from sengu.models.base.files.formats.mappings import read_documents
 from sengu.models.base.files.placeholders import strip_template
-from sengu.models.base.files.shell.files import Text, joined
+from sengu.models.base.files.shell.files import Text, join_lines
 from sengu.models.kubernetes.config import MANIFESTS
 
 IS_MANIFEST: Final = re.compile(r"^kind *: *['\"]?(\w+)", re.MULTILINE)
@@ -88,7 +88,8 @@ def rendered_documents(
         text, name, reports=not (kinds and all(map(_IRRELEVANT_KINDS.fullmatch, kinds)))
     ):
         documents = [
-            _with_source_lines(part, output) for part in documents_in(joined(output), name, errors)
+            _with_source_lines(part, output)
+            for part in documents_in(join_lines(output), name, errors)
         ]
         if not errors:
             open_lines = (
@@ -104,7 +105,7 @@ def rendered_documents(
         re.sub(r"(?m)(?<=: )\"?\$\{\w+:[-=](\d+)\}\"?$", r"\1", text)
     )
     # A template often has a whole file in a condition.
-    texts = (stripped, strip_template(text, perhaps=True).text)
+    texts = (stripped, strip_template(text, keep_conditionals=True).text)
     return next(filter(None, ([*documents_in(part, name, unread)] for part in texts)), []), template
 
 
@@ -125,7 +126,7 @@ def items_of(manifest: Directive) -> list[Directive]:
         line.text("name"): line.text("value") or line.text("name").lower()
         for line in manifest.each("parameters")
     }
-    objects = (interpolated(line, values) for line in manifest.each("objects"))
+    objects = (interpolate_directive(line, values) for line in manifest.each("objects"))
     return [*manifest.each("items"), *objects] or [manifest]
 
 

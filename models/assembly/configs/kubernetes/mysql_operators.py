@@ -12,9 +12,13 @@ from dataclasses import replace
 from typing import Final
 
 from sengu.models.assembly.configs.kubernetes import pod_files
-from sengu.models.assembly.configs.kubernetes.pod_files import PodFile, copies, pods_named
+from sengu.models.assembly.configs.kubernetes.pod_files import (
+    PodFile,
+    numbered_pod_set,
+    proxy_files,
+)
 from sengu.models.base.files.directives import Directive
-from sengu.models.base.files.values import on
+from sengu.models.base.files.values import is_enabled
 from sengu.models.haproxy.config import HAPROXY_FILES
 from sengu.models.kubernetes.pods import NODE, PodSet, pod_names, unknown_keys
 from sengu.models.mysql_router.config import ROUTER_FILES
@@ -34,20 +38,23 @@ _HARMLESS: Final = (
 """Keys that are read here or change no failover; any other one is reported."""
 
 
-def galera(pods: PodSet, options: Directive | None, *defaults: str) -> Iterator[PodFile]:
+def galera_files(pods: PodSet, options: Directive | None, *defaults: str) -> Iterator[PodFile]:
     """Yield each node's option file: the member list, then the user's ``options``."""
     members = f"wsrep_cluster_address=gcomm://{','.join(pods.pods)}"
-    return pod_files.mysql(pods, options, "wsrep_on=ON", members, *defaults)
+    return pod_files.mysql_files(pods, options, "wsrep_on=ON", members, *defaults)
 
 
-def percona(resource: Directive, spec: Directive, name: str) -> Iterator[PodFile]:
+def percona_files(resource: Directive, spec: Directive, name: str) -> Iterator[PodFile]:
     """Yield the files of a Percona XtraDB Cluster.
 
     It has 3 or 5 nodes unless unsafe sizes are allowed. HAProxy sends writes to pod 0.
     """
     pxc = spec.section("pxc")
-    pods = pods_named("mysql", f"{name}-pxc", pxc, "size", 3)
-    if not (on(spec.last("allowUnsafeConfigurations")) or on(spec.at("unsafeFlags", "pxcSize"))):
+    pods = numbered_pod_set("mysql", f"{name}-pxc", pxc, "size", 3)
+    if not (
+        is_enabled(spec.last("allowUnsafeConfigurations"))
+        or is_enabled(spec.at("unsafeFlags", "pxcSize"))
+    ):
         pods = replace(pods, pods=pod_names(pods.group, 3 if len(pods.pods) < 4 else 5))
     key = pxc.text("affinity", "antiAffinityTopologyKey") or NODE
     if key != "none" and not pxc.at("affinity", "advanced"):
@@ -59,41 +66,45 @@ def percona(resource: Directive, spec: Directive, name: str) -> Iterator[PodFile
         for proxy in (haproxy, proxysql)
         if proxy.last("configuration")
     )
-    yield from galera(
+    yield from galera_files(
         replace(pods, unsimulated=(*unknown, *custom), guesses=_RECOVERY), pxc.last("configuration")
     )
     first, *backups = pods.pods
-    if on(haproxy.last("enabled")):
+    if is_enabled(haproxy.last("enabled")):
         servers = "".join(f"server {pod} {pod}:3306 backup\n" for pod in reversed(backups))
         text = f"{_HAPROXY}server {first} {first}:3306 on-marked-up shutdown-backup-sessions\n"
-        yield from copies(HAPROXY_FILES, text + servers, f"{name}-haproxy", haproxy, "size")
-    elif on(proxysql.last("enabled")):
+        yield from proxy_files(HAPROXY_FILES, text + servers, f"{name}-haproxy", haproxy, "size")
+    elif is_enabled(proxysql.last("enabled")):
         text = "mysql_servers=(" + ",".join(f'{{address="{pod}"}}' for pod in pods.pods) + ")"
-        yield from copies(PROXYSQL_FILES, text, f"{name}-proxysql", proxysql, "size")
+        yield from proxy_files(PROXYSQL_FILES, text, f"{name}-proxysql", proxysql, "size")
 
 
-def innodb_cluster(resource: Directive, spec: Directive, name: str) -> Iterator[PodFile]:
+def innodb_cluster_files(resource: Directive, spec: Directive, name: str) -> Iterator[PodFile]:
     """Yield the files of an InnoDB Cluster. Expelled members abort; MySQL Shell sets the rest."""
     servers = replace(spec, inside=tuple(line for line in spec.inside if line.words != ("router",)))
-    pods = pods_named("mysql", name, servers, "instances", 1)
+    pods = numbered_pod_set("mysql", name, servers, "instances", 1)
     seeds = f"group_replication_group_seeds={','.join(f'{pod}:3306' for pod in pods.pods)}"
     aborts = "group_replication_exit_state_action=ABORT_SERVER"
     pods = replace(pods, unsimulated=unknown_keys(spec, _HARMLESS), guesses=_RECOVERY)
-    yield from pod_files.mysql(pods, spec.last("mycnf"), seeds, aborts, "super_read_only=${SHELL}")
+    yield from pod_files.mysql_files(
+        pods, spec.last("mycnf"), seeds, aborts, "super_read_only=${SHELL}"
+    )
     if (router := spec.section("router")).text("instances") != "0":
-        yield from copies(
+        yield from proxy_files(
             ROUTER_FILES, "[metadata_cache:group]", f"{name}-router", router, "instances"
         )
 
 
-def mariadb(resource: Directive, spec: Directive, name: str) -> Iterator[PodFile]:
+def mariadb_files(resource: Directive, spec: Directive, name: str) -> Iterator[PodFile]:
     """Yield the files of mariadb-operator's MariaDB. Only its Galera mode is simulated."""
-    if not on(spec.at("galera", "enabled")):
+    if not is_enabled(spec.at("galera", "enabled")):
         raise spec.mark.error(
             "of mariadb-operator, only a cluster with galera.enabled is simulated"
         )
-    pods = pods_named("mysql", name, spec, "replicas", 1)
-    if on(spec.at("affinity", "antiAffinityEnabled") or spec.at("affinity", "enableAntiAffinity")):
+    pods = numbered_pod_set("mysql", name, spec, "replicas", 1)
+    if is_enabled(
+        spec.at("affinity", "antiAffinityEnabled") or spec.at("affinity", "enableAntiAffinity")
+    ):
         pods = replace(pods, apart=(*pods.apart, (NODE, "required")))
     guess = "that clients try each Galera node (its primary Service and MaxScale are not simulated)"
     pods = replace(pods, unsimulated=unknown_keys(spec, _HARMLESS), guesses=(guess, *_RECOVERY))
@@ -101,4 +112,4 @@ def mariadb(resource: Directive, spec: Directive, name: str) -> Iterator[PodFile
         "=".join(line.words) for line in spec.section("galera").inside_of("providerOptions")
     )
     provider = [f'wsrep_provider_options="{options}"'] if options else []
-    yield from galera(pods, spec.last("myCnf"), *provider)
+    yield from galera_files(pods, spec.last("myCnf"), *provider)

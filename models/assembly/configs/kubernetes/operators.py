@@ -18,13 +18,13 @@ from sengu.models.assembly.configs.kubernetes import mysql_operators, pod_files
 from sengu.models.assembly.configs.kubernetes.pod_files import (
     PodFile,
     directive,
-    lines_in,
+    numbered_pod_set,
+    parse_redis_lines,
     pod_count,
-    pods_named,
 )
 from sengu.models.base.files.directives import Directive
 from sengu.models.base.files.sourced import as_name
-from sengu.models.base.files.values import number, on
+from sengu.models.base.files.values import is_enabled, read_int
 from sengu.models.cloudnative_pg.config import CLOUDNATIVE_PG_FILES, UNSIMULATED
 from sengu.models.kubernetes.config import MANIFESTS
 from sengu.models.kubernetes.pods import (
@@ -40,10 +40,10 @@ from sengu.models.kubernetes.pods import (
     unknown_keys,
 )
 
-Pods = Callable[[Directive, Directive, str], Iterator[PodFile]]
+Translator = Callable[[Directive, Directive, str], Iterator[PodFile]]
 """A translator from a resource, its ``spec`` and its name to the files of its pods."""
 
-ZALANDO_APART: Final = "enable_pod_antiaffinity: true, in the configuration of the operator"
+ZALANDO_ANTI_AFFINITY: Final = "enable_pod_antiaffinity: true, in the configuration of the operator"
 
 _ZALANDO_KEYS: Final = (
     r"teamId|numberOfInstances|patroni|postgresql|users\w*|\w*[dD]atabases|additionalVolumes|clone"
@@ -61,12 +61,12 @@ Sources: ``PostgresSpec`` in Zalando's ``postgresql_type.go``, ``PostgresCluster
 """
 
 
-def cloudnative_pg(resource: Directive, spec: Directive, name: str) -> Iterator[PodFile]:
+def cloudnative_pg_files(resource: Directive, spec: Directive, name: str) -> Iterator[PodFile]:
     """Yield a CloudNativePG cluster, whose default is preferred anti-affinity by node."""
-    pods = pods_named("postgresql", name, spec, "instances", 1, first=1)
+    pods = numbered_pod_set("postgresql", name, spec, "instances", 1, first=1)
     affinity = spec.section("affinity")
     anti_affinity: Spread = ()
-    if (switch := affinity.last("enablePodAntiAffinity")) is None or on(switch):
+    if (switch := affinity.last("enablePodAntiAffinity")) is None or is_enabled(switch):
         is_required = affinity.values("podAntiAffinityType") == ("required",)
         key = (NODE, *affinity.values("topologyKey"))[-1]  # a chart's default comes first
         anti_affinity = ((key, "required" if is_required else "preferred"),)
@@ -79,7 +79,7 @@ def cloudnative_pg(resource: Directive, spec: Directive, name: str) -> Iterator[
         pods=tuple(sorted(map(as_name, names), key=lambda pod: pod not in primaries)),
         apart=(*pods.apart, *anti_affinity),
         remedy="affinity: {enablePodAntiAffinity: true, podAntiAffinityType: required}",
-        hands_over="safely" if budget is None or on(budget) else "",
+        hands_over="safely" if budget is None or is_enabled(budget) else "",
         more=pods.more and f"{pods.more}; or, only to drain its node, enablePDB: false",
         labels={"cnpg.io/cluster": name},
         unsimulated=enabled_paths(resource, *UNSIMULATED),
@@ -97,15 +97,15 @@ def _patroni_files(pods: PodSet, dynamic: list[Directive]) -> Iterator[PodFile]:
         mark, "postgresql", inside=[directive(mark, "use_pg_rewind", "true"), *postgresql]
     )
     dcs = directive(mark, "dcs", inside=[*dynamic, postgresql_section])
-    return pod_files.patroni(
+    return pod_files.patroni_files(
         pods, [directive(mark, "kubernetes"), directive(mark, "bootstrap", inside=[dcs])]
     )
 
 
 def _zalando_files(resource: Directive, spec: Directive, name: str) -> Iterator[PodFile]:
     pods = replace(
-        pods_named("postgresql", name, spec, "numberOfInstances", 1),
-        remedy=ZALANDO_APART,
+        numbered_pod_set("postgresql", name, spec, "numberOfInstances", 1),
+        remedy=ZALANDO_ANTI_AFFINITY,
         hands_over="safely",
         labels={"application": "spilo", "cluster-name": name},
         unsimulated=unknown_keys(spec, _ZALANDO_KEYS),
@@ -114,14 +114,14 @@ def _zalando_files(resource: Directive, spec: Directive, name: str) -> Iterator[
     lag = directive(pods.mark, "maximum_lag_on_failover", 32 * 2**20)
     yield from _patroni_files(pods, [lag, *spec.inside_of("patroni"), *spec.each("postgresql")])
     switch, section = spec.last("enableConnectionPooler"), spec.last("connectionPooler")
-    if on(switch) or (switch is None and section is not None):
-        yield pooler(section or switch or spec, "numberOfInstances", 2)
+    if is_enabled(switch) or (switch is None and section is not None):
+        yield pooler_file(section or switch or spec, "numberOfInstances", 2)
 
 
-def pooler(section: Directive, key: str, default: int) -> PodFile:
+def pooler_file(section: Directive, key: str, default: int) -> PodFile:
     """Return a PgBouncer deployment as a CloudNativePG ``Pooler`` resource."""
     mark = (section.last(key) or section).mark
-    count = directive(mark, "instances", number(section.last(key), default))
+    count = directive(mark, "instances", read_int(section.last(key), default))
     inside = directive(mark, "kind", "Pooler"), directive(mark, "spec", inside=[count])
     return PodFile(MANIFESTS, directive(mark, inside=inside))
 
@@ -144,7 +144,7 @@ def _crunchy_files(resource: Directive, spec: Directive, name: str) -> Iterator[
         called=rf"{re.escape(name)}-(?!repo-host)[\w-]+-[a-z0-9]{{4}}-0",
         apart=(
             *(pair for pod_set in sets for pair in read_spread(pod_set)),
-            *(() if on(spec.last("disableDefaultPodScheduling")) else spread),
+            *(() if is_enabled(spec.last("disableDefaultPodScheduling")) else spread),
         ),
         zones=read_allowed_zones(directive(spec.mark, inside=sets))
         if all(map(read_allowed_zones, sets))
@@ -165,25 +165,27 @@ def _crunchy_files(resource: Directive, spec: Directive, name: str) -> Iterator[
     )
     yield from _patroni_files(pods, dynamic)
     if section := spec.at("proxy", "pgBouncer"):
-        yield pooler(section, "replicas", 1)
+        yield pooler_file(section, "replicas", 1)
 
 
 def _spotahome_files(resource: Directive, spec: Directive, name: str) -> Iterator[PodFile]:
     """Yield Redis and Sentinel. The operator's timers apply only if ``customConfig`` is empty."""
 
     def pods_of(section: Directive, prefix: str) -> PodSet:
-        pods = pods_named("redis", f"{prefix}-{name}", section, "replicas", 3)
+        pods = numbered_pod_set("redis", f"{prefix}-{name}", section, "replicas", 3)
         custom = () if section.last("affinity") else PREFERS_NODES
         return replace(pods, group=name, apart=(*pods.apart, *custom))
 
     redis, sentinel = (spec.section(key) for key in ("redis", "sentinel"))
     servers = replace(pods_of(redis, "rfr"), hands_over="plain")
     saves = [directive(servers.mark, "save", *rule) for rule in ((900, 1), (300, 10))]
-    yield from pod_files.redis(servers, [*saves, *lines_in(*redis.each("customConfig"))])
+    yield from pod_files.redis_files(
+        servers, [*saves, *parse_redis_lines(*redis.each("customConfig"))]
+    )
     sentinel_pods = replace(
         pods_of(sentinel, "rfs"), called=rf"rfs-{re.escape(name)}-\w+-\w+", more=""
     )
-    custom = {line.words[0]: line for line in lines_in(*sentinel.each("customConfig"))}
+    custom = {line.words[0]: line for line in parse_redis_lines(*sentinel.each("customConfig"))}
     down_ms, failover_ms = (1000, 3000) if custom else (5000, 10000)
     options: dict[str, Directive | int] = {
         "quorum": len(sentinel_pods.pods) // 2 + 1,
@@ -191,7 +193,7 @@ def _spotahome_files(resource: Directive, spec: Directive, name: str) -> Iterato
         "failover-timeout": failover_ms,
         **custom,
     }
-    yield from pod_files.sentinels(sentinel_pods, servers.pods[0], "mymaster", options)
+    yield from pod_files.sentinel_files(sentinel_pods, servers.pods[0], "mymaster", options)
 
 
 def _opstree_redis_files(resource: Directive, spec: Directive, name: str) -> Iterator[PodFile]:
@@ -199,20 +201,20 @@ def _opstree_redis_files(resource: Directive, spec: Directive, name: str) -> Ite
     sentinel = spec.last("sentinel")
     servers = replace(spec, inside=tuple(line for line in spec.inside if line is not sentinel))
     pods = replace(
-        pods_named("redis", name, servers, "clusterSize", 1),
+        numbered_pod_set("redis", name, servers, "clusterSize", 1),
         hands_over="" if sentinel is None else "plain",
         more="a RedisReplication with clusterSize: 3, and Sentinels",
         unsimulated=enabled_paths(resource, "spec.redisConfig.additionalRedisConfig"),
     )
-    yield from pod_files.redis(pods, ())
+    yield from pod_files.redis_files(pods, ())
     if sentinel is not None:
-        sentinel_pods = pods_named("redis", f"{name}-s", sentinel, "size", 3)
+        sentinel_pods = numbered_pod_set("redis", f"{name}-s", sentinel, "size", 3)
         yield from _opstree_sentinel_config(sentinel_pods, name, "mymaster", sentinel)
 
 
 def _opstree_sentinel_files(resource: Directive, spec: Directive, name: str) -> Iterator[PodFile]:
     config = spec.section("redisSentinelConfig")
-    pods = pods_named("redis", f"{name}-sentinel", spec, "clusterSize", 3)
+    pods = numbered_pod_set("redis", f"{name}-sentinel", spec, "clusterSize", 3)
     replication = as_name(config.text("redisReplicationName") or name)
     return _opstree_sentinel_config(
         pods, replication, config.text("masterGroupName") or "myMaster", config
@@ -227,7 +229,7 @@ def _opstree_sentinel_config(
         "down-after-milliseconds": config.last("downAfterMilliseconds") or 5000,
         "failover-timeout": config.last("failoverTimeout") or 10000,
     }
-    return pod_files.sentinels(
+    return pod_files.sentinel_files(
         replace(pods, group=replication, more=""), f"{replication}-0", name, options
     )
 
@@ -240,13 +242,13 @@ def _opstree_cluster_files(resource: Directive, spec: Directive, name: str) -> I
     )
     pattern = rf"{re.escape(name)}-(?:leader|follower)-\d+"
     pods = PodSet("redis", name, (*leaders, *followers), spec.mark, pattern, read_spread(spec))
-    yield pod_files.redis_cluster(replace(pods, hands_over="safely"), len(leaders))
+    yield pod_files.redis_cluster_file(replace(pods, hands_over="safely"), len(leaders))
 
 
 _OPSTREE: Final = "redis.redis.opstreelabs.in"
 
-RESOURCES: Final[Mapping[tuple[str, str], Pods]] = {
-    ("postgresql.cnpg.io", "Cluster"): cloudnative_pg,
+RESOURCES: Final[Mapping[tuple[str, str], Translator]] = {
+    ("postgresql.cnpg.io", "Cluster"): cloudnative_pg_files,
     ("acid.zalan.do", "postgresql"): _zalando_files,
     ("postgres-operator.crunchydata.com", "PostgresCluster"): _crunchy_files,
     ("pgv2.percona.com", "PerconaPGCluster"): _crunchy_files,
@@ -255,10 +257,10 @@ RESOURCES: Final[Mapping[tuple[str, str], Pods]] = {
     (_OPSTREE, "RedisReplication"): _opstree_redis_files,
     (_OPSTREE, "RedisSentinel"): _opstree_sentinel_files,
     (_OPSTREE, "RedisCluster"): _opstree_cluster_files,
-    ("pxc.percona.com", "PerconaXtraDBCluster"): mysql_operators.percona,
-    ("mysql.oracle.com", "InnoDBCluster"): mysql_operators.innodb_cluster,
-    ("k8s.mariadb.com", "MariaDB"): mysql_operators.mariadb,
-    ("mariadb.mmontes.io", "MariaDB"): mysql_operators.mariadb,
+    ("pxc.percona.com", "PerconaXtraDBCluster"): mysql_operators.percona_files,
+    ("mysql.oracle.com", "InnoDBCluster"): mysql_operators.innodb_cluster_files,
+    ("k8s.mariadb.com", "MariaDB"): mysql_operators.mariadb_files,
+    ("mariadb.mmontes.io", "MariaDB"): mysql_operators.mariadb_files,
 }
 """The translator of each API group and kind."""
 

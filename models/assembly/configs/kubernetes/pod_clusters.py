@@ -18,22 +18,22 @@ from sengu.models.assembly.configs.config import Config, with_notes
 from sengu.models.assembly.configs.kubernetes import pod_files
 from sengu.models.assembly.configs.kubernetes.helm_chart import PROGRAM_NAMES
 from sengu.models.assembly.configs.kubernetes.manifests import Manifest
-from sengu.models.assembly.configs.kubernetes.operators import pooler
+from sengu.models.assembly.configs.kubernetes.operators import pooler_file
 from sengu.models.assembly.configs.kubernetes.pod_containers import Workload
 from sengu.models.assembly.configs.kubernetes.pod_files import PodFile, directive, pod_config
 from sengu.models.assembly.configs.kubernetes.pod_groups import (
     ROLE,
-    beside_servers,
     choose_clusters,
     clusters_of,
     is_loose,
-    only_watches,
+    is_sentinel_only,
     runs_redis_cluster,
+    select_auxiliary_workloads,
     store_of,
 )
 from sengu.models.assembly.configs.kubernetes.pod_names import pods_by_name, with_pod_names
 from sengu.models.assembly.configs.paths import closeness, production_first
-from sengu.models.assembly.configs.processes import overlaid, scripted
+from sengu.models.assembly.configs.processes import configs_from_commands, overlay_settings
 from sengu.models.base.files.directives import Directive
 from sengu.models.base.files.errors import SpecError
 from sengu.models.base.files.gaps import Gap, report_gap
@@ -64,16 +64,20 @@ def with_pods(configs: Sequence[Config], files: Sequence[str] = ()) -> list[Conf
     others = [config for config in others if not config.name.startswith(values)]
     clusters = [*choose_clusters(clusters_of(workloads), others)]
     servers = [workload for cluster, _ in clusters for workload in cluster]
-    auxiliary = beside_servers(
+    auxiliary = select_auxiliary_workloads(
         [workload for workload in workloads if not store_of(workload)], servers
     )
     containers = [
-        started.container for workload in (*servers, *auxiliary) for started in workload.first
+        started.container
+        for workload in (*servers, *auxiliary)
+        for started in workload.first_pod_containers
     ]
     pod_configs = [
         config for workload in auxiliary for config in _auxiliary_configs(workload, others)
     ]
-    others += scripted([command for container in containers for command in container.commands])
+    others += configs_from_commands(
+        [command for container in containers for command in container.commands]
+    )
     for cluster, guesses in clusters:
         pod_configs[:0] = _cluster_files(cluster, others, guesses)
     unread = tuple(
@@ -105,7 +109,7 @@ def with_pods(configs: Sequence[Config], files: Sequence[str] = ()) -> list[Conf
 
 def _auxiliary_configs(workload: Workload, others: Sequence[Config]) -> list[Config]:
     if "pgbouncer" in workload.image:
-        return [pod_config(pooler(workload.root.section("spec"), "replicas", 1))]
+        return [pod_config(pooler_file(workload.root.section("spec"), "replicas", 1))]
     return [*_with_nearest_files(workload, others)]
 
 
@@ -146,7 +150,7 @@ def _with_nearest_files(workload: Workload, others: Sequence[Config]) -> Iterato
             note = f"{file.name}: assumed to configure {workload.name}, whose file was not found"
             guess = f"that {file.name} configures {workload.name}"
             report_gap(Gap(guess, "its own file was not found", is_minor=True))
-            root = overlaid(file.root, adopted.root)
+            root = overlay_settings(file.root, adopted.root)
             adopted = replace(adopted, root=root, unread=(*adopted.unread, note))
         yield adopted
 
@@ -190,9 +194,9 @@ def _cluster_files(
     sentinels = [config for config in configs if config.program is SENTINEL_FILES]
     if sentinels and not sentinels[0].root.last("sentinel", "monitor"):
         guesses += ("that the quorum of the Sentinels is a majority (no sentinel monitor found)",)
-    servers = [member for member in cluster if not only_watches(member)]
+    servers = [member for member in cluster if not is_sentinel_only(member)]
     pods = sentinel_pods = _merge_pod_sets(servers, guesses)
-    if sentinel_workloads := [*filter(only_watches, cluster)]:
+    if sentinel_workloads := [*filter(is_sentinel_only, cluster)]:
         sentinel_pods = replace(_merge_pod_sets(sentinel_workloads, ()), group=pods.group, more="")
     files: list[PodFile] = []
     if sentinels:
@@ -209,13 +213,13 @@ def _cluster_files(
             scope = root.text("scope")
             common = [line for line in root.inside if line.words[0] not in ("name", "restapi")]
             group = scope if scope and not is_placeholder(scope) else pods.group
-            files = [*pod_files.patroni(replace(pods, group=group, pods=(pod,)), common)]
+            files = [*pod_files.patroni_files(replace(pods, group=group, pods=(pod,)), common)]
         elif config.program is REDIS_FILES and is_sharded:
             root = replace(
                 root, inside=(directive(pods.mark, "cluster-enabled", "yes"), *root.inside)
             )
         elif config.program is REDIS_FILES:
-            files += pod_files.redis(replace(pods, pods=(pods.pods[0], pod)), root.inside)
+            files += pod_files.redis_files(replace(pods, pods=(pods.pods[0], pod)), root.inside)
         roots = (
             file.root
             for file in reversed(files)
@@ -247,4 +251,4 @@ def _sentinel_files(configs: Sequence[Config], pods: PodSet, master: str) -> Ite
     names = (line.words[2] for line in lines if len(line.words) > 3)
     name = next((word for word in names if not is_placeholder(word)), "mymaster")
     others = [line for line in lines if "".join(line.words[1:2]) not in ("monitor", *options)]
-    return pod_files.sentinels(pods, master, name, options, others)
+    return pod_files.sentinel_files(pods, master, name, options, others)

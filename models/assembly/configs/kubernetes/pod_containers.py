@@ -16,23 +16,23 @@ from typing import Final
 
 from sengu.models.assembly.configs.config import Config, Instance
 from sengu.models.assembly.configs.dockerfile import Image, read_dockerfile
-from sengu.models.assembly.configs.embedded import block_at, entries_of
+from sengu.models.assembly.configs.embedded import entries_of, scalar_lines
 from sengu.models.assembly.configs.kubernetes.manifests import Manifest
 from sengu.models.assembly.configs.kubernetes.operators import name_of
-from sengu.models.assembly.configs.kubernetes.pod_files import pods_named
+from sengu.models.assembly.configs.kubernetes.pod_files import numbered_pod_set
 from sengu.models.assembly.configs.parsing import parse_synthetic
 from sengu.models.assembly.configs.paths import closeness
 from sengu.models.assembly.configs.processes import (
     TOOLS,
-    Processes,
+    ContainerPrograms,
     release_of,
     split_image,
 )
-from sengu.models.assembly.configs.text import text_or_nothing
+from sengu.models.assembly.configs.text import read_text_or_empty
 from sengu.models.base.files.containers import Container
 from sengu.models.base.files.directives import Directive
 from sengu.models.base.files.errors import Mark
-from sengu.models.base.files.gaps import report_gap, unevaluated
+from sengu.models.base.files.gaps import report_gap, unevaluated_gap
 from sengu.models.base.files.shell.files import Span, Text, lines_at
 from sengu.models.kubernetes.pods import labels_at
 from sengu.models.mysql.config import MYSQL_FILES
@@ -80,7 +80,7 @@ class Workload:
         self._template = manifest.root.at("spec", "template") or manifest.root
         self.spec = self._template.section("spec")
         self.image = self.spec.text("containers", "image")
-        pods = pods_named("", self.name, manifest.root.section("spec"), "replicas", 1)
+        pods = numbered_pod_set("", self.name, manifest.root.section("spec"), "replicas", 1)
         is_single = len(pods.pods) == 1 and self.kind != "StatefulSet"
         pattern = rf"{re.escape(self.name)}-(?:\d+|(?:\w+-)?\w{{5}})"
         self.pod_set = replace(pods, pods=(self.name,) if is_single else pods.pods, called=pattern)
@@ -109,14 +109,16 @@ class Workload:
         return self.pod_set.pods
 
     @cached_property
-    def first(self) -> list[Processes]:
+    def first_pod_containers(self) -> list[ContainerPrograms]:
         """The containers of its first pod."""
         return [*self._start_containers(self.pods[0])]
 
     @cached_property
     def programs(self) -> list[Config]:
         """The configuration of each program in its first pod."""
-        return [config for processes in self.first for config in self._configs(processes)]
+        return [
+            config for processes in self.first_pod_containers for config in self._configs(processes)
+        ]
 
     def configs(self) -> list[Config]:
         """Return the configuration of each program in each pod."""
@@ -124,7 +126,7 @@ class Workload:
         configs = (config for processes in further for config in self._configs(processes))
         return [*self.programs, *configs]
 
-    def _configs(self, processes: Processes) -> Iterator[Config]:
+    def _configs(self, processes: ContainerPrograms) -> Iterator[Config]:
         entry, image = processes.container.service, processes.container.image
         ports = {port.text("containerPort") for port in entry.each("ports")}
         name, label = image.rpartition("/")[2], f"{image} {entry.text('name')}"
@@ -145,7 +147,7 @@ class Workload:
         instance = Instance(self.pod_set.mark, (), release, is_container=True, inputs=scripts)
         for config in processes.configs(instance):
             for subject, mark in self._skipped.get(entry.mark, ()):
-                gap = unevaluated(subject, mark, "pass that object too")
+                gap = unevaluated_gap(subject, mark, "pass that object too")
                 report_gap(replace(gap, scope=(self.source,)))
             implied = "\n".join(
                 text
@@ -158,7 +160,7 @@ class Workload:
             if root.inside or is_server or not config.program.store:
                 yield replace(config, root=root)
 
-    def _start_containers(self, pod: str) -> Iterator[Processes]:
+    def _start_containers(self, pod: str) -> Iterator[ContainerPrograms]:
         """Evaluate a pod's containers in order; each sees what earlier ones wrote to volumes."""
         volumes = {
             line.text("name"): dict(self._volume(line)) for line in self.spec.each("volumes")
@@ -176,8 +178,8 @@ class Workload:
             for volume, inner, target in mounts:
                 image.files.written |= _move_files(volume, inner, target)
             container = self._container(entry, image, pod)
-            processes = Processes(container, (pod,), self._lines)
-            written = container.written()
+            processes = ContainerPrograms(container, (pod,), self._lines)
+            written = container.written_files()
             for volume, inner, target in mounts:
                 volume.update(_move_files(written, target, inner))
             yield processes
@@ -239,7 +241,7 @@ class Workload:
             if manifest := self._manifest(source):
                 lines = manifest.lines
                 data = {
-                    entry.words[0]: block_at(entry.value, entry.mark, lines)
+                    entry.words[0]: scalar_lines(entry.value, entry.mark, lines)
                     for entry in self._data(source)
                 }
             else:
@@ -254,7 +256,10 @@ class Workload:
         for file in self._sort_by_closeness(
             file for file in self._files if Path(file).name in names
         ):
-            yield Path(file).name, lines_at(text_or_nothing(file), Mark(file, 1, 1), numbered=True)
+            yield (
+                Path(file).name,
+                lines_at(read_text_or_empty(file), Mark(file, 1, 1), numbered=True),
+            )
 
     def _sort_by_closeness(self, files: Iterable[str]) -> list[str]:
         """Sort files, the nearest last."""

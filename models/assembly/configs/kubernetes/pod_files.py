@@ -16,8 +16,8 @@ from sengu.models.base.files.directives import Directive
 from sengu.models.base.files.errors import Mark
 from sengu.models.base.files.formats.lines import read_lines
 from sengu.models.base.files.programs import ConfiguredProgram
-from sengu.models.base.files.sourced import MOST_HOSTS
-from sengu.models.base.files.values import number
+from sengu.models.base.files.sourced import MAX_HOSTS
+from sengu.models.base.files.values import read_int
 from sengu.models.kubernetes.pods import PodSet, pod_names, read_allowed_zones, read_spread
 from sengu.models.mysql.config import MYSQL_FILES
 from sengu.models.patroni.config import PATRONI_FILES
@@ -51,13 +51,13 @@ def directive(mark: Mark, *words: object, inside: Iterable[Directive] = ()) -> D
 
 def pod_count(line: Directive | None, default: int) -> int:
     """Return the number of pods; raise SpecError if no design can have that many."""
-    count = number(line, default)
-    if line is not None and not 0 < count <= MOST_HOSTS:
-        raise line.mark.error(f"{line.words[0]} is {count}; from 1 to {MOST_HOSTS} are simulated")
+    count = read_int(line, default)
+    if line is not None and not 0 < count <= MAX_HOSTS:
+        raise line.mark.error(f"{line.words[0]} is {count}; from 1 to {MAX_HOSTS} are simulated")
     return count
 
 
-def pods_named(
+def numbered_pod_set(
     store: str, name: str, section: Directive, key: str, default: int, *, first: int = 0
 ) -> PodSet:
     """Return a set of numbered pods; ``key`` holds their count, and ``section`` their affinity."""
@@ -75,7 +75,7 @@ def pods_named(
     )
 
 
-def lines_in(*texts: Directive | None) -> list[Directive]:
+def parse_redis_lines(*texts: Directive | None) -> list[Directive]:
     """Parse these values as ``redis.conf``; each line gets the position of its value."""
     return [
         replace(line, mark=text.mark)
@@ -84,7 +84,7 @@ def lines_in(*texts: Directive | None) -> list[Directive]:
     ]
 
 
-def mysql(pods: PodSet, options: Directive | None, *defaults: str) -> Iterator[PodFile]:
+def mysql_files(pods: PodSet, options: Directive | None, *defaults: str) -> Iterator[PodFile]:
     """Yield MySQL's file for each pod: these defaults, then the user's option file."""
     lines = parse_synthetic(MYSQL_FILES, "\n".join(("[mysqld]", *defaults)), pods.mark)
     if options:
@@ -94,16 +94,16 @@ def mysql(pods: PodSet, options: Directive | None, *defaults: str) -> Iterator[P
     )
 
 
-def copies(
+def proxy_files(
     program: ConfiguredProgram, text: str, name: str, section: Directive, key: str
 ) -> Iterator[PodFile]:
     """Yield a proxy's file for as many pods as ``key`` specifies."""
-    pods = pods_named("", name, section, key, 1)
+    pods = numbered_pod_set("", name, section, key, 1)
     root = directive(pods.mark, inside=parse_synthetic(program, text, pods.mark))
     return (PodFile(program, root, None, pod) for pod in pods.pods)
 
 
-def patroni(pods: PodSet, settings: Iterable[Directive]) -> Iterator[PodFile]:
+def patroni_files(pods: PodSet, settings: Iterable[Directive]) -> Iterator[PodFile]:
     """Yield Patroni's file for each pod: these sections, with the pod's name and address."""
     mark, common = pods.mark, [*settings]
     for pod in pods.pods:
@@ -124,7 +124,7 @@ def patroni(pods: PodSet, settings: Iterable[Directive]) -> Iterator[PodFile]:
         yield PodFile(PATRONI_FILES, directive(mark, inside=lines), pods, pod)
 
 
-def redis(pods: PodSet, settings: Iterable[Directive]) -> Iterator[PodFile]:
+def redis_files(pods: PodSet, settings: Iterable[Directive]) -> Iterator[PodFile]:
     """Yield Redis' file for each pod. All replicate from the first."""
     mark, first = pods.mark, pods.pods[0]
     per_pod = re.compile(r"(?:replica|slave)(?:of|-announce-.+)|port")
@@ -134,7 +134,7 @@ def redis(pods: PodSet, settings: Iterable[Directive]) -> Iterator[PodFile]:
         yield PodFile(REDIS_FILES, directive(mark, inside=[*replicaof, *common]), pods, pod)
 
 
-def sentinels(
+def sentinel_files(
     pods: PodSet,
     master: str,
     name: str,
@@ -164,6 +164,6 @@ def sentinels(
         yield PodFile(SENTINEL_FILES, directive(mark, inside=lines), pods, pod)
 
 
-def redis_cluster(pods: PodSet, masters: int) -> PodFile:
+def redis_cluster_file(pods: PodSet, masters: int) -> PodFile:
     """Return the nodes of a Redis Cluster in these pods."""
     return PodFile(CLUSTER_NODES, cluster_nodes(pods.pods, masters, pods.mark), pods)

@@ -11,7 +11,7 @@ from sengu.models.assembly.configs.config import Config
 from sengu.models.assembly.configs.kubernetes.pod_containers import Workload
 from sengu.models.assembly.configs.paths import closeness
 from sengu.models.base.files.formats.mappings import is_yaml
-from sengu.models.base.files.values import on
+from sengu.models.base.files.values import is_enabled
 from sengu.models.redis.config import REDIS_FILES, master_line
 from sengu.models.redis_cluster.config import CLUSTER_NODES
 from sengu.models.sentinel.config import SENTINEL_FILES
@@ -40,7 +40,7 @@ def _runs_program(workload: Workload, program: object) -> bool:
 
 def runs_redis_cluster(workload: Workload) -> bool:
     """Return whether a workload has ``cluster-enabled`` set."""
-    return any(on(config.root.last("cluster-enabled")) for config in workload.programs)
+    return any(is_enabled(config.root.last("cluster-enabled")) for config in workload.programs)
 
 
 def clusters_of(workloads: Sequence[Workload]) -> list[list[Workload]]:
@@ -48,12 +48,12 @@ def clusters_of(workloads: Sequence[Workload]) -> list[list[Workload]]:
     clusters: list[list[Workload]] = []
     servers = (workload for workload in workloads if store_of(workload))
     ordered = sorted(
-        servers, key=lambda new: (only_watches(new), not _PRIMARY_NAME.search(new.name))
+        servers, key=lambda new: (is_sentinel_only(new), not _PRIMARY_NAME.search(new.name))
     )
     for new in ordered:
         if fitting := [cluster for cluster in clusters if _belongs_to(new, cluster)]:
             _nearest_cluster(fitting, new).append(new)
-        elif not only_watches(new):
+        elif not is_sentinel_only(new):
             clusters.append([new])
     return clusters
 
@@ -64,7 +64,7 @@ def _nearest_cluster(clusters: Sequence[list[Workload]], new: Workload) -> list[
     )
 
 
-def only_watches(workload: Workload) -> bool:
+def is_sentinel_only(workload: Workload) -> bool:
     """Return whether a workload runs Sentinel without Redis."""
     return _runs_program(workload, SENTINEL_FILES) and not _runs_program(workload, REDIS_FILES)
 
@@ -82,7 +82,7 @@ def _belongs_to(new: Workload, cluster: Sequence[Workload]) -> bool:
         return False
     if (store_of(new), runs_redis_cluster(new)) != (store_of(first), runs_redis_cluster(first)):
         return False
-    if only_watches(new):
+    if is_sentinel_only(new):
         return is_near or not any(_runs_program(member, SENTINEL_FILES) for member in cluster)
     is_replica = any(master_line(config.root) for config in new.programs)
     if _runs_program(new, REDIS_FILES) and _PRIMARY_NAME.search(first.name):
@@ -127,7 +127,9 @@ def choose_clusters(
         yield first, (guess,) if further else ()
 
 
-def beside_servers(workloads: Sequence[Workload], servers: Sequence[Workload]) -> list[Workload]:
+def select_auxiliary_workloads(
+    workloads: Sequence[Workload], servers: Sequence[Workload]
+) -> list[Workload]:
     """Select the proxies, etcd members and Jobs. Of duplicates, keep the nearest to the servers."""
 
     def nearness(workload: Workload) -> int:

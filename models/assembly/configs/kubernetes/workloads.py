@@ -10,12 +10,12 @@ from collections.abc import Mapping, Sequence
 from dataclasses import replace
 
 from sengu.models.assembly.configs.config import Config
-from sengu.models.assembly.configs.kubernetes.operators import ZALANDO_APART
+from sengu.models.assembly.configs.kubernetes.operators import ZALANDO_ANTI_AFFINITY
 from sengu.models.assembly.configs.kubernetes.pod_clusters import with_pods
 from sengu.models.assembly.configs.kubernetes.pod_files import directive
 from sengu.models.assembly.configs.paths import production_first
 from sengu.models.base.files.directives import Directive
-from sengu.models.base.files.values import on
+from sengu.models.base.files.values import is_enabled
 from sengu.models.kubernetes.config import KUBECTL, MANIFESTS, listed_pods
 from sengu.models.kubernetes.pods import NODE, PodSet, Spread
 
@@ -51,21 +51,31 @@ def _apply_zalando_settings(configs: list[Config]) -> list[Config]:
     roots = (config.root for config in configs if config.program is MANIFESTS)
     keys = {line.words[0]: line for root in roots for line in root.everywhere() if line.value}
     key = keys.get("pod_antiaffinity_topology_key")
-    is_soft = on(keys.get("pod_antiaffinity_preferred_during_scheduling"))
+    is_soft = is_enabled(keys.get("pod_antiaffinity_preferred_during_scheduling"))
     anti_affinity: Spread = ((key.value if key else NODE, "preferred" if is_soft else "required"),)
     remedy = "pod_antiaffinity_preferred_during_scheduling: false"
-    sets = {pods for config in configs if (pods := config.pod_set) and pods.remedy == ZALANDO_APART}
+    sets = {
+        pods
+        for config in configs
+        if (pods := config.pod_set) and pods.remedy == ZALANDO_ANTI_AFFINITY
+    }
     changed = {
         pod_set: replace(pod_set, apart=(*pod_set.apart, *anti_affinity), remedy=remedy)
         for pod_set in sets
-        if on(keys.get("enable_pod_antiaffinity"))
+        if is_enabled(keys.get("enable_pod_antiaffinity"))
     }
     failsafe = keys.get("enable_patroni_failsafe_mode")
     updated = []
     for file in configs:
         root, pods = file.root, file.pod_set
         dcs = root.at("bootstrap", "dcs")
-        if pods in sets and dcs and failsafe and on(failsafe) and not dcs.last("failsafe_mode"):
+        if (
+            pods in sets
+            and dcs
+            and failsafe
+            and is_enabled(failsafe)
+            and not dcs.last("failsafe_mode")
+        ):
             dcs = replace(
                 dcs, inside=(*dcs.inside, directive(failsafe.mark, "failsafe_mode", "true"))
             )

@@ -11,9 +11,14 @@ from sengu.models.base.files.findings import Breach, rule
 from sengu.models.base.files.hosts import is_local
 from sengu.models.base.files.placeholders import is_placeholder
 from sengu.models.base.files.sourced import as_name
-from sengu.models.base.files.values import on
+from sengu.models.base.files.values import is_enabled
 from sengu.models.haproxy.config import backends
-from sengu.models.patroni.config import PATRONI_FILES, dynamic, never_leads, setting
+from sengu.models.patroni.config import (
+    PATRONI_FILES,
+    dynamic_setting,
+    format_setting_advice,
+    has_nofailover,
+)
 
 _DOCS: Final = "https://patroni.readthedocs.io/en/latest"
 
@@ -47,7 +52,7 @@ def _haproxy_write_servers(deployment: Deployment) -> list[str]:
 def nobody_may_take_over(deployment: Deployment) -> Iterator[Breach]:
     """Find clusters in which at most one known server lacks ``nofailover``."""
     for scope, members, count in _clusters(deployment):
-        excluded = [config for config in members if never_leads(config)]
+        excluded = [config for config in members if has_nofailover(config)]
         if excluded and count - len(excluded) < 2:
             tags = excluded[0].root.at("tags") or excluded[0].root
             tag = "nofailover: false" if tags.last("nofailover") else "failover_priority: 1"
@@ -102,8 +107,8 @@ def strict_with_one_replica(deployment: Deployment) -> Iterator[Breach]:
     """Find ``synchronous_mode_strict`` in a cluster of two servers."""
     for scope, members, count in _clusters(deployment):
         for config in members if count == 2 else ():
-            strict = dynamic(config, "synchronous_mode_strict")
-            if strict is not None and on(strict):
+            strict = dynamic_setting(config, "synchronous_mode_strict")
+            if strict is not None and is_enabled(strict):
                 values = f"{scope}: synchronous_mode_strict, 2 servers"
-                instead = setting(config, "synchronous_mode_strict: false")
+                instead = format_setting_advice(config, "synchronous_mode_strict: false")
                 yield Breach(strict.mark, values, f"a third server, or {instead}")

@@ -10,7 +10,7 @@ from sengu.models.assembly.configs.programs import SYSTEMD
 from sengu.models.assembly.configs.units import program_started, supervises_itself
 from sengu.models.base.files.findings import Breach, rule
 from sengu.models.base.files.placeholders import is_filled_in
-from sengu.models.sentinel.rules import emptied_by_restart
+from sengu.models.sentinel.rules import save_lines_without_persistence
 
 _RESTARTING_POLICIES: Final = ("always", "on-failure", "on-abnormal", "on-abort")
 """The policies that restart a killed program (table 1 of systemd.service(5))."""
@@ -36,7 +36,7 @@ def nobody_restarts_it(deployment: Deployment) -> Iterator[Breach]:
             continue
         if kind and kind.value == "oneshot":
             continue
-        if program == "redis-server" and emptied_by_restart(deployment):
+        if program == "redis-server" and save_lines_without_persistence(deployment):
             continue
         word = restart.value if restart else "no (default)"
         mark = (restart or service.last("execstart") or service).mark

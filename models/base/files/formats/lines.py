@@ -20,9 +20,9 @@ _QUOTING: Final = re.compile(r"[\"'\\]")
 def read_lines(text: str, name: str) -> Directive:
     """Parse a file into one directive per line; raises SpecError for an unclosed quote."""
     lines = []
-    for mark, line in numbered(text, name):
+    for mark, line in numbered_lines(text, name):
         if not line.startswith("#"):
-            first, *rest = words_of(line, mark, comments=False)
+            first, *rest = split_line(line, mark, comments=False)
             # The subcommands of `sentinel` are case-insensitive too.
             if first.lower() == "sentinel" and rest:
                 rest[0] = rest[0].lower()
@@ -32,20 +32,22 @@ def read_lines(text: str, name: str) -> Directive:
 
 def read_hosts(text: str, name: str) -> Directive:
     """Parse ``/etc/hosts``, which has an address and its names on each line (hosts(5))."""
-    entries = ((mark, words_of(line, mark, comments=True)) for mark, line in numbered(text, name))
+    entries = (
+        (mark, split_line(line, mark, comments=True)) for mark, line in numbered_lines(text, name)
+    )
     return Directive(
         (), Mark(name, 1, 1), tuple(Directive(tuple(words), mark) for mark, words in entries)
     )
 
 
-def numbered(text: str, name: str) -> Iterator[tuple[Mark, str]]:
+def numbered_lines(text: str, name: str) -> Iterator[tuple[Mark, str]]:
     """Yield each non-empty line, stripped, with its position."""
     for number, line in enumerate(text.split("\n"), 1):
         if stripped := line.strip():
             yield Mark(name, number, len(line) - len(line.lstrip()) + 1), stripped
 
 
-def words_of(line: str, mark: Mark, *, comments: bool) -> list[str]:
+def split_line(line: str, mark: Mark, *, comments: bool) -> list[str]:
     """Split a line as a shell would; with ``comments``, a # anywhere ends the line.
 
     Raises SpecError for an unclosed quote. The message omits the line, which may hold a password.

@@ -74,7 +74,7 @@ def read_documents(text: str, name: str, above: int = 0, *, exact: bool = False)
     from ruamel.yaml import YAML
     from ruamel.yaml.error import MarkedYAMLError, YAMLError
 
-    from sengu.models.base.files.syntax_errors import MAX_CHARACTERS, odd_space
+    from sengu.models.base.files.syntax_errors import MAX_CHARACTERS, no_break_space_error
 
     if text.lstrip().startswith("{"):
         return [read_hcl("\n" * above + text, name, unescape=True)]
@@ -94,7 +94,7 @@ def read_documents(text: str, name: str, above: int = 0, *, exact: bool = False)
         mark = Mark(name, above + position.line + 1, position.column + 1) if position else top
         tab = "\\t" in (error.problem or "")
         hint = "write spaces, not tabs" if tab else "check indentation, brackets and quotes"
-        odd = odd_space("\n" * above + text, name)
+        odd = no_break_space_error("\n" * above + text, name)
         raise odd or mark.error(f"not valid YAML here; {hint}") from None
     except YAMLError:
         raise top.error("has a control character, which YAML does not allow") from None

@@ -12,7 +12,7 @@ from typing import Final
 
 from sengu.models.base.files.directives import Directive
 from sengu.models.base.files.errors import Mark
-from sengu.models.base.files.formats.lines import numbered
+from sengu.models.base.files.formats.lines import numbered_lines
 
 _VALUE: Final = re.compile(r"""(?:"[^"]*"|'[^']*'|\\.|[^#"'\\])*""")
 """The text before a comment, which starts at any unquoted # (``mysys/my_default.cc``)."""
@@ -23,7 +23,7 @@ def read_ini(text: str, name: str) -> Directive:
 
     MySQL treats ``sync-binlog``, ``sync_binlog`` and ``loose_sync_binlog`` as one option.
     """
-    lines = ((mark, _without_comment(line)) for mark, line in numbered(text, name))
+    lines = ((mark, _without_comment(line)) for mark, line in numbered_lines(text, name))
     return _parse_sections(lines, name)
 
 
@@ -37,7 +37,7 @@ def read_unit(text: str, name: str) -> Directive:
 
     A trailing backslash continues a line on the next one that is not a comment.
     """
-    return _parse_sections(_join_continuations(numbered(text, name)), name)
+    return _parse_sections(_join_continuations(numbered_lines(text, name)), name)
 
 
 def _without_comment(line: str) -> str:

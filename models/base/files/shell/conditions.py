@@ -11,41 +11,41 @@ from collections.abc import Callable, Sequence
 from fnmatch import fnmatchcase
 from typing import Final
 
-from sengu.models.base.files.shell.expansion import MOST_WORDS, compile_pattern, is_known
+from sengu.models.base.files.shell.expansion import MAX_WORDS, compile_pattern, is_known
 
 _NUMERIC: Final = ("-eq", "-ne", "-lt", "-le", "-gt", "-ge")
 _NUMBER: Final = re.compile(r"\d{1,18}")
 
 
-def negated(result: bool | None) -> bool | None:
+def logical_not(result: bool | None) -> bool | None:
     """Return the logical negation."""
     return None if result is None else not result
 
 
-def either(left: bool | None, right: bool | None) -> bool | None:
+def logical_or(left: bool | None, right: bool | None) -> bool | None:
     """Return the logical disjunction."""
     if left or right:
         return True
     return None if None in (left, right) else False
 
 
-def both(left: bool | None, right: bool | None) -> bool | None:
+def logical_and(left: bool | None, right: bool | None) -> bool | None:
     """Return the logical conjunction."""
-    return negated(either(negated(left), negated(right)))
+    return logical_not(logical_or(logical_not(left), logical_not(right)))
 
 
 def evaluate(
     words: Sequence[str], exists: Callable[[str], bool], variables: dict[str, list[str]]
 ) -> bool | None:
     """Evaluate the expanded operands of ``test``; ``=~`` sets ``BASH_REMATCH``."""
-    for connectives, combine in ((("||", "-o"), either), (("&&", "-a"), both)):
+    for connectives, combine in ((("||", "-o"), logical_or), (("&&", "-a"), logical_and)):
         for index, word in enumerate(words):
             if index > 0 and word in connectives:
                 halves = words[:index], words[index + 1 :]
                 return combine(*(evaluate(half, exists, variables) for half in halves))
     match words:
         case ["!", *rest]:
-            return negated(evaluate(rest, exists, variables))
+            return logical_not(evaluate(rest, exists, variables))
         case ["-f" | "-e" | "-s" | "-r", path]:
             return exists(path) or None  # the image or a volume may have it
         case _ if not all(map(is_known, words)):
@@ -66,6 +66,6 @@ def evaluate(
 def _matches(text: str, pattern: str, variables: dict[str, list[str]]) -> bool | None:
     if (compiled := compile_pattern(pattern)) is None:
         return None
-    match = compiled.search(text[:MOST_WORDS])
+    match = compiled.search(text[:MAX_WORDS])
     variables["BASH_REMATCH"] = [match[0], *match.groups("")] if match else []
     return match is not None

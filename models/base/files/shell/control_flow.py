@@ -17,8 +17,8 @@ from functools import cache, lru_cache, partial
 from typing import TYPE_CHECKING, Final
 
 from sengu.models.base.files.errors import Mark
-from sengu.models.base.files.gaps import Gap, unevaluated, with_gap
-from sengu.models.base.files.shell.conditions import both, either, evaluate, negated
+from sengu.models.base.files.gaps import Gap, unevaluated_gap, with_gap
+from sengu.models.base.files.shell.conditions import evaluate, logical_and, logical_not, logical_or
 from sengu.models.base.files.shell.expansion import Expander, is_known
 from sengu.models.base.files.shell.files import (
     SCRIPT_REMEDY,
@@ -26,7 +26,7 @@ from sengu.models.base.files.shell.files import (
     Span,
     Text,
     first_gap,
-    joined,
+    join_lines,
     lines_at,
 )
 from sengu.models.base.files.shell.probes import is_action, is_first_start, unknown_option
@@ -35,7 +35,7 @@ if TYPE_CHECKING:
     from tree_sitter import Node, Parser
 
 _MAX_STEPS: Final = 20_000
-MOST_LINES: Final = 20_000
+MAX_LINES: Final = 20_000
 _MAX_DEPTH: Final = 12
 _LOOKUP: Final = re.compile(
     r"\s*(?:getent\s+\w+|dig(?:\s+\+\w+)*|nslookup|host|ping(?:\s+-\w\s*\d*)*"
@@ -52,7 +52,7 @@ _ACCUMULATES: Final = re.compile(
 _COMPARES_NUMBERS: Final = re.compile(r"-[lg][te]\b|\(\(")
 
 
-class Leave(Exception):
+class Jump(Exception):
     """Raised to unwind the evaluation on ``exit``, ``return``, ``break`` or ``continue``."""
 
 
@@ -108,9 +108,9 @@ class ControlFlow:
         """The gap of the current statement, if it is uncertain whether the statement runs."""
         return self._branch_gap or next(iter(self._jump_gaps.values()), None)
 
-    def skip(self, subject: str, *, hides_lines: bool = False) -> Gap:
+    def make_gap(self, subject: str, *, hides_lines: bool = False) -> Gap:
         """Return the gap for a construct in the current statement that is not evaluated."""
-        return unevaluated(subject, self._mark, SCRIPT_REMEDY, hides_lines=hides_lines)
+        return unevaluated_gap(subject, self._mark, SCRIPT_REMEDY, hides_lines=hides_lines)
 
     def assign(self, name: str, values: list[str], gap: Gap | None = None) -> None:
         """Set a variable; it is uncertain if ``gap`` is given or the statement may not run."""
@@ -146,7 +146,7 @@ class ControlFlow:
 
     def run(self, script: Text, arguments: Sequence[str] | None = None) -> None:
         """Evaluate a script. Without ``arguments``, it inherits those of its caller."""
-        self._enter(_parse(joined(script)), script, arguments)
+        self._enter(_parse(join_lines(script)), script, arguments)
 
     def _enter(self, node: Node, script: Text, arguments: Sequence[str] | None) -> bool | None:
         """Evaluate a script or the body of a function, then restore the caller's state."""
@@ -159,7 +159,7 @@ class ControlFlow:
         self._depth += 1
         if arguments is not None:
             self.variables["@"] = [*arguments]
-        with contextlib.suppress(Leave, RecursionError):
+        with contextlib.suppress(Jump, RecursionError):
             self._evaluate_node(node)
         self.variables.pop("@", None)
         if outer_arguments is not None:
@@ -181,38 +181,38 @@ class ControlFlow:
         before = self._stdin, self._stdout
         self._stdin, self._stdout = stdin, []
         try:
-            return action(), tuple(self._stdout[:MOST_LINES])
+            return action(), tuple(self._stdout[:MAX_LINES])
         finally:
             self._stdin, self._stdout = before
 
     def _substitute_command(self, source: str) -> str:
         """Return the output of ``$(source)``."""
         if lookup := _LOOKUP.match(source):
-            return self.expander.word(lookup[1])
+            return self.expander.expand_word(lookup[1])
         if _OWN_ADDRESS.match(source):
-            return self.expander.word("$HOSTNAME")
+            return self.expander.expand_word("$HOSTNAME")
         mark, outer_gap = self._mark, self.expander.gap
         with self.subshell():
             _, output = self._capture_output(lambda: self.run(lines_at(source, mark)), ())
         self._mark = self.expander.mark = mark
         gap = first_gap(output)
         self.expander.gap = gap if gap and not gap.hides_lines else outer_gap
-        return joined(output) if output else "${output}"
+        return join_lines(output) if output else "${output}"
 
     def _evaluate_node(self, node: Node) -> bool | None:
         """Evaluate a statement; return whether it succeeds, or None if that is unknown."""
         self._steps += 1 + len(self._stdout) // 1000
         if self._steps > _MAX_STEPS:
             self._taint_all("the rest of a script that takes too many steps")
-            raise Leave("exit")
+            raise Jump("exit")
         self._mark = self.expander.mark = self._mark_of(node)
         if node.type == "ERROR":
-            self._jump_gaps["exit"] = self.skip("shell syntax that sengu cannot parse")
+            self._jump_gaps["exit"] = self.make_gap("shell syntax that sengu cannot parse")
         method = getattr(self, f"_on_{node.type}", None)
         return method(node) if method else self._evaluate_sequence(node.named_children)
 
     def _taint_all(self, subject: str) -> None:
-        gap = self.skip(subject, hides_lines=True)
+        gap = self.make_gap(subject, hides_lines=True)
         for path in self.files.paths():
             self.files.taint(path, gap)
 
@@ -234,9 +234,9 @@ class ControlFlow:
             if child.type == "variable_assignment":
                 self._on_variable_assignment(child)
             elif not re.fullmatch(r"-?\w+", name):  # export $(cat .env)
-                self.expander.unset_gap = self.skip(f"{keyword} with a computed name")
+                self.expander.unset_gap = self.make_gap(f"{keyword} with a computed name")
             if option:
-                self.expander.gaps[name] = self.skip(f"{keyword} {option}")
+                self.expander.gaps[name] = self.make_gap(f"{keyword} {option}")
 
     def _on_unset_command(self, node: Node) -> None:
         for name in map(source_of, node.named_children):
@@ -274,7 +274,7 @@ class ControlFlow:
         if is_first_start(source_of(test), " ".join(map(source_of, body))):
             return None
         subject = "a condition that is known only at run time"
-        return unevaluated(subject, self._mark_of(test), SCRIPT_REMEDY)
+        return unevaluated_gap(subject, self._mark_of(test), SCRIPT_REMEDY)
 
     def _on_list(
         self, node: Node, last: Callable[[Node], bool | None] | None = None
@@ -283,7 +283,7 @@ class ControlFlow:
         first, *_, second = node.named_children
         is_and = any(child.type == "&&" for child in node.children)
         left = self._evaluate_node(first)
-        reached = left if is_and else negated(left)
+        reached = left if is_and else logical_not(left)
         statement = (node.parent if last else None) or node  # with the redirection
         gap = self._gap_of(reached, first, second, *statement.named_children[1:])
         gap = None if is_and and is_action(first) else gap
@@ -295,10 +295,10 @@ class ControlFlow:
                 self._branch_gap = outer_gap
         else:
             right = self._run_unless_false(reached, second, gap=gap)
-        return both(left, right) if is_and else either(left, right)
+        return logical_and(left, right) if is_and else logical_or(left, right)
 
     def _on_negated_command(self, node: Node) -> bool | None:
-        return negated(self._evaluate_sequence(node.named_children))
+        return logical_not(self._evaluate_sequence(node.named_children))
 
     def _on_pipeline(self, node: Node, stdin: Text | None = None) -> None:
         text = self._stdin if stdin is None else stdin
@@ -318,15 +318,15 @@ class ControlFlow:
             body = [part for part in parts[then:] if part.is_named]
             condition = self._run_unless_false(reached, *tests) if then else True
             test = tests[-1] if tests else test
-            gap = self._gap_of(both(reached, condition), test, *body) or gap
-            self._run_unless_false(both(reached, condition), *body, gap=gap)
-            reached = both(reached, negated(condition))
+            gap = self._gap_of(logical_and(reached, condition), test, *body) or gap
+            self._run_unless_false(logical_and(reached, condition), *body, gap=gap)
+            reached = logical_and(reached, logical_not(condition))
 
     def _on_case_statement(self, node: Node) -> None:
         value = self._expand_operand(node.child_by_field_name("value"))
         gap = self._gap_of(is_known(value) or None, node)
         if re.search(r";&", source_of(node)):
-            gap = self.skip("a case that falls through", hides_lines=True)
+            gap = self.make_gap("a case that falls through", hides_lines=True)
         for item in (child for child in node.named_children if child.type == "case_item"):
             patterns = item.children_by_field_name("value")
             matches = any(
@@ -345,7 +345,7 @@ class ControlFlow:
             gap = None if waits else self._gap_of(condition, node)
             try:
                 self._run_unless_false(condition, *node.children_by_field_name("body"), gap=gap)
-            except Leave as jump:
+            except Jump as jump:
                 if jump.args[0] == "break":
                     break
                 if jump.args[0] != "continue":
@@ -364,14 +364,14 @@ class ControlFlow:
             for span in spans:
                 self.assign(name, [span.text], span.mark.gap)
                 if not is_known(span.text):
-                    self._condition_gap = self.skip("a loop over a list known only at run time")
+                    self._condition_gap = self.make_gap("a loop over a list known only at run time")
                 yield True
 
         self._run_loop(node, iterations())
 
     def _on_c_style_for_statement(self, node: Node) -> None:
         def part(name: str) -> int | None:
-            return self.expander.arithmetic(source_of(node.child_by_field_name(name)))
+            return self.expander.evaluate_arithmetic(source_of(node.child_by_field_name(name)))
 
         def iterations() -> Iterator[bool | None]:
             part("initializer")
@@ -390,7 +390,7 @@ class ControlFlow:
             for _ in range(100):
                 is_decidable = is_counting or self._evaluate_sequence(tests) is False
                 condition = self._evaluate_sequence(tests) if is_decidable else None
-                yield negated(condition) if node.children[0].type == "until" else condition
+                yield logical_not(condition) if node.children[0].type == "until" else condition
 
         self._run_loop(
             node, iterations(), waits=not (is_counting or _ACCUMULATES.search(source_of(node)))
@@ -409,7 +409,7 @@ class ControlFlow:
         """Evaluate arithmetic as a statement, whose assignments may be uncertain."""
         before = dict(self.variables)
         self.expander.take_gap()
-        number = self.expander.arithmetic(source)
+        number = self.expander.evaluate_arithmetic(source)
         self._condition_gap = gap = self.expander.take_gap()
         for name, values in [*self.variables.items()]:
             if values != before.get(name):
@@ -427,17 +427,19 @@ class ControlFlow:
             itself_without_default = rf"\$\{{?{re.escape(name)}\b(?!:?[-=?])"
             if re.search(itself_without_default, source_of(value)):
                 self.variables.setdefault(name, [""])  # a list that begins empty
-            text = "".join(before) + self.expander.word(source_of(value))
+            text = "".join(before) + self.expander.expand_word(source_of(value))
             self.assign(name, [text], self.expander.gap)
         if "[" in name:
-            self.expander.gaps[name.partition("[")[0]] = self.skip("an assignment to an array item")
+            self.expander.gaps[name.partition("[")[0]] = self.make_gap(
+                "an assignment to an array item"
+            )
 
     def _expand_operand(self, node: Node | None) -> str:
         """Expand a word of a condition, where an unset variable is empty."""
         self.expander.in_condition = True
         self.expander.take_gap()
         try:
-            return self.expander.word(source_of(node))
+            return self.expander.expand_word(source_of(node))
         finally:
             self.expander.in_condition = False
             self._condition_gap = self.expander.take_gap() or self._condition_gap
@@ -461,9 +463,9 @@ class ControlFlow:
         for node in nodes:
             is_unquoted = node.type in ("word", "concatenation")
             self.expander.gap = None
-            words = self.expander.words(source_of(node))
+            words = self.expander.expand_words(source_of(node))
             if "".join(self.variables.get("IFS", ())).strip() and source_of(node).startswith("$"):
-                self.expander.gap = self.skip("word splitting with IFS")
+                self.expander.gap = self.make_gap("word splitting with IFS")
             mark = with_gap(self._mark_of(node), self.gap or self.expander.gap)
             for word in words:
                 matches = self._glob(word) if is_unquoted else [word]
@@ -475,6 +477,6 @@ class ControlFlow:
         directory, name = posixpath.split(word)
         if "*" not in name or word == "*":
             return [word]
-        paths = self.files.within(self.path(directory))
+        paths = self.files.list_directory(self.path(directory))
         names = fnmatch.filter(map(posixpath.basename, paths), name)
         return [posixpath.join(directory, match) for match in names] or [word]

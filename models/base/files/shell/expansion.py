@@ -15,10 +15,10 @@ from itertools import islice
 from typing import Any, Final
 
 from sengu.models.base.files.errors import Mark
-from sengu.models.base.files.gaps import Gap, unevaluated
+from sengu.models.base.files.gaps import Gap, unevaluated_gap
 from sengu.models.base.files.shell.files import SCRIPT_REMEDY
 
-MOST_WORDS: Final = 1000
+MAX_WORDS: Final = 1000
 """The maximum length of a range or of a list of words."""
 
 _MAX_CHARACTERS: Final = 100_000
@@ -100,7 +100,7 @@ def compile_pattern(pattern: str, *, extended: bool = True) -> re.Pattern[str] |
 
 def _trim(value: str, action: str, pattern: str) -> str:
     """Remove the shortest matching prefix (``#``) or suffix (``%``); if doubled, the longest."""
-    lengths = range(min(len(value), MOST_WORDS) + 1)
+    lengths = range(min(len(value), MAX_WORDS) + 1)
     for length in reversed(lengths) if action in ("##", "%%") else lengths:
         if action.startswith("#"):
             removed, rest = value[:length], value[length:]
@@ -137,21 +137,21 @@ class Expander:
         gap, self.gap = self.gap, None
         return gap
 
-    def words(self, source: str) -> list[str]:
+    def expand_words(self, source: str) -> list[str]:
         """Expand one word of a command into zero or more words."""
         if (braces := _BRACES.search(source)) and not re.search("['\"]", source[: braces.start()]):
             if braces["items"]:
                 items = braces["items"].split(",")
             else:
                 numbers = range(int(braces["first"]), int(braces["last"]) + 1)
-                items = [str(number) for number in numbers[:MOST_WORDS]]
-            tails = self.words(source[braces.end() :]) or [""]
-            head = self.word(source[: braces.start()])
-            return [*islice((head + item + tail for item in items for tail in tails), MOST_WORDS)]
+                items = [str(number) for number in numbers[:MAX_WORDS]]
+            tails = self.expand_words(source[braces.end() :]) or [""]
+            head = self.expand_word(source[: braces.start()])
+            return [*islice((head + item + tail for item in items for tail in tails), MAX_WORDS)]
         fields = "".join(self._expand_parts(source)).split(_SEPARATOR)
-        return [field.replace(_QUOTED, "") for field in fields if field][:MOST_WORDS]
+        return [field.replace(_QUOTED, "") for field in fields if field][:MAX_WORDS]
 
-    def word(self, source: str) -> str:
+    def expand_word(self, source: str) -> str:
         """Expand a word that is not split, as in an assignment."""
         return "".join(self._expand_parts(source)).replace(_SEPARATOR, " ").replace(_QUOTED, "")
 
@@ -163,17 +163,17 @@ class Expander:
             elif match["double"] in ("$@", "${@}") and self.variables.get("@") == []:
                 continue
             elif match["double"] is not None:
-                yield _QUOTED + self._expand_text(match["double"], '$`\\"')
+                yield _QUOTED + self._substitute_all(match["double"], '$`\\"')
             elif (plain := match["plain"] or match["escaped"]) is not None:
                 yield "" if match[0] == "\\\n" else plain
             else:
                 yield re.sub(r"\s+", _SEPARATOR, self._substitute(match))
 
-    def text(self, source: str) -> str:
+    def expand_text(self, source: str) -> str:
         """Expand the body of a here-document."""
-        return self._expand_text(source, "$`\\").replace(_SEPARATOR, " ")
+        return self._substitute_all(source, "$`\\").replace(_SEPARATOR, " ")
 
-    def _expand_text(self, source: str, escapable: str) -> str:
+    def _substitute_all(self, source: str, escapable: str) -> str:
         def replacement(match: re.Match[str]) -> str:
             if (escaped := match["escaped"]) is None:
                 return self._substitute(match)
@@ -185,7 +185,7 @@ class Expander:
 
     def _substitute(self, match: re.Match[str]) -> str:
         if (group := match["group"] or "").startswith("((") and group.endswith("))"):
-            number = self.arithmetic(group[2:-2])
+            number = self.evaluate_arithmetic(group[2:-2])
             return "${number}" if number is None else str(number)
         if group or match["command"] is not None:
             return self.output(group[1:-1] or match["command"] or "")
@@ -209,17 +209,17 @@ class Expander:
         if action.endswith(("-", "=")):
             if values is None and not self.in_condition:
                 self.gap = self.unset_gap or self.gap
-            value = value if is_set else self.word(operand)
+            value = value if is_set else self.expand_word(operand)
             if action.endswith("="):
                 self.variables[name] = [value]
             return value
         if action.endswith("+"):
-            return self.word(operand) if is_set else ""
+            return self.expand_word(operand) if is_set else ""
         if values is None:
             return "" if self.in_condition and name[0].isalpha() else f"${{{name}}}"
         is_pattern = action.startswith("/") and re.match(r"[#%]|[^/]*[*?\[]", operand)
         if is_pattern or (operand and not action):
-            self.gap = unevaluated(f"${{{name}{action}...}}", self.mark, SCRIPT_REMEDY)
+            self.gap = unevaluated_gap(f"${{{name}{action}...}}", self.mark, SCRIPT_REMEDY)
         return self._apply_operator(value, action, operand) if is_known(value) else value
 
     def _select_values(self, name: str, index: str | None) -> list[str] | None:
@@ -231,7 +231,7 @@ class Expander:
             return values
         if name == "#":
             return [str(len(values))]
-        position = self.arithmetic(index) if index else 0
+        position = self.evaluate_arithmetic(index) if index else 0
         return None if position is None else values[position:][:1]
 
     def _apply_operator(self, value: str, action: str, operand: str) -> str:
@@ -239,19 +239,19 @@ class Expander:
         if action.startswith("/"):
             old, _, new = operand.partition("/")
             count = -1 if action == "//" else 1
-            return value.replace(self.word(old) or _QUOTED, self.word(new), count)
+            return value.replace(self.expand_word(old) or _QUOTED, self.expand_word(new), count)
         if action == ":":
-            start, length = map(self.arithmetic, f"{operand}:{len(value)}".split(":")[:2])
+            start, length = map(self.evaluate_arithmetic, f"{operand}:{len(value)}".split(":")[:2])
             return value[start:][:length]
-        pattern = self.word(operand)
+        pattern = self.expand_word(operand)
         return _trim(value, action, pattern) if action.startswith(("#", "%")) else value
 
-    def arithmetic(self, source: str) -> int | None:
+    def evaluate_arithmetic(self, source: str) -> int | None:
         """Evaluate integer arithmetic, with assignments such as ``i++``; None if it is unknown."""
-        source = _INCREMENT.sub(r"\1\4\2\3=1", self.text(source).strip())  # as i+=1 or i-=1
+        source = _INCREMENT.sub(r"\1\4\2\3=1", self.expand_text(source).strip())  # as i+=1 or i-=1
         if assignment := _ASSIGNMENT.fullmatch(source):
             name, sign, rest = assignment.groups()
-            number = self.arithmetic(f"{name}{sign}({rest})" if sign else rest)
+            number = self.evaluate_arithmetic(f"{name}{sign}({rest})" if sign else rest)
             self.variables[name] = [f"${{{name}}}" if number is None else str(number)]
             return number
         try:

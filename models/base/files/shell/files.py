@@ -33,12 +33,12 @@ def lines_at(text: str, mark: Mark, *, numbered: bool = False) -> Text:
     )
 
 
-def joined(lines: Text) -> str:
+def join_lines(lines: Text) -> str:
     """Join lines to a text."""
     return "\n".join(line.text for line in lines)
 
 
-def tainted(lines: Text, gap: Gap | None) -> Text:
+def taint_lines(lines: Text, gap: Gap | None) -> Text:
     """Return the lines with a gap attached to each."""
     return lines if gap is None else tuple(Span(text, with_gap(mark, gap)) for text, mark in lines)
 
@@ -67,7 +67,7 @@ class Files:
     gaps: dict[str, Gap] = field(default_factory=dict)
     _listed: dict[int, list[str]] = field(default_factory=dict)
 
-    def real(self, path: str) -> Iterator[str]:
+    def real_paths(self, path: str) -> Iterator[str]:
         """Yield the real files or directories at a path, the last mount first."""
         for target, source in reversed(self.mounts):
             if f"{path}/".startswith(f"{target.rstrip('/')}/"):
@@ -76,27 +76,27 @@ class Files:
                     yield file
 
     def _is_real_file(self, path: str) -> bool:
-        return any(map(os.path.isfile, self.real(path)))
+        return any(map(os.path.isfile, self.real_paths(path)))
 
     def get(self, path: str) -> Text | None:
         """Return the lines of a file; None if there is none."""
         if path in self.written:
             return self.written[path]
-        for file in filter(os.path.isfile, self.real(path)):
+        for file in filter(os.path.isfile, self.real_paths(path)):
             lines = lines_at(self.read(file), Mark(file, 1, 1), numbered=True)
-            return tainted(lines, self.gaps.get(path))
+            return taint_lines(lines, self.gaps.get(path))
         return None
 
     def taint(self, path: str, gap: Gap) -> None:
         """Attach a gap to each line of a file that was changed in an unknown way."""
         if path in self.written:
-            self.written[path] = tainted(self.written[path], gap)
+            self.written[path] = taint_lines(self.written[path], gap)
         else:
             self.gaps[path] = gap
 
-    def within(self, directory: str) -> list[str]:
+    def list_directory(self, directory: str) -> list[str]:
         """List the paths directly in a directory."""
-        real = filter(os.path.isdir, self.real(directory))
+        real = filter(os.path.isdir, self.real_paths(directory))
         names = (
             name for source in real if os.access(source, os.R_OK) for name in os.listdir(source)
         )
@@ -110,7 +110,9 @@ class Files:
         """List the written and the mounted files, and those directly in mounted directories."""
         if (count := len(self.mounts)) not in self._listed:  # mounts are only ever added
             below = {
-                path: None for target, _ in self.mounts for path in (target, *self.within(target))
+                path: None
+                for target, _ in self.mounts
+                for path in (target, *self.list_directory(target))
             }
             self._listed[count] = [path for path in below if self._is_real_file(path)]
         return [*dict.fromkeys((*self._listed[count], *self.written))]
@@ -123,6 +125,6 @@ class Files:
         if path in self.written or self._is_real_file(path):
             return path
         same_name = [other for other in self.paths() if other.endswith(path[path.rfind("/") :])]
-        if len({next(self.real(other), other) for other in same_name}) == 1:
+        if len({next(self.real_paths(other), other) for other in same_name}) == 1:
             return same_name[0]
         return ""

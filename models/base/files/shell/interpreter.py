@@ -12,9 +12,9 @@ from itertools import takewhile
 from typing import TYPE_CHECKING, Final
 
 from sengu.models.base.files.gaps import Gap, with_gap
-from sengu.models.base.files.shell.control_flow import MOST_LINES, ControlFlow, Leave, source_of
+from sengu.models.base.files.shell.control_flow import MAX_LINES, ControlFlow, Jump, source_of
 from sengu.models.base.files.shell.expansion import is_known
-from sengu.models.base.files.shell.files import Files, Span, Text, first_gap, lines_at, tainted
+from sengu.models.base.files.shell.files import Files, Span, Text, first_gap, lines_at, taint_lines
 from sengu.models.base.files.shell.utilities import UTILITIES, Command, unwrap
 
 if TYPE_CHECKING:
@@ -56,15 +56,15 @@ class Shell(ControlFlow):
         before = self.files.get(path) or ()
         self._steps += len(text) // 10
         if append:
-            text = (*before, *tainted(text, self.gap))
+            text = (*before, *taint_lines(text, self.gap))
         elif self.gap:
-            text = overwritten(before, text, self.gap)
-        self.files.written[path] = text[:MOST_LINES]
+            text = taint_changed_lines(before, text, self.gap)
+        self.files.written[path] = text[:MAX_LINES]
 
     def gap_of(self, name: str) -> Gap | None:
         """Return the gap of a variable as a child process sees it."""
         if name in self.variables and name not in self._exported:
-            return self.skip(f"{name}, which is not exported")
+            return self.make_gap(f"{name}, which is not exported")
         return self.expander.gaps.get(name)
 
     def _on_redirected_statement(self, node: Node, body: Node | None = None) -> bool | None:
@@ -84,12 +84,12 @@ class Shell(ControlFlow):
         stdin, target, sign = self._stdin, "", ""
         is_exec = any(re.match(r"exec *\d?>", source_of(node.parent)) for node in redirects)
         for redirect in (*redirects, *(child for child in inner if child.type == "file_redirect")):
-            file = self.expander.word(source_of(redirect.child_by_field_name("destination")))
+            file = self.expander.expand_word(source_of(redirect.child_by_field_name("destination")))
             if redirect.type == "heredoc_redirect":
                 stdin = self._read_here_document(redirect)
             elif redirect.type == "herestring_redirect":
                 self.expander.gap = None
-                word = self.expander.word(source_of(redirect.children[-1]))
+                word = self.expander.expand_word(source_of(redirect.children[-1]))
                 stdin = lines_at(word, with_gap(self._mark, self.expander.gap))
             elif (kind := _operator_of(redirect)) == "<":
                 stdin = self.read([file]) or ()
@@ -102,7 +102,7 @@ class Shell(ControlFlow):
         if target:
             self.write(target, output, append=sign.endswith(">>"))
             if is_exec:
-                unknown_outputs.append(self.skip("exec with a redirection", hides_lines=True))
+                unknown_outputs.append(self.make_gap("exec with a redirection", hides_lines=True))
             for gap in unknown_outputs[:1]:
                 self.files.taint(self.path(target), gap)
         pipelines = [child for child in inner if child.type == "pipeline"]
@@ -124,7 +124,7 @@ class Shell(ControlFlow):
         rest = self._script[body.start_point.row :]
         lines = takewhile(lambda line: line.text.strip() != delimiter, rest)
         is_quoted = re.search(r"['\"\\]", source_of(parts.get("heredoc_start")))
-        expand = str if is_quoted else self.expander.text
+        expand = str if is_quoted else self.expander.expand_text
         body_lines: list[Span] = []
         for text, mark in lines:
             self.expander.gap = None
@@ -208,7 +208,7 @@ class Shell(ControlFlow):
         """Record a command that is not evaluated."""
         self.commands.append(command)
         if command.name in ("source", "."):
-            self.expander.unset_gap = self.skip("a sourced file that is not here")
+            self.expander.unset_gap = self.make_gap("a sourced file that is not here")
             return
         gap = self._record_unknown_output(command)
         if not (command.host or _READ_ONLY_COMMANDS.fullmatch(command.name)):
@@ -225,7 +225,7 @@ class Shell(ControlFlow):
 
     def _record_unknown_output(self, command: Command) -> Gap:
         """Record that the output of a command is unknown, and return the gap."""
-        gap = self.skip(f"the command {command.name}", hides_lines=True)
+        gap = self.make_gap(f"the command {command.name}", hides_lines=True)
         self._unknown_outputs.append(gap)
         if command.name == "awk" and "inplace" in command.operands:
             self.files.taint(self.path(command.operands[-1]), gap)
@@ -234,7 +234,7 @@ class Shell(ControlFlow):
     def _jump(self, keyword: str) -> None:
         """Leave a script, function or loop; under an unknown condition, continue with a gap."""
         if self._depth and not self._uncertain_branches:
-            raise Leave(keyword)
+            raise Jump(keyword)
         if self._branch_gap:
             self._jump_gaps.setdefault(keyword, self._branch_gap)
 
@@ -278,7 +278,7 @@ class Shell(ControlFlow):
             self.variables.setdefault("0", [path])
         is_sourced = command.name in ("source", ".", "eval")
         outer_host, self._host = self._host, command.host
-        script = tainted(script, None if self.gap else first_gap(spans[:1]))
+        script = taint_lines(script, None if self.gap else first_gap(spans[:1]))
         if is_sourced:
             self.run(script)
         else:
@@ -291,15 +291,15 @@ class Shell(ControlFlow):
         return True
 
 
-def overwritten(before: Text, after: Text, gap: Gap) -> Text:
+def taint_changed_lines(before: Text, after: Text, gap: Gap) -> Text:
     """Return the new lines of a file that may or may not have been overwritten.
 
     Changed lines carry the gap. If lines were only removed, all the others carry it.
     """
     old = {line.text: line for line in before}
     if {line.text for line in after} < old.keys():
-        return tainted(after, replace(gap, hides_lines=True))
-    return tuple(old.get(line.text) or tainted((line,), gap)[0] for line in after)
+        return taint_lines(after, replace(gap, hides_lines=True))
+    return tuple(old.get(line.text) or taint_lines((line,), gap)[0] for line in after)
 
 
 def _operator_of(redirect: Node) -> str:

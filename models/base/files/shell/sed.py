@@ -12,8 +12,8 @@ from typing import TYPE_CHECKING, Final
 
 from sengu.models.base.files.errors import Mark
 from sengu.models.base.files.gaps import with_gap
-from sengu.models.base.files.shell.expansion import MOST_WORDS, compile_pattern, unescape
-from sengu.models.base.files.shell.files import Span, Text, lines_at, tainted
+from sengu.models.base.files.shell.expansion import MAX_WORDS, compile_pattern, unescape
+from sengu.models.base.files.shell.files import Span, Text, lines_at, taint_lines
 
 if TYPE_CHECKING:
     from sengu.models.base.files.shell.interpreter import Shell
@@ -50,7 +50,7 @@ def sed(shell: Shell, command: Command) -> Text | None:
             if text == before and paths & shell.files.incomplete:
                 text += _new_text(edit, command.mark)
         if text and not _is_understood(script, flags, extended=extended):
-            text = tainted(text, shell.skip("a sed script", hides_lines=True))
+            text = taint_lines(text, shell.make_gap("a sed script", hides_lines=True))
         if not in_place:
             return text
         shell.write(targets[0], text or ())
@@ -84,7 +84,7 @@ def _apply_edit(text: Text, edit: re.Match[str], mark: Mark, *, extended: bool) 
     # .* would match again at the end of the line.
     count = 0 if parts["flags"] and parts["old"] != ".*" else 1
     for line in text:
-        if not (address and old and len(line.text) < MOST_WORDS and address.search(line.text)):
+        if not (address and old and len(line.text) < MAX_WORDS and address.search(line.text)):
             yield line
         elif action := parts["action"]:
             added = Span(parts["added"], mark)

@@ -14,8 +14,15 @@ from typing import TYPE_CHECKING, Final
 
 from sengu.models.base.files.errors import Mark
 from sengu.models.base.files.gaps import with_gap
-from sengu.models.base.files.shell.expansion import MOST_WORDS, compile_pattern, is_known, unescape
-from sengu.models.base.files.shell.files import Span, Text, first_gap, joined, lines_at, tainted
+from sengu.models.base.files.shell.expansion import MAX_WORDS, compile_pattern, is_known, unescape
+from sengu.models.base.files.shell.files import (
+    Span,
+    Text,
+    first_gap,
+    join_lines,
+    lines_at,
+    taint_lines,
+)
 from sengu.models.base.files.shell.sed import sed
 
 if TYPE_CHECKING:
@@ -106,7 +113,7 @@ def _echo(shell: Shell, command: Command) -> Text:
     words, gap = command.arguments, None
     if words and re.fullmatch(r"-[neE]+", words[0]):
         flags, *words = words
-        gap = shell.skip("echo -n", hides_lines=True) if "n" in flags else None
+        gap = shell.make_gap("echo -n", hides_lines=True) if "n" in flags else None
     return lines_at(unescape(" ".join(words)), with_gap(command.mark, command.mark.gap or gap))
 
 
@@ -121,7 +128,11 @@ def _printf(shell: Shell, command: Command) -> Text | None:
         remaining = iter(values[start:])
         text += "".join(prefix + next(remaining, "") for prefix in prefixes) + ending
     lacks_newline = not text.endswith("\n") and "\n" not in text.strip()
-    gap = shell.skip("printf without a final newline", hides_lines=True) if lacks_newline else None
+    gap = (
+        shell.make_gap("printf without a final newline", hides_lines=True)
+        if lacks_newline
+        else None
+    )
     return lines_at(text, with_gap(command.mark, command.mark.gap or gap))
 
 
@@ -135,15 +146,17 @@ def _copy(shell: Shell, command: Command) -> Text:
     *sources, target = map(shell.path, command.operands or [""])
     for source in sources:
         if (text := shell.files.get(shell.files.find(source))) is not None:
-            text = tainted(text, None if shell.gap else command.mark.gap)
+            text = taint_lines(text, None if shell.gap else command.mark.gap)
             if {"-n", "--no-clobber", "-u"} & {*command.arguments} and shell.files.get(target):
-                text = tainted(text, shell.skip("cp onto an existing file", hides_lines=True))
+                text = taint_lines(
+                    text, shell.make_gap("cp onto an existing file", hides_lines=True)
+                )
             name = posixpath.basename(source)
             is_file = "." in posixpath.basename(target).removesuffix(".d") or "." not in name
             into_directory = len(sources) > 1 or command.operands[-1].endswith("/") or not is_file
             shell.write(posixpath.join(target, name) if into_directory else target, text)
         else:
-            shell.files.mounts += [(target, real) for real in shell.files.real(source)]
+            shell.files.mounts += [(target, real) for real in shell.files.real_paths(source)]
             for path, lines in [*shell.files.written.items()]:
                 if path.startswith(f"{source}/"):
                     shell.write(target + path.removeprefix(source), lines)
@@ -178,13 +191,13 @@ def _seq(shell: Shell, command: Command) -> Text | None:
     *before, last = map(int, command.operands)
     first = before[0] if before else 1
     step = before[1] if len(before) > 1 else 1
-    numbers = range(first, last + 1, step or 1)[:MOST_WORDS]
+    numbers = range(first, last + 1, step or 1)[:MAX_WORDS]
     return tuple(Span(str(number), command.mark) for number in numbers)
 
 
 def _filter(shell: Shell, command: Command) -> Text | None:
     """Evaluate the filters that extract a pod's number from its name, for one line of input."""
-    text, words = joined(command.stdin), " ".join(command.arguments)
+    text, words = join_lines(command.stdin), " ".join(command.arguments)
     fields = text.split(command.option("-d", "-F") or None)
     # cut -f2, awk '{print $NF}'
     column = re.search(r"(?:-f ?|(?:^| )\{ *print \$)(NF|[1-9])(?: *;? *\}$|$| -)", words)
@@ -199,14 +212,14 @@ def _filter(shell: Shell, command: Command) -> Text | None:
         case "tr" if re.fullmatch(r"-(?:dc|cd) (?:\[?0-9\]?|\[:digit:\])", words):
             output = [re.sub(r"\D", "", text)]
         case "grep" if pattern and re.search(r"-\w*o", words):
-            output = [match[0] for match in pattern.finditer(text[:MOST_WORDS]) if match[0]]
+            output = [match[0] for match in pattern.finditer(text[:MAX_WORDS]) if match[0]]
         case _:
             return None
     return lines_at("\n".join(output), with_gap(command.mark, first_gap(command.stdin)))
 
 
 def _expr(shell: Shell, command: Command) -> Text | None:
-    number = shell.expander.arithmetic(" ".join(command.arguments))
+    number = shell.expander.evaluate_arithmetic(" ".join(command.arguments))
     return None if number is None else lines_at(str(number), command.mark)
 
 
@@ -221,7 +234,9 @@ UTILITIES: Final[Mapping[str, Callable[[Shell, Command], Text | None]]] = {
     "sed": sed,
     "seq": _seq,
     **dict.fromkeys(("cut", "awk", "rev", "tr", "grep"), _filter),
-    "hostname": lambda shell, command: lines_at(shell.expander.word("$HOSTNAME"), command.mark),
+    "hostname": lambda shell, command: lines_at(
+        shell.expander.expand_word("$HOSTNAME"), command.mark
+    ),
     "expr": _expr,
     "pwd": lambda shell, command: lines_at(shell.directory, command.mark),
     "dirname": lambda shell, command: lines_at(

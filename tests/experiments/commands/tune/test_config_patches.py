@@ -11,7 +11,7 @@ import pytest
 from sengu.experiments.commands.tune.patch import Patch, commands, edits_for, edits_of, patch_of
 from sengu.models.assembly.configs.deployment import Deployment
 from sengu.models.assembly.configs.reading import parse_configs, read_configs
-from sengu.models.base.files.edits import in_style
+from sengu.models.base.files.edits import format_like
 
 PATRONI = """\
 scope: shop
@@ -152,13 +152,13 @@ def test_placeholders_stay(tmp_path: Path, variable: str) -> None:
 
 def test_values_keep_the_unit_of_the_file() -> None:
     """A minute would become a millisecond."""
-    assert in_style("1min", "30s", "ms") == "60s"
-    assert in_style("1500ms", "3s", "ms") == "1500ms"
-    assert in_style("20s", "3000", "ms") == "20000"
-    assert in_style("5", "3", "ms") == "5"
-    assert in_style("90s", "1m", "ms") == "90s"
+    assert format_like("1min", "30s", "ms") == "60s"
+    assert format_like("1500ms", "3s", "ms") == "1500ms"
+    assert format_like("20s", "3000", "ms") == "20000"
+    assert format_like("5", "3", "ms") == "5"
+    assert format_like("90s", "1m", "ms") == "90s"
     with pytest.raises(ValueError, match="whole number"):
-        in_style("1500ms", "3", "s")
+        format_like("1500ms", "3", "s")
 
 
 def test_running_programs_need_commands() -> None:

@@ -70,12 +70,12 @@ def _read(text: str, name: str) -> Directive:
     return Directive((), mark, (*directives, *read_sql(lines_at(text, mark, numbered=True))))
 
 
-def lines_of(deployment: Deployment, *words: str) -> list[Directive]:
+def topology_lines(deployment: Deployment, *words: str) -> list[Directive]:
     """Return the directives that start with these words, except in test and failover scripts.
 
     For a file that a script runs, the evaluated options and members are used.
     """
-    configs = deployment.of(LISTED_FILES)
+    configs = deployment.of(TOPOLOGY_FILES)
     evaluated = {line.mark.source for file in configs if file.instance for line in file.root.inside}
     return [
         line
@@ -94,14 +94,14 @@ def lines_of(deployment: Deployment, *words: str) -> list[Directive]:
 def _server_lists(deployment: Deployment, store: str) -> Iterator[list[Server]]:
     """Return the server lists, sources last, since a script may make a source its own replica."""
     lists: dict[tuple[bool, str], list[Server]] = {}
-    for line in lines_of(deployment, "server") if store == "mysql" else ():
+    for line in topology_lines(deployment, "server") if store == "mysql" else ():
         first = {"first": True, "other": False}.get(line.value)
         server = Server(host_aliases(line.words[2:3]), [line], first=first)
         lists.setdefault((line.words[1] == "source", line.mark.source), []).append(server)
     return (lists[key] for key in sorted(lists))
 
 
-LISTED_FILES: Final = ConfiguredProgram(
+TOPOLOGY_FILES: Final = ConfiguredProgram(
     "a list of MySQL servers",
     _read,
     re.compile(

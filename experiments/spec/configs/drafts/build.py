@@ -12,25 +12,25 @@ from sengu.experiments.spec.configs.drafts.writing import format_draft
 from sengu.models.application.config import connections
 from sengu.models.assembly.configs.deployment import Deployment
 from sengu.models.assembly.configs.draft import Draft
-from sengu.models.assembly.configs.programs import OF_STORES
+from sengu.models.assembly.configs.programs import STORE_PROGRAMS
 from sengu.models.assembly.configs.reading import NOISE
 from sengu.models.assembly.configs.summary import Summary
 from sengu.models.base.files.errors import SpecError
 from sengu.models.base.files.sourced import PLACED
 from sengu.models.galera.config import GALERA_FILES
 from sengu.models.group_replication.config import GROUP_FILES
-from sengu.models.mysql.listed import LISTED_FILES
+from sengu.models.mysql.topology import TOPOLOGY_FILES
 
 _TEMPLATES: Final = Path(__file__).parents[1] / "templates"
 
 
-def drafted(deployment: Deployment) -> str:
+def draft_yaml(deployment: Deployment) -> str:
     """Return the YAML of the design for a deployment; raises SpecError if there can be none."""
     return _format(Draft(deployment))
 
 
 def require_draft(deployment: Deployment) -> None:
-    """Raise the SpecError that :func:`drafted` would, without loading any spec."""
+    """Raise the SpecError that :func:`draft_yaml` would, without loading any spec."""
     _format(_build(deployment, outline=True))
 
 
@@ -42,13 +42,13 @@ def require_places(deployment: Deployment) -> None:
             raise error
 
 
-def sited(deployment: Deployment) -> str:
+def describe_site_source(deployment: Deployment) -> str:
     """Return a note on how the design's sites were inferred; empty if the user specified them."""
     sites_of(draft := _build(deployment, outline=True))
-    return draft.sited
+    return draft.sites_note
 
 
-def left_out(deployment: Deployment) -> list[str]:
+def list_not_simulated(deployment: Deployment) -> list[str]:
     """List the skipped files and the settings that are not simulated."""
     require_draft(deployment)
     return _build(deployment, outline=False).not_simulated()
@@ -63,7 +63,7 @@ def summarise(deployment: Deployment) -> Summary:
 def unused_options(deployment: Deployment) -> list[str]:
     """List the options that the draft does not simulate. Specs are loaded only if needed."""
     outline = _build(deployment, outline=True)
-    if outline.errors or not (outline.stores or outline.called) or not outline.unused_options():
+    if outline.errors or not (outline.stores or outline.services) or not outline.unused_options():
         return []
     return _build(deployment, outline=False).unused_options()
 
@@ -81,12 +81,14 @@ def _format(draft: Draft) -> str:
     configs = draft.deployment.configs
     read = [config for config in configs if config.root.inside or config.program.store] or configs
     programs = [*dict.fromkeys(config.program.name for config in read)]
-    if not draft.stores and not draft.called:
-        missing = ", ".join(program.name for program in OF_STORES if program.name not in programs)
+    if not draft.stores and not draft.services:
+        missing = ", ".join(
+            program.name for program in STORE_PROGRAMS if program.name not in programs
+        )
         causes = (*draft.deployment.unread, *Summary(draft).uncertain)
         missing += "".join([f". Note: {cause}" for cause in causes if not NOISE.search(cause)][:1])
         subject = f"{' and '.join(programs)} alone"
-        if any(connection.is_near for connection in connections(draft.deployment)):
+        if any(connection.is_in_same_compose_file for connection in connections(draft.deployment)):
             subject = "an application beside its database, in one file of Docker Compose,"
         raise SpecError(
             configs[0].name, 0, 0, f"{subject} cannot be simulated; add a file of {missing}"
@@ -95,7 +97,7 @@ def _format(draft: Draft) -> str:
     programs += (
         cluster.name for cluster in (GROUP_FILES, GALERA_FILES) if cluster.block in draft.blocks
     )
-    return format_draft(draft, ", ".join(name for name in programs if name != LISTED_FILES.name))
+    return format_draft(draft, ", ".join(name for name in programs if name != TOPOLOGY_FILES.name))
 
 
 def templates() -> tuple[str, ...]:

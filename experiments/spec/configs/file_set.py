@@ -30,9 +30,9 @@ from sengu.models.assembly.configs.reading import (
     SUPPORTED,
     UNKNOWN,
     ForeignFileError,
+    assign_clients,
     describe_skipped,
     parse_configs,
-    read_by,
     read_configs,
 )
 from sengu.models.assembly.configs.repository import (
@@ -94,7 +94,7 @@ class FileSet:
         places: Mapping[str, Sequence[str]] | None = None,
     ) -> Deployment:
         """Return the deployment that the configurations describe."""
-        configs, unread = read_by(self.configs, clients), describe_skipped(self.skipped)
+        configs, unread = assign_clients(self.configs, clients), describe_skipped(self.skipped)
         mentions, overlooked = find_mentions(self.paths), [*find_overlooked(self.code, configs)]
         return Deployment(
             configs,
