@@ -244,7 +244,9 @@ def test_aliases_with_different_programs_share_a_host(tmp_path: Path) -> None:
 def test_an_unsupported_failover_manager_makes_it_inconclusive(tmp_path: Path) -> None:
     """Its cluster would be judged as one that an operator fails over."""
     files = CLUSTER | {"roles/replication_manager/templates/cluster.toml": "[cluster]\n"}
-    assert "replication-manager plays no part" in summarise(read(tmp_path, files)).obstacle
+    assert (
+        "replication-manager plays no part" in summarise(read(tmp_path, files)).inconclusive_reason
+    )
 
 
 def test_a_missing_role_is_reported(tmp_path: Path) -> None:

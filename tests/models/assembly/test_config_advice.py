@@ -12,7 +12,7 @@ import pytest
 from sengu.experiments.commands.tune.patch import PROGRAMS
 from sengu.models.application import config as connections
 from sengu.models.application import rules as applications
-from sengu.models.assembly.configs.rules import every
+from sengu.models.assembly.configs.rules import registry
 from sengu.models.base.files.findings import Breach
 from sengu.models.cloudnative_pg import rules as cloudnative_pg
 from sengu.models.kubernetes import rules as kubernetes
@@ -42,7 +42,7 @@ def test_a_fix_removes_its_finding(name: str) -> None:
 def places() -> set[tuple[str, int]]:
     """Return the source positions at which rules suggest a fix."""
     positions = set()
-    for name in {rule.look.__module__ for rule in every.RULES} - ELSEWHERE:
+    for name in {rule.look.__module__ for rule in registry.RULES} - ELSEWHERE:
         for node in ast.walk(ast.parse(inspect.getsource(sys.modules[name]))):
             if isinstance(node, ast.Call) and getattr(node.func, "id", "") == "Breach":
                 positions.add((name, node.lineno))
@@ -58,7 +58,7 @@ def test_every_remedy_is_tried(monkeypatch: pytest.MonkeyPatch) -> None:
         covered.add((frame.f_globals["__name__"], frame.f_lineno))
         return Breach(*values)
 
-    for name in {rule.look.__module__ for rule in every.RULES}:
+    for name in {rule.look.__module__ for rule in registry.RULES}:
         monkeypatch.setattr(sys.modules[name], "Breach", noted)
     for trial in TRIALS.values():
         trial.breaches(trial.files)

@@ -63,14 +63,14 @@ def test_a_failover_script_does_not_change_the_source(tmp_path: Path) -> None:
 def test_two_sources_are_reported(tmp_path: Path) -> None:
     """A source-source pair would pass for a source with its replica."""
     write(tmp_path, {"compose.yaml": compose(), "up.sh": follow("a", "b") + follow("b", "a")})
-    assert "with a as the only source" in summarise(deployment_of([tmp_path])).obstacle
+    assert "with a as the only source" in summarise(deployment_of([tmp_path])).inconclusive_reason
 
 
 def test_interleaved_keys_imply_two_sources(tmp_path: Path) -> None:
     """A pair that is joined by hand would pass for a source with its replica."""
     options = "[mysqld]\nserver-id={0}\nauto_increment_increment=2\nauto_increment_offset={0}\n"
     write(tmp_path, {f"db{number}.cnf": options.format(number) for number in (1, 2)})
-    assert "several MySQL sources" in summarise(deployment_of([tmp_path])).obstacle
+    assert "several MySQL sources" in summarise(deployment_of([tmp_path])).inconclusive_reason
 
 
 def test_options_that_a_script_sets_count_on_their_host(tmp_path: Path) -> None:

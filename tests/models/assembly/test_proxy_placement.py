@@ -266,7 +266,9 @@ def test_master_master_clients_bypass_the_proxy(front: dict[str, str], tmp_path:
     )
     folder = deployments.write(tmp_path, front | {"setup.sh": script})
     summary = summarise(deployment_of([folder]))
-    assert "several MySQL sources" in summary.obstacle and "that clients bypass" in str(summary)
+    assert "several MySQL sources" in summary.inconclusive_reason and "that clients bypass" in str(
+        summary
+    )
     assert deployments.design_of(folder).applications["app"].stores["mysql"].resolver == "hosts"
 
 
