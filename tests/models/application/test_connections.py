@@ -255,7 +255,7 @@ def test_the_time_is_that_of_the_simulated_client(client: str) -> None:
     (connection,) = connections(Deployment([config]))
     one_worker = Case("", "", "silent", "one", 0.5).request_options
     simulated_s = back_s("silent", {"client": client, **one_worker}, 3 * 3600.0)
-    assert connection.hangs_s == pytest.approx(simulated_s, rel=0.1)
+    assert connection.max_hang_s == pytest.approx(simulated_s, rel=0.1)
 
 
 @pytest.mark.parametrize(
@@ -274,7 +274,7 @@ def test_an_option_counts_only_for_its_client(url: str, client: str, waits: bool
     """No problem would be reported, although the application would hang for 15 min."""
     (config,) = assign_clients(parse_configs(f"URL={url}", "x.env"), [client])
     (connection,) = connections(Deployment([config]))
-    assert connection.waits is waits
+    assert connection.lacks_read_timeout is waits
 
 
 @pytest.mark.parametrize("word", ["host=", "postgres://", "a@", "${a:", "maxLifetime=1 "])
