@@ -16,10 +16,10 @@ from sengu.sim.streams import Stream
 class Grid(Protocol):
     """The tick schedule of a ticker, in ns."""
 
-    def after(self, at_ns: int) -> int:
+    def first_tick_after(self, at_ns: int) -> int:
         """Return the first tick strictly after ``at_ns``."""
 
-    def until(self, at_ns: int) -> int | None:
+    def last_tick_at_or_before(self, at_ns: int) -> int | None:
         """Return the last tick at or before ``at_ns``; None before the first."""
 
 
@@ -42,13 +42,13 @@ class Regular:
         """The longest gap between two ticks, ns."""
         return self.period_ns
 
-    def after(self, at_ns: int) -> int:
+    def first_tick_after(self, at_ns: int) -> int:
         """Return the first tick strictly after ``at_ns``, in ns."""
         # Clamp k at 0: there are no ticks before the phase.
         periods = (at_ns - self.phase_ns) // self.period_ns + 1
         return self.phase_ns + (periods if periods > 0 else 0) * self.period_ns
 
-    def until(self, at_ns: int) -> int | None:
+    def last_tick_at_or_before(self, at_ns: int) -> int | None:
         """Return the last tick at or before ``at_ns``, in ns; None before the first."""
         periods = (at_ns - self.phase_ns) // self.period_ns
         return None if periods < 0 else self.phase_ns + periods * self.period_ns
@@ -74,15 +74,19 @@ class Growing:
         self.ticks = list(accumulate(gaps_ns, initial=phase_ns))
         self.rest = Regular(self.ticks[-1], max(longest_ns, min_gap_ns))
 
-    def after(self, at_ns: int) -> int:
+    def first_tick_after(self, at_ns: int) -> int:
         """Return the first tick strictly after ``at_ns``, in ns."""
         index = bisect_right(self.ticks, at_ns)
-        return self.ticks[index] if index < len(self.ticks) else self.rest.after(at_ns)
+        return self.ticks[index] if index < len(self.ticks) else self.rest.first_tick_after(at_ns)
 
-    def until(self, at_ns: int) -> int | None:
+    def last_tick_at_or_before(self, at_ns: int) -> int | None:
         """Return the last tick at or before ``at_ns``, in ns; None before the first."""
         index = bisect_right(self.ticks, at_ns)
-        return self.ticks[index - 1] if 0 < index < len(self.ticks) else self.rest.until(at_ns)
+        return (
+            self.ticks[index - 1]
+            if 0 < index < len(self.ticks)
+            else self.rest.last_tick_at_or_before(at_ns)
+        )
 
 
 # The loops of one program query nearby times, in no particular order.
@@ -119,7 +123,7 @@ class Shuffled:
             self._recent[block] = ticks
         return ticks
 
-    def after(self, at_ns: int) -> int:
+    def first_tick_after(self, at_ns: int) -> int:
         """Return the first tick strictly after ``at_ns``, in ns."""
         block = (at_ns - self.phase_ns) // self.span_ns
         if block < 0:
@@ -128,7 +132,7 @@ class Shuffled:
         index = bisect_right(ticks, at_ns)
         return ticks[index] if index < len(ticks) else ticks[0] + self.span_ns
 
-    def until(self, at_ns: int) -> int | None:
+    def last_tick_at_or_before(self, at_ns: int) -> int | None:
         """Return the last tick at or before ``at_ns``, in ns; None before the first."""
         block = (at_ns - self.phase_ns) // self.span_ns
         if block < 0:
@@ -160,7 +164,7 @@ class Paired:
         gap = self.low_ns + int(self.stream.uniform_at(pair) * (self.high_ns - self.low_ns))
         return start, start + gap, start + self.low_ns + self.high_ns
 
-    def after(self, at_ns: int) -> int:
+    def first_tick_after(self, at_ns: int) -> int:
         """Return the first tick strictly after ``at_ns``, in ns."""
         pair = (at_ns - self.phase_ns) // (self.low_ns + self.high_ns)
         if pair < 0:
@@ -168,7 +172,7 @@ class Paired:
         ticks = self._ticks_of(pair)
         return ticks[bisect_right(ticks, at_ns)]
 
-    def until(self, at_ns: int) -> int | None:
+    def last_tick_at_or_before(self, at_ns: int) -> int | None:
         """Return the last tick at or before ``at_ns``, in ns; None before the first."""
         pair = (at_ns - self.phase_ns) // (self.low_ns + self.high_ns)
         if pair < 0:
@@ -198,26 +202,26 @@ class RoundedUp:
         self.coarse = coarse
         self.fine = fine
 
-    def after(self, at_ns: int) -> int:
+    def first_tick_after(self, at_ns: int) -> int:
         """Return the first tick strictly after ``at_ns``, in ns."""
-        fine, due = self.fine, self.coarse.until(at_ns)
+        fine, due = self.fine, self.coarse.last_tick_at_or_before(at_ns)
         # The previous coarse tick may round up to a time that is still in the future.
         if due is not None and (at_ns - due < fine.longest_ns or at_ns < fine.phase_ns):
-            tick = fine.after(due - 1)
+            tick = fine.first_tick_after(due - 1)
             if tick > at_ns:
                 return tick
-        return fine.after(self.coarse.after(at_ns) - 1)
+        return fine.first_tick_after(self.coarse.first_tick_after(at_ns) - 1)
 
-    def until(self, at_ns: int) -> int | None:
+    def last_tick_at_or_before(self, at_ns: int) -> int | None:
         """Return the last tick at or before ``at_ns``, in ns; None before the first."""
-        due = self.coarse.until(at_ns)
+        due = self.coarse.last_tick_at_or_before(at_ns)
         if due is None:
             return None
-        tick = self.fine.after(due - 1)
+        tick = self.fine.first_tick_after(due - 1)
         if tick <= at_ns:
             return tick
-        due = self.coarse.until(due - 1)
-        return None if due is None else self.fine.after(due - 1)
+        due = self.coarse.last_tick_at_or_before(due - 1)
+        return None if due is None else self.fine.first_tick_after(due - 1)
 
 
 class Stepped:
@@ -237,7 +241,7 @@ class Stepped:
         self.offsets_ns = offsets_ns
         self.period_ns = period_ns
 
-    def after(self, at_ns: int) -> int:
+    def first_tick_after(self, at_ns: int) -> int:
         """Return the first tick strictly after ``at_ns``, in ns."""
         if at_ns < self.phase_ns:
             return self.phase_ns
@@ -248,7 +252,7 @@ class Stepped:
             return start_ns + self.period_ns
         return start_ns + self.offsets_ns[index]
 
-    def until(self, at_ns: int) -> int | None:
+    def last_tick_at_or_before(self, at_ns: int) -> int | None:
         """Return the last tick at or before ``at_ns``, in ns; None before the first."""
         if at_ns < self.phase_ns:
             return None

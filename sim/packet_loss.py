@@ -149,11 +149,11 @@ class LossyConnection(Entity):
         """Return the next random number of this connection."""
         return self.kernel.stream(self.path, "black-out").uniform()
 
-    def next_at_ns(self, drawn_ns: int) -> int:
+    def stall_start_ns(self, drawn_ns: int) -> int:
         """Return the send time of the request that stalls. Subclasses round ``drawn_ns`` to it."""
         return drawn_ns
 
-    def begins_per_s(self) -> float:
+    def stalls_per_s(self) -> float:
         """Return the rate, per second, at which stalls begin on a working connection."""
         p_loss = self.loss.p
         return self.exchanges_per_s * p_silence(p_loss, adapted_rto_s(p_loss), self.shortest_s)
@@ -171,10 +171,10 @@ class LossyConnection(Entity):
             self._schedule_stall()
 
     def _schedule_stall(self) -> None:
-        wait_s = -math.log(self.uniform()) / self.begins_per_s()
+        wait_s = -math.log(self.uniform()) / self.stalls_per_s()
         # The cap keeps the time within 64 bits; any fault ends long before it.
         drawn_ns = self.kernel.now + from_seconds(min(wait_s, 1e9))
-        self.timer.set(self.next_at_ns(drawn_ns), self._stall)
+        self.timer.set(self.stall_start_ns(drawn_ns), self._stall)
 
     def _stall(self) -> None:
         self.stalled = True

@@ -111,7 +111,7 @@ class Ticker:
         kernel = self.kernel
         now = kernel.now
         can_tick_now = kernel.instant != now or self.rank > kernel.rank_served
-        at_ns = self.grid.after(now - 1 if can_tick_now else now)
+        at_ns = self.grid.first_tick_after(now - 1 if can_tick_now else now)
         self._next_tick = kernel.call_at(at_ns, self.rank, self._tick)
 
     def _tick(self) -> None:

@@ -104,7 +104,7 @@ def _usable(design: DesignSpec, changes: Iterable[ProposedChange]) -> list[Propo
         for system in SYSTEMS
         if system.name == place[0]
         for option, release in system.option_releases.items()
-        if not release.holds(str(getattr(block, "version", "")))
+        if not release.applies_to(str(getattr(block, "version", "")))
     }
     distinct: dict[tuple[str, ...], ProposedChange] = {}
     for change in changes:

@@ -23,7 +23,7 @@ from sengu.experiments.fmea.placements import INITIAL, Placement
 from sengu.experiments.fmea.survey import FaultOutcome, survey_with
 from sengu.experiments.fmea.wording import LONG, fault_row
 from sengu.experiments.results.formatting import short_number
-from sengu.models.base.changes import free_site
+from sengu.models.base.changes import unused_site_name
 from sengu.models.base.files.errors import SpecError
 from sengu.sim.clock import NS_PER_S
 
@@ -248,7 +248,7 @@ def _restorers(design: DesignSpec, hosts: Sequence[str]) -> Iterator[ProposedCha
     """Yield the proposals against the loss of these hosts, and then those against any outage."""
     changes = [change for change in proposed_changes(design) if change.against == "down_s"]
     if len(design.sites) == 1:  # A second site is a last resort.
-        changes.sort(key=lambda change: free_site(design) in "".join(change.settings))
+        changes.sort(key=lambda change: unused_site_name(design) in "".join(change.settings))
     yield from (change for change in changes if all(affects(host, change.struck) for host in hosts))
     yield from (change for change in changes if not change.struck)
 

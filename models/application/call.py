@@ -76,8 +76,8 @@ class Call(Entity):
         proxy, process = target.proxy, target.backend.process
         client = End(self.process, self.network)
         if proxy is None:
-            return client.hears(process)
-        return client.hears(proxy) and End(proxy, self.network).hears(process)
+            return client.receives_from(process)
+        return client.receives_from(proxy) and End(proxy, self.network).receives_from(process)
 
     @computed
     def has_live_backend(self) -> bool:

@@ -423,7 +423,7 @@ class Pool(Entity):
         previous, self.expected = self.expected, outlook
         self.passed_silent = self.passed_silent and outlook.attempt.succeeds
         now, grid = self.kernel.now, self.retry.grid
-        started_ns, next_ns = grid.until(now), grid.after(now)
+        started_ns, next_ns = grid.last_tick_at_or_before(now), grid.first_tick_after(now)
         if started_ns is not None and now < started_ns + previous.attempt.takes_ns:
             following_ns = self._next_attempt_at(previous, outlook, started_ns)
             next_ns = (
@@ -448,7 +448,9 @@ class Pool(Entity):
         relays = previous.resolution.relays
         if relays and relays == resolution.relays and outlook.attempt.takes_ns > takes_ns:
             # The server refused, then went silent: the proxy uses up its remaining retries.
-            takes_ns = min(relays[0].silenced_ns(now - started_ns), self.spec.connect_timeout)
+            takes_ns = min(
+                relays[0].wait_if_silenced_ns(now - started_ns), self.spec.connect_timeout
+            )
         times_out_ns = started_ns + takes_ns
         next_attempt_ns = started_ns + self.spec.next_attempt_ns(takes_ns)
         if outlook.attempt.takes_ns or not previous.resolution.same_destination(resolution):

@@ -20,12 +20,12 @@ _ANOTHER_SITE: Final = "another-site"
 _ZONE_LABEL: Final = "topology.kubernetes.io/zone"
 
 
-def free_site(design: DesignSpec) -> str:
+def unused_site_name(design: DesignSpec) -> str:
     """Return a site name that the design does not use."""
     return _NEW_SITES.get(len(design.sites), _ANOTHER_SITE)
 
 
-def at_site(design: DesignSpec, site: str) -> str:
+def describe_location(design: DesignSpec, site: str) -> str:
     """Describe a location, such as ``at east`` or ``at a third site``."""
     if site in design.sites:
         return f"at {site}" if len(design.sites) > 1 else "at the same site"
@@ -91,11 +91,13 @@ def propose_voter_move(design: DesignSpec, system: System) -> Iterator[ProposedC
         if 2 * (len(group) - most) > len(group) or len(group) < 3:
             continue
         crowded = [program for program in group if design.hosts[program.host].site == site]
-        free = [name for name in design.sites if name not in count_by_site] or [free_site(design)]
+        free = [name for name in design.sites if name not in count_by_site] or [
+            unused_site_name(design)
+        ]
         idle = [program for program in crowded if program.host not in busy_hosts]
         for program in idle[:1]:
             for other in (*free[:1], *(used for used in count_by_site if used != site)):
-                text = f"Put {program.host} {at_site(design, other)}"
+                text = f"Put {program.host} {describe_location(design, other)}"
                 yield ProposedChange(
                     text, (f"hosts.{program.host}.site={other}",), "down_s", (site,)
                 )
@@ -104,7 +106,7 @@ def propose_voter_move(design: DesignSpec, system: System) -> Iterator[ProposedC
             moved = crowded[-1]
             text = f"Put the {system.singular} of {moved.host} on a new host"
             settings = (setting, _move_setting(place, group, moved, host))
-            location = at_site(design, free[0])
+            location = describe_location(design, free[0])
             yield ProposedChange(
                 f"{text} {location}", settings, "down_s", (site,), note=system.leaving
             )
@@ -135,12 +137,12 @@ def propose_more_voters(design: DesignSpec, system: System) -> Iterator[Proposed
             " and ".join(others[:missing]),
         )
         if missing == 1 and not added:
-            site = free_site(design) if len(used) == 2 else design.hosts[hosts[0]].site
+            site = unused_site_name(design) if len(used) == 2 else design.hosts[hosts[0]].site
             host, setting = new_host(site)
             added, host_settings, location = (
                 [host],
                 [setting],
-                f"a new host {at_site(design, site)}",
+                f"a new host {describe_location(design, site)}",
             )
         if added and len(added) == missing:
             name = system.singular if missing == 1 else system.plural
@@ -165,7 +167,7 @@ def propose_replica(design: DesignSpec, system: System) -> Iterator[ProposedChan
                 design, name, f"{path}.{replicas_key}", master, replicas
             )
             continue
-        sites = [site for site in design.sites if site not in used] or [free_site(design)]
+        sites = [site for site in design.sites if site not in used] or [unused_site_name(design)]
         for site in (*sites, *(design.hosts[host].site for host in replicas if len(replicas) == 1)):
             host, location, host_settings = _host_for_replica(design, site)
             text = f"Add a {kind} of {name} {location}"
@@ -174,7 +176,7 @@ def propose_replica(design: DesignSpec, system: System) -> Iterator[ProposedChan
         if not replicas:
             site = design.hosts[master].site
             host, setting = new_host(site)
-            text = f"Add a {kind} of {name} on a new host {at_site(design, site)}"
+            text = f"Add a {kind} of {name} on a new host {describe_location(design, site)}"
             yield ProposedChange(
                 text, (setting, f"{path}.{replicas_key}=[{host}]"), "down_s", (master,)
             )
@@ -253,7 +255,7 @@ def propose_host_move(design: DesignSpec, system: System) -> Iterator[ProposedCh
         current = design.hosts[host].site
         for site in design.sites:
             if site != current and host not in pinned:
-                text = f"Put {host} {at_site(design, site)}"
+                text = f"Put {host} {describe_location(design, site)}"
                 yield ProposedChange(
                     text, (f"hosts.{host}.site={site}",), "down_s", (current, site)
                 )
@@ -294,7 +296,7 @@ def _host_for_replica(design: DesignSpec, site: str) -> tuple[str, str, tuple[st
         if spec.site == site and host not in busy_hosts:
             return host, f"on {host}", ()
     host, setting = new_host(site)
-    return host, f"on a new host {at_site(design, site)}", (setting,)
+    return host, f"on a new host {describe_location(design, site)}", (setting,)
 
 
 def propose_supervisor(design: DesignSpec, system: System) -> Iterator[ProposedChange]:

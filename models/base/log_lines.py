@@ -125,7 +125,7 @@ class LogContext(NamedTuple):
     leader: str
     address_of: Callable[[str], str]
 
-    def member_of(self, host: str) -> str:
+    def member_id(self, host: str) -> str:
         """Return the ID by which etcd members and Sentinels refer to a host."""
         return f"{crc32(host.encode()):08x}{crc32(self.group.encode() + host.encode()):08x}"
 

@@ -83,7 +83,7 @@ def writes_lost(event: str, fields: Fields) -> str:
     return f"{count:,} write{'' if count == 1 else 's'} lost" if count else ""
 
 
-def leads_to(event: str, fields: Fields) -> str:
+def label_route(event: str, fields: Fields) -> str:
     """Label an event with the servers that a proxy routes to."""
     hosts = [address.partition("@")[2] for address in str(fields["servers"]).split()]
     return f"leads to {' and '.join(hosts)}" if hosts else "leads to nobody"

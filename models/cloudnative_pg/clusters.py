@@ -133,7 +133,7 @@ class Cluster(ManagerOf[PostgresqlStore]):
         return self.store.on_hosts[self.current]
 
     @property
-    def labelled(self) -> str:
+    def labelled_host(self) -> str:
         """The pod with the primary label; a Service includes it only while it is ready."""
         return self.current if self.target and self.pods[self.current].ready else ""
 
@@ -219,7 +219,7 @@ class Cluster(ManagerOf[PostgresqlStore]):
         if not (
             synchronous
             and synchronous.failover_quorum
-            and HAS_FAILOVER_QUORUM.holds(self.spec.version)
+            and HAS_FAILOVER_QUORUM.applies_to(self.spec.version)
         ):
             return True
         names, write_quorum = (
@@ -335,7 +335,7 @@ class Cluster(ManagerOf[PostgresqlStore]):
         return self.grace_ns + self.spec.failover_delay
 
     @property
-    def remembered(self) -> Mapping[str, object]:
+    def retained_state(self) -> Mapping[str, object]:
         """The current primary, according to the cluster status."""
         return {self.path: self.current}
 
@@ -360,7 +360,7 @@ class Cluster(ManagerOf[PostgresqlStore]):
         return True
 
     @property
-    def at_work(self) -> bool:
+    def is_promoting(self) -> bool:
         """Whether a switchover is in progress."""
         return self.target != self.current
 
@@ -368,14 +368,14 @@ class Cluster(ManagerOf[PostgresqlStore]):
         """Return whether a switchover to ``replica`` would be accepted."""
         return self.pods[replica.process.host.name].ready
 
-    def hand_over(self, replica: Server) -> bool:
+    def request_switchover(self, replica: Server) -> bool:
         """Run ``kubectl cnpg promote``, unless a change is in progress or the API is down."""
-        if self.at_work or not self.answers(""):
+        if self.is_promoting or not self.answers(""):
             return False
         self.target = replica.process.host.name
         return True
 
-    def hand_over_commands(self, replica: Server) -> tuple[str, ...]:
+    def switchover_commands(self, replica: Server) -> tuple[str, ...]:
         """Return the promote command; each host is named after its pod."""
         return (f"kubectl cnpg promote {self.store.name} {replica.process.host.name}",)
 

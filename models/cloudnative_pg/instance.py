@@ -159,7 +159,7 @@ class Instance(Entity):
             if cluster.target != self.host:
                 if process.running:
                     return "step down"
-                return "is stuck" if STOPS_STUCK_PRIMARY.holds(cluster.spec.version) else ""
+                return "is stuck" if STOPS_STUCK_PRIMARY.applies_to(cluster.spec.version) else ""
             return "" if settled else "report"
         if not (process.running and self.server.ready):
             return ""
@@ -170,7 +170,7 @@ class Instance(Entity):
     def _promotion_task(self) -> Task:
         """Wait for the lease; older versions wait only for ``waitForWalReceiverDown``."""
         holder = self.cluster.holder
-        if not HAS_PRIMARY_LEASE.holds(self.cluster.spec.version):
+        if not HAS_PRIMARY_LEASE.applies_to(self.cluster.spec.version):
             return "" if self.server.receiver.primary_incarnation else "take over"
         if holder in (None, self):
             return "take over"
@@ -186,7 +186,9 @@ class Instance(Entity):
             return "leave"
         if not (server.process.running and server.ready) or server.in_recovery:
             return ""
-        checks = cluster.spec.isolation_check and HAS_ISOLATION_CHECK.holds(cluster.spec.version)
+        checks = cluster.spec.isolation_check and HAS_ISOLATION_CHECK.applies_to(
+            cluster.spec.version
+        )
         others = [
             instance.server.process.host for instance in cluster.instances if instance is not self
         ]

@@ -132,7 +132,7 @@ class CloudNativePgSpec(StrictModel):
     @property
     def has_data_durability(self) -> bool:
         """Whether this version supports ``dataDurability``."""
-        return HAS_DATA_DURABILITY.holds(self.version)
+        return HAS_DATA_DURABILITY.applies_to(self.version)
 
     def programs(self, name: str, hosts: Iterable[str]) -> Iterator[PlacedProgram]:
         """Yield the operator's pods, and the instance manager of each server."""

@@ -197,7 +197,7 @@ class Check(Entity):
             status, self.unread_result = self.unread_result, None
             self._publish(status)
         now = self.kernel.now
-        due = self.ticker.grid.until(now)
+        due = self.ticker.grid.last_tick_at_or_before(now)
         if not self.hanging and due is not None and due > now - paused_ns:
             # Add a nanosecond, because the tick of this instant may have passed.
             self.ticker.regrid(Regular(now + 1, self._period_ns))

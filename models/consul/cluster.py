@@ -99,7 +99,7 @@ class ConsulCluster(Entity):
         }
         for host in ordered:
             self._watch_member(host, gossip)
-        if AUTOPILOT.holds(spec.version):
+        if AUTOPILOT.applies_to(spec.version):
             self._start_autopilots()
         self.dns = Dns(kernel, spec, self.servers, self.agents, self.catalogue)
         # Filled while the world is built. The answers depend on observable state only.
@@ -126,7 +126,7 @@ class ConsulCluster(Entity):
             )
 
     def _start_autopilots(self) -> None:
-        leader_only = not AUTOPILOT_ON_FOLLOWERS.holds(self.spec.version)
+        leader_only = not AUTOPILOT_ON_FOLLOWERS.applies_to(self.spec.version)
         pilots = {
             host: Autopilot(server, starts_with_leadership=leader_only)
             for host, server in self.servers.items()

@@ -53,7 +53,7 @@ def suspicion_s(members: int, spec: ConsulSpec) -> float:
     That is multiplier * max(1, log10 N) probe intervals; before 0.7.2 the last factor is
     ceil(log10(N + 1)).
     """
-    if SMOOTH_SUSPICION.holds(spec.version):
+    if SMOOTH_SUSPICION.applies_to(spec.version):
         scale = max(1.0, math.log10(members))
     else:
         scale = math.ceil(math.log10(members + 1))

@@ -225,7 +225,9 @@ class Server(Entity):
         if self.suffrage == "voter":
             leader.term = self.term
         elif not self.vote_request.pending:
-            self.vote_request.set(self.election_timer.grid.after(self.kernel.now), self._share_term)
+            self.vote_request.set(
+                self.election_timer.grid.first_tick_after(self.kernel.now), self._share_term
+            )
 
     def _share_term(self) -> None:
         self._count_failed_elections()
@@ -467,7 +469,7 @@ class Heartbeats(LossyConnection):
         self.multiplier = multiplier
         super().__init__(kernel, path, loss, shortest_s=0.5 * multiplier)
 
-    def begins_per_s(self) -> float:
+    def stalls_per_s(self) -> float:
         """Return the rate at which both connections stall together, per second."""
         p_stall = p_silence(self.loss.p, RETRANSMIT_S, self.shortest_s)
         stalls_per_s = HEARTBEATS_PER_S / self.multiplier * p_stall

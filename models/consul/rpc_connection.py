@@ -20,7 +20,7 @@ from collections.abc import Callable
 from typing import TYPE_CHECKING, Final, Literal
 
 from sengu.models.base.hosts.process import Process
-from sengu.models.base.network.connection import call_now
+from sengu.models.base.network.connection import call_outcome
 from sengu.models.consul.spec import Era
 from sengu.sim.clock import NS_PER_S
 from sengu.sim.engine import do_nothing
@@ -45,7 +45,7 @@ PING_TIMEOUT_NS: Final[dict[Era, int]] = {"2015": TCP_TIMEOUT_NS, "new": 10 * NS
 def link_to(server: Server, network: Network, source: str) -> Link:
     """Return the outcome of a call from the host ``source`` to ``server``."""
     arrives = network.route(source, server.host).answers
-    outcome = call_now(network, source, server.process, arrives=arrives)
+    outcome = call_outcome(network, source, server.process, arrives=arrives)
     return "silent" if outcome == "hung" else outcome
 
 

@@ -51,7 +51,7 @@ class SessionKeys(LeasedKeys):
 
     def _on_leader_change(self, leader: object) -> None:
         if leader is not None:
-            self.new_leader()
+            self.on_new_leader()
 
     def _revoke_sessions(self, node: str, is_gone: bool) -> None:
         if is_gone:

@@ -277,7 +277,7 @@ class ConsulSpec(StrictModel):
     @property
     def simulated_era(self) -> Era:
         """The rules that the models follow: ``new`` since Consul 0.7.0, otherwise ``2015``."""
-        return "new" if _NEW_ERA.holds(self.version) else "2015"
+        return "new" if _NEW_ERA.applies_to(self.version) else "2015"
 
     @property
     def multiplier(self) -> int:
@@ -299,7 +299,7 @@ class ConsulSpec(StrictModel):
     @property
     def max_stale_ns(self) -> int:
         """The maximum age of a stale answer, in ns. See ``allows_stale`` for the source."""
-        default_s = 87600 * 3600 if _TEN_YEARS_MAX_STALE.holds(self.version) else 5
+        default_s = 87600 * 3600 if _TEN_YEARS_MAX_STALE.applies_to(self.version) else 5
         return self.dns_config.max_stale or from_seconds(default_s)
 
     @property
@@ -307,7 +307,7 @@ class ConsulSpec(StrictModel):
         """The multiplier of the suspicion timeout: 5 before Consul 0.9, and 4 since."""
         if self.gossip.suspicion_mult is not None:
             return self.gossip.suspicion_mult
-        return 4 if _SUSPICION_MULT_4.holds(self.version) else 5
+        return 4 if _SUSPICION_MULT_4.applies_to(self.version) else 5
 
     def dns_name_of(self, service: str) -> str:
         """Return the DNS name of a service, under its first tag if it has one."""

@@ -135,7 +135,7 @@ class Endpoints(dict[str, Endpoint]):
         return self.names.cached(process, name, runtime if is_name else "libc")
 
     @property
-    def remembered(self) -> dict[str, str]:
+    def retained_state(self) -> dict[str, str]:
         """The target of each endpoint."""
         return {name: endpoint.host.name for name, endpoint in self.items()}
 
@@ -146,12 +146,12 @@ def _create_kube_proxy(
     """Return the kube-proxy of an endpoint that is a Kubernetes Service, or None."""
     if (
         spec.leads_by != "service"
-        or manager.labelled is None
+        or manager.labelled_host is None
         or "kubernetes" not in context.clusters
     ):
         return None
     api, store = context.clusters["kubernetes"], manager.store
-    return KubeProxy(api, store.name, tuple(store.on_hosts), lambda: manager.labelled)
+    return KubeProxy(api, store.name, tuple(store.on_hosts), lambda: manager.labelled_host)
 
 
 def _current_master(manager: Manager, proxy: KubeProxy | None) -> Server | None:

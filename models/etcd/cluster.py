@@ -51,7 +51,7 @@ class Heartbeats(LossyConnection):
         """The time until TCP retransmits a lost heartbeat."""
         return interpolate_wait_s(self.loss.p, _P_MEASURED, _WAIT_MEASURED_S)
 
-    def begins_per_s(self) -> float:
+    def stalls_per_s(self) -> float:
         """Return the rate per second at which stalls start."""
         return self.exchanges_per_s * p_silence(self.loss.p, self._wait_s, self.shortest_s)
 
@@ -64,8 +64,8 @@ class Heartbeats(LossyConnection):
 def lease_times(spec: EtcdSpec) -> LeaseTimes:
     """Return the lease timing of etcd 3.4.23 (``runLoop``, ``Promote`` in ``lease/lessor.go``)."""
     # minTTL in ``NewServer`` (etcdserver/server.go): 1.5 election timeouts, in whole seconds.
-    least_ns = -(-spec.election_timeout * 3 // 2 // NS_PER_S) * NS_PER_S
-    return LeaseTimes(least_ns, spec.election_timeout, from_seconds(0.5))
+    min_ttl_ns = -(-spec.election_timeout * 3 // 2 // NS_PER_S) * NS_PER_S
+    return LeaseTimes(min_ttl_ns, spec.election_timeout, from_seconds(0.5))
 
 
 class EtcdCluster(Entity):

@@ -28,12 +28,12 @@ def _notices(member: Member) -> Iterator[Notice]:
 
 def _values(words: Mapping[str, str], scene: LogContext) -> Mapping[str, str]:
     """Return the fields of a line; etcd identifies members by a hash of their names."""
-    member_id = scene.member_of(scene.host)
+    member_id = scene.member_id(scene.host)
     return {
         "id": member_id,
         "voter": member_id,
-        "member": scene.member_of(words.get("member", scene.host)),
-        "leader": scene.member_of(words.get("member", scene.host)),
+        "member": scene.member_id(words.get("member", scene.host)),
+        "leader": scene.member_id(words.get("member", scene.host)),
         "old": str(int(words.get("term", 1)) - 1),
     }
 

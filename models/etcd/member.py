@@ -218,7 +218,7 @@ class Member(Entity):
         """Forget the leader at the first failed election, which is when clients notice."""
         self._count_failed_elections()
         if self.futile_since_ns >= 0 and self.known_leader is not None:
-            first_ns = self.timer.grid.after(self.kernel.now)
+            first_ns = self.timer.grid.first_tick_after(self.kernel.now)
             self.kernel.call_at(first_ns, self.futile_rank, self._forget_leader)
 
     def _count_failed_elections(self) -> None:
@@ -287,7 +287,7 @@ class Member(Entity):
         self.role, self.known_leader = "leader", self
         self.leads_since_ns = self.kernel.now
         self.process.record("became-leader", term=self.term)
-        self.keys.new_leader()
+        self.keys.on_new_leader()
 
     def _lacks_quorum(self) -> bool:
         return self.role == "leader" and not self.has_quorum
@@ -297,7 +297,9 @@ class Member(Entity):
         if lacks_quorum:
             # The next check still counts the responses from before the partition.
             interval_ns = self.spec.election_timeout
-            next_check_ns = Regular(self.leads_since_ns, interval_ns).after(self.kernel.now)
+            next_check_ns = Regular(self.leads_since_ns, interval_ns).first_tick_after(
+                self.kernel.now
+            )
             self.quorum_check.set(next_check_ns + interval_ns, self._on_quorum_timeout)
 
     def _on_quorum_timeout(self) -> None:

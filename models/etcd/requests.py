@@ -18,7 +18,7 @@ from typing import Final
 
 from sengu.models.base.hosts.process import Process
 from sengu.models.base.hosts.thread import Wait, Work
-from sengu.models.base.network.connection import call_now
+from sengu.models.base.network.connection import call_outcome
 from sengu.models.base.stores.dcs import Items, Kind, Limits, Outcome
 from sengu.models.etcd.member import Member
 from sengu.sim.clock import from_seconds
@@ -77,7 +77,9 @@ class Connection:
     def refused(self) -> bool:
         """Whether the member's host refuses connections."""
         client_host = self.client.host.name
-        return call_now(self.network, client_host, self.process, arrives=self.answers) == "refused"
+        return (
+            call_outcome(self.network, client_host, self.process, arrives=self.answers) == "refused"
+        )
 
     def _round_trip_ns(self, first: str, second: str) -> int:
         return self.network.path(first, second).delay_ns + self.network.path(second, first).delay_ns

@@ -25,10 +25,10 @@ def _wsrep_line(event: str, pattern: str, means: Meaning = "", **options: Any) -
 
 
 def _values(words: Mapping[str, str], scene: LogContext) -> Mapping[str, str]:
-    member_id, other = scene.member_of(scene.host), words.get("member", scene.host)
+    member_id, other = scene.member_id(scene.host), words.get("member", scene.host)
     return {
         "self": f"({member_id[:8]}-{member_id[8:12]}, 'tcp://0.0.0.0:4567')",
-        "member": scene.member_of(other)[:8],
+        "member": scene.member_id(other)[:8],
         "address": f"tcp://{scene.address_of(other)}:4567",
         "state": "8d85bff4-fe73-11f1-8a50-520559a7af87",
         "seconds": "9.1",

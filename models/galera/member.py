@@ -148,7 +148,7 @@ class Member(Entity):
         for peer, own_ns in self.silent_since:
             silent_ns = min(dict(other.silent_since).get(peer, own_ns) for other in members)
             late_ns = max(silent_ns + timeout_ns, self.kernel.now)
-            due_ns = max(due_ns, min(other.checks.after(late_ns) for other in members))
+            due_ns = max(due_ns, min(other.checks.first_tick_after(late_ns) for other in members))
         return due_ns
 
     def _suspect_silent_members(self) -> None:

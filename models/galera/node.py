@@ -93,7 +93,7 @@ class GaleraNode(ConsensusData):
         return super().refusal
 
     @property
-    def may_lead(self) -> bool:
+    def can_become_master(self) -> bool:
         """Whether clients can connect to it, since any node can accept writes."""
         return self.listening
 
@@ -124,7 +124,9 @@ class GaleraNode(ConsensusData):
                 was_serving or self.branches.has_extra_records(donor.head_now(), self.head_now())
             )
             if ahead:
-                self.later(_IST_TIME if self.listening else self.spec.ist_time, self._sync)
+                self.schedule_transition(
+                    _IST_TIME if self.listening else self.spec.ist_time, self._sync
+                )
             else:
                 self._sync()
 
@@ -133,7 +135,7 @@ class GaleraNode(ConsensusData):
         if self.synced:
             self.synced = False
             self.record("not-ready")
-            self.announce_role()
+            self.notify_role_listeners()
 
     def _sync(self) -> None:
         """Finish joining: "Synchronized with group, ready for connections"."""
@@ -144,7 +146,7 @@ class GaleraNode(ConsensusData):
         self.phase, self.synced = "open", True
         self.synced_in = view.number if view is not None else 0
         self.record("synced")
-        self.announce_role()
+        self.notify_role_listeners()
 
     # Process lifecycle -------------------------------------------------------------------------
 
@@ -156,7 +158,7 @@ class GaleraNode(ConsensusData):
     def started(self) -> None:
         """Recover the position of its data, and then connect to the other nodes."""
         self.phase = "starting"
-        self.later(self.spec.start_time, self._connect)
+        self.schedule_transition(self.spec.start_time, self._connect)
 
     def _connect(self) -> None:
         if self.process.host.name in self.spec.begins_alone:
@@ -174,8 +176,8 @@ class GaleraNode(ConsensusData):
         self.disconnections += 1
         self.record("shutdown")
         self.member.leave()
-        self.announce_role()
-        self.later(_EXIT_DELAY, self.process.finished)
+        self.notify_role_listeners()
+        self.schedule_transition(_EXIT_DELAY, self.process.finished)
 
     def stopped(self) -> None:
         """Reset the state after the process has ended. Committed transactions are on disk."""
@@ -183,7 +185,7 @@ class GaleraNode(ConsensusData):
         self.receive(None)
         self.phase, self.synced, self.desynced = "down", False, False
         self.member.stopped()
-        self.announce_role()
+        self.notify_role_listeners()
 
     def resumed(self, paused_ns: int) -> None:
         """Continue after a pause."""

@@ -64,7 +64,7 @@ class GaleraManager(ManagerOf[GaleraStore]):
         return timeout_ns + spec.evs_inactive_check_period + spec.evs_join_retrans_period
 
     @property
-    def remembered(self) -> Mapping[str, object]:
+    def retained_state(self) -> Mapping[str, object]:
         """The view of each member."""
         members = self.store.cluster.members.values()
         return {
@@ -74,7 +74,7 @@ class GaleraManager(ManagerOf[GaleraStore]):
 
     # For operators --------------------------------------------------------------------------------
 
-    def hand_over(self, replica: Server) -> bool:
+    def request_switchover(self, replica: Server) -> bool:
         """Desync the other writers, so that clustercheck and ProxySQL route around them.
 
         A desynced node still accepts writes, and is synced again after its next start.
@@ -83,7 +83,7 @@ class GaleraManager(ManagerOf[GaleraStore]):
             node.desynced = node.address != replica.address
         return True
 
-    def hand_over_commands(self, replica: Server) -> tuple[str, ...]:
+    def switchover_commands(self, replica: Server) -> tuple[str, ...]:
         """Return the commands that desync the current writers."""
         sql = "SET GLOBAL wsrep_desync = ON"
         return tuple(

@@ -33,7 +33,7 @@ class GaleraRunbook(RunbookOf[GaleraStore]):
 
     def promote(self, server: Server) -> None:
         """Have the proxies route to this node."""
-        self.hand_over(server)
+        self.request_switchover(server)
 
     def drop_clients(self, old: Server) -> None:
         """KILL its client connections, which a proxy would leave open."""

@@ -7,12 +7,12 @@ from collections.abc import Iterator
 from typing import TYPE_CHECKING, Final
 
 from sengu.models.base.changes import (
-    at_site,
-    free_site,
+    describe_location,
     new_host,
     propose_more_voters,
     propose_supervisor,
     propose_voter_move,
+    unused_site_name,
 )
 from sengu.models.base.evidence import Evidence, Level
 from sengu.models.base.system import HALTED, ProposedChange, System, by_name
@@ -28,10 +28,10 @@ def propose_arbitrator(design: DesignSpec, system: System) -> Iterator[ProposedC
         voters = (*cluster.members, *cluster.garbd)
         most = max(Counter(design.hosts[host].site for host in voters).values())
         if len(voters) % 2 == 0 or (2 * most > len(voters) and len(design.sites) > 1):
-            site = free_site(design) if len(design.sites) > 1 else design.sites[0]
+            site = unused_site_name(design) if len(design.sites) > 1 else design.sites[0]
             host, host_setting = new_host(site)
             votes = ", ".join((*cluster.garbd, host))
-            where = f"on a new host {at_site(design, site)}"
+            where = f"on a new host {describe_location(design, site)}"
             yield ProposedChange(
                 f"Add garbd, an arbitrator, {where}",
                 (host_setting, f"galera.{name}.garbd=[{votes}]"),

@@ -93,7 +93,7 @@ class Detector(Entity):
         self.suspecting.clear()
         new = [since_ns for peer, since_ns in self.silent_since if peer not in self.member.suspects]
         if new:
-            due_ns = self.group.ticks.after(min(new) + SUSPECTED_AFTER_NS)
+            due_ns = self.group.ticks.first_tick_after(min(new) + SUSPECTED_AFTER_NS)
             self.suspecting.set(max(due_ns, self.kernel.now), self._suspect)
 
     def _suspect(self) -> None:
@@ -185,7 +185,7 @@ class Detector(Entity):
         """Resume the checks on the 15 s schedule that the real thread has kept meanwhile."""
         if self.suspected_at and not self.checking.pending:
             checks = Regular(self.checked_ns, EXPEL_PERIOD_NS)
-            self.checking.set(checks.after(self.kernel.now), self._check_suspects)
+            self.checking.set(checks.first_tick_after(self.kernel.now), self._check_suspects)
 
     # Views from other members ------------------------------------------------------------------
 

@@ -24,7 +24,7 @@ _SWITCHOVER_TIME: Final[Distribution] = Uniform(0.05, 0.6)
 class GroupManager(ManagerOf[GroupStore]):
     """The members of a group; ``chosen`` is the target of an operator's switchover."""
 
-    hands_over_to_newer: ClassVar[bool] = False
+    can_switch_to_newer: ClassVar[bool] = False
     """A switchover from 8.0.33 to 8.4.2 fails with error 3910, "not the lowest version in the
     group" (measured).
     """
@@ -87,7 +87,7 @@ class GroupManager(ManagerOf[GroupStore]):
         return SUSPECTED_AFTER_NS + -(-expel_ns // EXPEL_PERIOD_NS) * EXPEL_PERIOD_NS
 
     @property
-    def remembered(self) -> Mapping[str, object]:
+    def retained_state(self) -> Mapping[str, object]:
         """The state, membership and role of each server."""
         servers = self.store.servers.values()
         return {
@@ -106,11 +106,11 @@ class GroupManager(ManagerOf[GroupStore]):
         return self.store.servers[replica.address].member_state == "ONLINE"
 
     @property
-    def at_work(self) -> bool:
+    def is_promoting(self) -> bool:
         """Whether a switchover is in progress."""
         return self.switching.pending
 
-    def hand_over(self, replica: Server) -> bool:
+    def request_switchover(self, replica: Server) -> bool:
         """Run ``group_replication_set_as_primary()``, which makes the old primary read-only.
 
         It fails while a member is unreachable or recovering (``udf_single_primary.cc``).
@@ -132,7 +132,7 @@ class GroupManager(ManagerOf[GroupStore]):
         if member is not None and self.group.has_quorum(member):
             self.group.install(member, self.group.agreed.members, member.address)
 
-    def hand_over_commands(self, replica: Server) -> tuple[str, ...]:
+    def switchover_commands(self, replica: Server) -> tuple[str, ...]:
         """Return the switchover command, which any member accepts."""
         host = replica.process.host.name
         uuid = f"$(mysql -h {host} -Ne 'SELECT @@server_uuid')"

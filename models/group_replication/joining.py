@@ -133,7 +133,7 @@ class Joining(Entity):
     def admission_ns(self, allowed_ns: int) -> int:
         """Return when the member is in the view, if requests are accepted from ``allowed_ns``."""
         requests = Regular(self.first_request_ns, _RETRY_PERIOD_NS)
-        accepted_ns = max(allowed_ns, requests.after(allowed_ns - _REQUESTING_NS))
+        accepted_ns = max(allowed_ns, requests.first_tick_after(allowed_ns - _REQUESTING_NS))
         closed_ns = self.closed_ns
         if accepted_ns > self.first_request_ns + _REQUESTING_NS:
             # A refused attempt opens the port briefly. Assume that a peer connected to the last.
@@ -146,7 +146,7 @@ class Joining(Entity):
     def requests_between(self, from_ns: int, to_ns: int) -> bool:
         """Return whether the member sends a join request in this interval."""
         requests = Regular(self.first_request_ns, _RETRY_PERIOD_NS)
-        return self.requesting and requests.after(from_ns - _REQUESTING_NS) <= to_ns
+        return self.requesting and requests.first_tick_after(from_ns - _REQUESTING_NS) <= to_ns
 
     def is_admissible(self) -> bool:
         """Return whether the member wants to join, and the group would accept its request."""
@@ -192,4 +192,6 @@ class Joining(Entity):
 def _next_poll_ns(closed_ns: int, after_ns: int) -> int:
     """Return the first poll after ``after_ns`` of a connection that closed at ``closed_ns``."""
     early = (closed_ns + poll_ns for poll_ns in _POLLS_NS if closed_ns + poll_ns > after_ns)
-    return next(early, Regular(closed_ns + _POLLS_NS[-1], _LONGEST_POLL_NS).after(after_ns))
+    return next(
+        early, Regular(closed_ns + _POLLS_NS[-1], _LONGEST_POLL_NS).first_tick_after(after_ns)
+    )

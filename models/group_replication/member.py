@@ -139,7 +139,7 @@ class GroupMember(ConsensusData):
         return super().refusal
 
     @property
-    def may_lead(self) -> bool:
+    def can_become_master(self) -> bool:
         """Whether it is a secondary that has all transactions."""
         return self.member_state == "ONLINE" and not self.is_master
 
@@ -176,16 +176,16 @@ class GroupMember(ConsensusData):
             self.super_read_only = True
             self.change.clear()
         elif self.super_read_only:
-            self.later(self.spec.applier_lag, self._enable_writes)
+            self.schedule_transition(self.spec.applier_lag, self._enable_writes)
         if was_primary != self.is_master:
-            self.announce_role()
+            self.notify_role_listeners()
 
     def _enable_writes(self) -> None:
         """Switch ``super_read_only`` off, now that all earlier transactions are applied."""
         self.super_read_only = False
         self.process.reveal_latent_faults()
         self.record("role", role="primary")
-        self.announce_role()
+        self.notify_role_listeners()
 
     def go_online(self) -> None:
         """Finish distributed recovery, and enter the state ONLINE."""
@@ -197,7 +197,7 @@ class GroupMember(ConsensusData):
         self.view, self.suspects = None, frozenset()
         self.member_state, self.super_read_only = "ERROR", True
         self.change.clear()
-        self.announce_role()
+        self.notify_role_listeners()
 
     def run_exit_action(self) -> None:
         """Carry out ``group_replication_exit_state_action``."""
@@ -222,7 +222,7 @@ class GroupMember(ConsensusData):
             self.snapshot_position()
             self.head = self.branches.fork(self.head)
         self.record("no-group", super_read_only="ON" if self.super_read_only else "OFF")
-        self.announce_role()
+        self.notify_role_listeners()
 
     # Process lifecycle -------------------------------------------------------------------------
 
@@ -231,7 +231,9 @@ class GroupMember(ConsensusData):
         self.phase, self.super_read_only, self.offline_mode = "starting", True, False
         if self.group is not None:
             self.group.renew_links(self)
-        self.later(self.spec.start_time if self.clean else self.spec.crash_recovery, self._open)
+        self.schedule_transition(
+            self.spec.start_time if self.clean else self.spec.crash_recovery, self._open
+        )
 
     def _open(self) -> None:
         self.phase, self.clean = "open", False
@@ -268,4 +270,4 @@ class GroupMember(ConsensusData):
         self.view, self.suspects, self.super_read_only = None, frozenset(), True
         if self.group is not None:
             self.group.reset(self)
-        self.announce_role()
+        self.notify_role_listeners()

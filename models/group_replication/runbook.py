@@ -52,7 +52,7 @@ class GroupRunbook(RunbookOf[GroupStore]):
 
     def promote(self, server: Server) -> None:
         """Have the group make this server the primary."""
-        self.hand_over(server)
+        self.request_switchover(server)
 
     # After the loss of quorum ------------------------------------------------------------------
 

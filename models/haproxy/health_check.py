@@ -10,7 +10,7 @@ from __future__ import annotations
 from typing import Final, Literal
 
 from sengu.models.base.hosts.process import Process
-from sengu.models.base.network.connection import Port, call_now
+from sengu.models.base.network.connection import Port, call_outcome
 from sengu.models.haproxy.spec import HaproxySpec, ListenSpec
 from sengu.models.haproxy.system import connects_for
 from sengu.sim.grid import Regular
@@ -115,7 +115,7 @@ class HealthCheck(Entity):
         """The result of a check that starts now."""
         port, host = self.port, self.process.host.name
         arrives = self.network.route(host, port.process.host.name).open
-        outcome = call_now(
+        outcome = call_outcome(
             self.network, host, port.process, arrives=arrives, listening=port.listening
         )
         if outcome in ("refused", "silent"):
@@ -182,7 +182,7 @@ class HealthCheck(Entity):
         previous, self.last_finding = self.last_finding, finding
         now, grid = self.kernel.now, self.ticker.grid
         if not self.in_progress:
-            started_ns = grid.until(now)
+            started_ns = grid.last_tick_at_or_before(now)
             # A dead HAProxy checks nothing.
             was_simulated = self.health or not self.process.alive
             if (
@@ -190,7 +190,7 @@ class HealthCheck(Entity):
                 or started_ns is None
                 or now >= started_ns + self._duration_ns(previous)
             ):
-                self._schedule(grid.after(now))
+                self._schedule(grid.first_tick_after(now))
                 return
             # A check is in progress that was skipped, because it could only have failed again.
             self._wait(started_ns, previous)
@@ -295,6 +295,6 @@ class HealthCheck(Entity):
             elif now >= self.ends_ns:
                 self._time_out()
         else:
-            missed_ns = self.ticker.grid.until(now)
+            missed_ns = self.ticker.grid.last_tick_at_or_before(now)
             if missed_ns is not None and missed_ns > now - paused_ns:
                 self._schedule(now + 1)

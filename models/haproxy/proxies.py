@@ -62,7 +62,7 @@ class Proxies:
         return [_lane_of(proxy) for _, proxy in sorted(self.by_host.items())]
 
     @property
-    def remembered(self) -> None:
+    def retained_state(self) -> None:
         """None: health checks refresh all state, so nothing outlives an incident."""
 
     def near(self, name: str, host: str) -> Listen:

@@ -62,7 +62,7 @@ class CheckedServer(Relay):
         """The number of times that ``shutdown-sessions`` has closed the server's connections."""
         return self.check.times_down if self.spec.on_marked_down else 0
 
-    def silenced_ns(self, refused_ns: int) -> int:
+    def wait_if_silenced_ns(self, refused_ns: int) -> int:
         """Return the duration of a connection attempt to a server that refuses, then goes silent.
 
         ``refused_ns`` is the time for which the server refuses connections.

@@ -86,10 +86,10 @@ def _lane_of(instance: VrrpInstance, group: str) -> Lane:
     """Return the timeline lane of one host: whether it holds the address, alone or not."""
 
     def state() -> str:
-        if instance.holds:
+        if instance.has_address:
             if not instance.process.alive:
                 return "left behind"
-            rivals = [other for other in instance.others if other.holds]
+            rivals = [other for other in instance.others if other.has_address]
             return "two have it" if rivals else "has the address"
         return instance.process.halt or ("fault" if instance.role == "FAULT" else "backup")
 

@@ -29,7 +29,7 @@ class VrrpInstance(Entity):
     """One host's VRRP instance for a virtual IP address.
 
     Attributes:
-        holds: Whether the address is on the interface. It stays there if keepalived is killed.
+        has_address: Whether the address is on the interface. It remains if keepalived is killed.
         others: The same instance on the other hosts.
         announce: Sends gratuitous ARPs.
         resigned: Whether it has advertised priority 0, so that the others need not wait.
@@ -43,7 +43,7 @@ class VrrpInstance(Entity):
     announce: Final[Callable[[], object]]
     master_down: Final[Alarm]
     role: Literal["MASTER", "BACKUP", "FAULT"] = state("BACKUP")
-    holds: bool = state(False)
+    has_address: bool = state(False)
     others: tuple[VrrpInstance, ...] = state(())
     adverts: Regular = hidden(Regular(0, 1))
     followed: tuple[VrrpInstance, ...] = hidden(())
@@ -130,13 +130,17 @@ class VrrpInstance(Entity):
         now, previous = self.kernel.now, self.followed
         self.followed = leaders
         if leaders:
-            if min(leader.adverts.after(now - 1) for leader in leaders) < self.ends_ns:
+            if min(leader.adverts.first_tick_after(now - 1) for leader in leaders) < self.ends_ns:
                 self.master_down.disarm()
         elif any(leader.resigned for leader in previous):
             self._arm_master_down(now, 0)
         else:
             self._arm_master_down(
-                max((leader.adverts.until(now) or now for leader in previous), default=now), 3
+                max(
+                    (leader.adverts.last_tick_at_or_before(now) or now for leader in previous),
+                    default=now,
+                ),
+                3,
             )
 
     def _arm_master_down(self, since_ns: int, adverts: int) -> None:
@@ -177,7 +181,7 @@ class VrrpInstance(Entity):
             self.rival_advert.cancel()
         if ranked:
             _, at_ns, rival = min(
-                (not is_higher, peer.adverts.after(self.kernel.now - 1), peer.host)
+                (not is_higher, peer.adverts.first_tick_after(self.kernel.now - 1), peer.host)
                 for peer, is_higher in ranked
             )
             self.rival_advert = self.kernel.call_at(at_ns, self.rank, lambda: self._receive(rival))
@@ -201,7 +205,7 @@ class VrrpInstance(Entity):
         self._reset_master_down()
 
     def _enter(self, role: Literal["MASTER", "BACKUP", "FAULT"]) -> None:
-        self.role, self.holds, self.resigned = role, role == "MASTER", role == "FAULT"
+        self.role, self.has_address, self.resigned = role, role == "MASTER", role == "FAULT"
         self.process.record(f"Entering {role} STATE")
 
     # Track scripts and process lifecycle -------------------------------------------------------
@@ -228,7 +232,7 @@ class VrrpInstance(Entity):
             self.kernel.stream(self.path, "phase").between(0, self.spec.advert_ns),
             self.spec.advert_ns,
         )
-        self.role, self.holds = "MASTER", True
+        self.role, self.has_address = "MASTER", True
 
     def started(self) -> None:
         """Remove a leftover address and start as a backup, whatever ``state`` says."""
@@ -243,7 +247,7 @@ class VrrpInstance(Entity):
         self.master_down.disarm()
         self.queued = frozenset()
         self.role, self.resigned = "BACKUP", not self.process.enabled
-        self.holds = self.holds and not self.resigned and not self.process.host.down
+        self.has_address = self.has_address and not self.resigned and not self.process.host.down
 
     def resumed(self, paused_ns: int) -> None:
         """Read the queued advertisements, and send its own if that is overdue.
@@ -256,7 +260,7 @@ class VrrpInstance(Entity):
         for host in sorted(queued):
             self._receive(host)
         now = self.kernel.now
-        if self.role == "MASTER" and self.adverts.after(now - paused_ns) <= now:
+        if self.role == "MASTER" and self.adverts.first_tick_after(now - paused_ns) <= now:
             self.adverts = Regular(now, self.spec.advert_ns)
 
     def _unread_masters(self) -> tuple[VrrpInstance, ...]:

@@ -18,7 +18,7 @@ from sengu.sim.clock import YEAR_NS
 if TYPE_CHECKING:
     from sengu.models.application.application import Application
 
-_NEVER: Final = LeaseTimes(least_ns=250 * YEAR_NS, after_election_ns=0, looks_every_ns=0)
+_NEVER: Final = LeaseTimes(min_ttl_ns=250 * YEAR_NS, after_election_ns=0, check_interval_ns=0)
 
 
 def build_kubernetes(

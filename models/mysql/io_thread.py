@@ -16,7 +16,7 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, Final, Literal
 
-from sengu.models.base.network.connection import call_now
+from sengu.models.base.network.connection import call_outcome
 from sengu.models.mysql.gtid import whole
 from sengu.sim.alarm import Alarm
 from sengu.sim.grid import Grid, Regular, Stepped
@@ -155,7 +155,7 @@ class IoThread(Entity):
         master = self.server.master
         if self.running != "Connecting" or master is None or not self.server.process.running:
             return "idle"
-        outcome = call_now(
+        outcome = call_outcome(
             self.server.network,
             self.server.process.host.name,
             master.process,
@@ -212,7 +212,9 @@ class IoThread(Entity):
         """Recompute the retry schedule, starting after the current attempt or wait."""
         if attempt not in ("idle", self.retries_for):
             self.retries_for = attempt
-            self.retry.regrid(self._grid(self.retry.grid.after(self.kernel.now), attempt))
+            self.retry.regrid(
+                self._grid(self.retry.grid.first_tick_after(self.kernel.now), attempt)
+            )
 
     def _may_connect(self) -> bool:
         return self._attempt == "answered"

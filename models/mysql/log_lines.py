@@ -30,12 +30,12 @@ def _notices(server: MySqlServer) -> Iterator[Notice]:
 
     It is logged immediately if it is refused, and otherwise after an assumed delay of 1 s.
     """
-    from sengu.models.base.network.connection import call_now  # every command loads this table
+    from sengu.models.base.network.connection import call_outcome  # every command loads this table
 
     master, host = server.master, server.process.host.name
     if master is not None and server.io_thread.running == "Connecting":
         arrives = server.network.route(host, master.process.host.name).open
-        result = call_now(
+        result = call_outcome(
             server.network, host, master.process, arrives=arrives, listening=master.listening
         )
         after_s = 0.0 if result == "refused" else 1.0

@@ -40,7 +40,7 @@ class MySqlServer(Transactions):
         attempted_per_s: the rate of incoming writes, whether or not they are accepted.
     """
 
-    greets: ClassVar[bool] = True
+    sends_greeting: ClassVar[bool] = True
     io_thread: Final[IoThread]
     semisync: Final[SemiSync]
     recovery: Final[CrashRecovery]
@@ -85,7 +85,7 @@ class MySqlServer(Transactions):
         return self.spec.gtid_mode and self.spec.rpl_user
 
     @property
-    def may_lead(self) -> bool:
+    def can_become_master(self) -> bool:
         """Whether it is a replica that may be promoted."""
         return self.listening and not self.is_master and self.is_eligible
 
@@ -183,7 +183,7 @@ class MySqlServer(Transactions):
             return
         self.record("CHANGE MASTER", master=master.address)
         if was_authoritative:
-            self.announce_role()
+            self.notify_role_listeners()
 
     def _root_master(self) -> MySqlServer:
         """Return the master at the top of the chain, or this server if the chain is a ring."""
@@ -278,7 +278,7 @@ class MySqlServer(Transactions):
 
     def _record_role(self) -> None:
         self.record("role", role=self.role, master=self.master.address if self.master else "-")
-        self.announce_role()
+        self.notify_role_listeners()
 
     # Writes ------------------------------------------------------------------------------------
 
@@ -289,7 +289,7 @@ class MySqlServer(Transactions):
             return
         if rate_per_s > 0.0 and self._has_all_clients:
             self.acked_writes.reverted_to(self)
-            self.announce_role()
+            self.notify_role_listeners()
         self.acked_writes.count_losses()
 
     @property

@@ -47,7 +47,7 @@ class MySqlGroup:
     def make_authoritative(self, master: MySqlServer) -> None:
         """Make an old master authoritative again, after operators have sent clients back to it."""
         self.acked_writes.reverted_to(master)
-        master.announce_role()
+        master.notify_role_listeners()
 
     def balance(self) -> Balance:
         """Return the acknowledged writes so far, by outcome."""

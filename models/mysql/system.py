@@ -6,7 +6,7 @@ from collections.abc import Iterator
 from typing import TYPE_CHECKING, Final
 
 from sengu.models.base.changes import (
-    at_site,
+    describe_location,
     new_host,
     propose_fewer_replicas,
     propose_replica,
@@ -44,7 +44,8 @@ def propose_orchestrator(design: DesignSpec, system: System) -> Iterator[Propose
                 for option in ("gtid-mode=yes", "read-only=yes", *FAST_DETECTION)
             )
             yield ProposedChange(
-                f"Add Orchestrator on a new host {at_site(design, site)} to fail over {name}",
+                f"Add Orchestrator on a new host {describe_location(design, site)} "
+                f"to fail over {name}",
                 (host_setting, f"orchestrator.{name}={block}", *needed),
                 note="it needs GTIDs, and read_only in each my.cnf",
             )

@@ -148,7 +148,7 @@ class Router(RoutingProxy):
         self.record_route()
 
     @property
-    def leads_to(self) -> tuple[str, ...]:
+    def routes_to(self) -> tuple[str, ...]:
         """The primary that it currently routes to, if any."""
         return (self.routed_to,) if self.routed_to else ()
 

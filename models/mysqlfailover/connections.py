@@ -18,7 +18,7 @@ from typing import Final, Literal, NamedTuple
 
 from sengu.models.base.hosts.thread import Wait, Work
 from sengu.models.base.network.arp import PROBE_TIME_NS, REACHABLE_TIME_NS
-from sengu.models.base.network.connection import call_now
+from sengu.models.base.network.connection import call_outcome
 from sengu.models.mysql.server import MySqlServer
 from sengu.models.mysqlfailover.spec import ECHOES, MysqlFailoverSpec
 from sengu.sim.clock import NS_PER_S
@@ -115,7 +115,7 @@ class Connections:
         if not self.resolves(server):
             return "refused"
         arrives, listening = self.carries(server), server.listening
-        outcome = call_now(
+        outcome = call_outcome(
             self.network, self.host, server.process, arrives=arrives, listening=listening
         )
         if outcome == "answered":

@@ -385,7 +385,7 @@ class MysqlFailover(Entity):
         if self.busy:
             self.thread.resumed()
             return
-        missed_ns = self.ticker.grid.after(self.kernel.now - paused_ns)
+        missed_ns = self.ticker.grid.first_tick_after(self.kernel.now - paused_ns)
         if missed_ns <= self.kernel.now:
             self._leave_grid(missed_ns)
 

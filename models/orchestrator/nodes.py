@@ -112,7 +112,9 @@ class Orchestrators(ManagerOf[MySqlStore]):
     def _could_lead(self, node: Orchestrator) -> bool:
         if not node.process.running:
             return False
-        reachable = sum(peer is node or node.end.hears(peer.process) for peer in self.programs)
+        reachable = sum(
+            peer is node or node.end.receives_from(peer.process) for peer in self.programs
+        )
         return 2 * reachable > len(self.programs) or not self.spec.raft_enabled
 
     @computed
@@ -246,7 +248,7 @@ class Orchestrators(ManagerOf[MySqlStore]):
         return self.store.spec.net_timeout_ns + polls_ns
 
     @property
-    def remembered(self) -> Mapping[str, object]:
+    def retained_state(self) -> Mapping[str, object]:
         """Whether each process is the leader."""
         return {node.process.path: node is self.leader for node in self.programs}
 
@@ -274,7 +276,7 @@ class Orchestrators(ManagerOf[MySqlStore]):
         self.runbook = runbook
 
     @property
-    def at_work(self) -> bool:
+    def is_promoting(self) -> bool:
         """Whether a takeover or failover is in progress."""
         return bool(self.leader.operation)
 
@@ -282,13 +284,13 @@ class Orchestrators(ManagerOf[MySqlStore]):
         """Return whether there is a leader, and it may promote this replica."""
         return self._leader_works and self.may_promote(replica)
 
-    def hand_over(self, replica: Server) -> bool:
+    def request_switchover(self, replica: Server) -> bool:
         """Request a takeover, and acknowledge it so that it does not block the next failover."""
-        if self.accepts(replica) and not self.at_work:
+        if self.accepts(replica) and not self.is_promoting:
             self.leader.take_over(self.store.servers[replica.address])
         return True
 
-    def hand_over_commands(self, replica: Server) -> tuple[str, ...]:
+    def switchover_commands(self, replica: Server) -> tuple[str, ...]:
         """Return the takeover commands; ``-auto`` makes the old source a replica afterwards."""
         old, new = self.source.process.host.name, replica.process.host.name
         return (
@@ -313,7 +315,7 @@ class Orchestrators(ManagerOf[MySqlStore]):
         def is_held_back() -> bool:
             if self.store.accepting or self.planned or not self._leader_works:
                 return False
-            return bool(self.blocker) and self.leader.analysis in DEAD and not self.at_work
+            return bool(self.blocker) and self.leader.analysis in DEAD and not self.is_promoting
 
         def order(operator: Operator) -> bool:
             if is_held_back():

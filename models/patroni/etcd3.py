@@ -155,7 +155,7 @@ class Etcd3(Dcs):
         """
         leader = find(self.items, LEADER)
         follows = leader is None or leader.value != self.name
-        if follows and not RENEWS_IN_EACH_CYCLE.holds(self.client.version):
+        if follows and not RENEWS_IN_EACH_CYCLE.applies_to(self.client.version):
             draw = self.kernel.stream(self.path, "renewals").uniform_at(self.kernel.now)
             first_ns = ticks.phase_ns - (ticks.period_ns if draw < 0.5 else 0)
             ticks = Regular(first_ns, 2 * ticks.period_ns)
@@ -212,14 +212,14 @@ class Etcd3(Dcs):
             written = yield from self._call(self._write_own_key, retry)
         except RequestFailed:
             return False
-        return written or not CHECKS_KEY_OWNER.holds(self.client.version)
+        return written or not CHECKS_KEY_OWNER.applies_to(self.client.version)
 
     def _write_own_key(self, retry: Retry) -> Work[bool]:
         """Attach the leader key to the new lease; 3.0.2 does not check who holds it."""
 
         def write() -> bool:
             item = self.keys.get(LEADER)
-            takes_any = not CHECKS_KEY_OWNER.holds(self.client.version)
+            takes_any = not CHECKS_KEY_OWNER.applies_to(self.client.version)
             may_write = item is None or item.value == self.name or takes_any
             return may_write and self.keys.put(LEADER, self.name, self.session) is not None
 
@@ -228,7 +228,7 @@ class Etcd3(Dcs):
     def delete_leader(self) -> Work[bool]:
         """Release the leader key if this member holds it."""
         leader = find(self.seen, LEADER)
-        by_name = DELETES_KEY_BY_NAME.holds(self.client.version)
+        by_name = DELETES_KEY_BY_NAME.applies_to(self.client.version)
         if not by_name and (leader is None or leader.value != self.name):
             return False
 

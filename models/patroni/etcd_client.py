@@ -130,7 +130,7 @@ class EtcdClient(Entity):
             try:
                 yield from self._refresh_members(required=True)
             except RequestFailed:
-                if not FAILSAFE_OUTLIVES_CACHE.holds(self.version):
+                if not FAILSAFE_OUTLIVES_CACHE.applies_to(self.version):
                     raise
                 raise AllMembersFailed from None
             self.must_reload = False
@@ -168,7 +168,7 @@ class EtcdClient(Entity):
         """Try each member in turn, or only the first without ``retry`` (``_do_http_request``)."""
         for index, member in enumerate(candidates):
             outcome = yield from self._try_member(member, kind, apply, each_ns, tries)
-            if outcome == "unavailable" and not TRIES_NEXT_MEMBER.holds(self.version):
+            if outcome == "unavailable" and not TRIES_NEXT_MEMBER.applies_to(self.version):
                 raise RetryableError
             if outcome == "answered":
                 if index > 0:

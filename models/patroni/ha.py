@@ -263,7 +263,7 @@ class Ha:
     def _should_yield(self) -> bool:
         """Return whether another member should get the first chance at the free key."""
         patroni, request = self.patroni, self.cluster.switchover
-        only_candidate = ONLY_CANDIDATE_IS_AWAITED.holds(patroni.spec.version)
+        only_candidate = ONLY_CANDIDATE_IS_AWAITED.applies_to(patroni.spec.version)
         awaits = request is not None and (bool(request.candidate) or not only_candidate)
         return awaits or (patroni.tags.barred and not patroni.paused)
 
@@ -295,7 +295,7 @@ class Ha:
         return message
 
     def _is_on_older_timeline(self, leader: PostgresqlServer | None) -> bool:
-        checks_timeline = RECHECKS_OLD_TIMELINE.holds(self.patroni.spec.version)
+        checks_timeline = RECHECKS_OLD_TIMELINE.applies_to(self.patroni.spec.version)
         return (
             checks_timeline
             and leader is not None
@@ -319,7 +319,7 @@ class Ha:
             patroni.renew_lock()
             return "continue to run as a leader because failsafe mode is enabled"
         message = "demoting self because DCS is not accessible and I was a leader"
-        in_background = not DEMOTES_IN_CYCLE.holds(patroni.spec.version)
+        in_background = not DEMOTES_IN_CYCLE.applies_to(patroni.spec.version)
         if in_background and patroni.executor.try_run(message, self.demote("offline")):
             return message
         yield from self.demote("offline")
@@ -331,7 +331,7 @@ class Ha:
         mode: StopMode = "immediate" if demotion.startswith("immediate") else "fast"
         patroni.record("demoting-self", mode=demotion)
         patroni.rewind.schedule_check()
-        if READS_ARCHIVE_COMMAND.holds(patroni.spec.version):
+        if READS_ARCHIVE_COMMAND.applies_to(patroni.spec.version):
             yield patroni.control.work(_READ_ARCHIVE_COMMAND_NS)
         if demotion == "graceful":
             released = yield from self._stop_gracefully(checkpoint=True)
@@ -361,7 +361,7 @@ class Ha:
         if patroni.rewind.needed(leader):
             return False
         started = yield from patroni.control.follow(leader)
-        return started if DEMOTES_IN_CYCLE.holds(patroni.spec.version) else None
+        return started if DEMOTES_IN_CYCLE.applies_to(patroni.spec.version) else None
 
     def _stop_gracefully(self, *, checkpoint: bool) -> Work[bool]:
         """Stop a primary; return whether its key was released early (``on_shutdown``).
@@ -373,7 +373,7 @@ class Ha:
 
         def hand_over() -> Work[None]:
             nonlocal released
-            if WAITS_FOR_REPLICAS.holds(patroni.spec.version):
+            if WAITS_FOR_REPLICAS.applies_to(patroni.spec.version):
                 yield Wait(patroni.kernel.now + NS_PER_S)
             if (yield from self.race.is_failover_possible(patroni.server.position())):
                 patroni.control.role = "demoted"
@@ -501,7 +501,7 @@ class Recovery:
                 yield from ha.demote("immediate")
                 return "stopped PostgreSQL to fail over after a crash"
         was_primary = control.phase == "crashed" and control.role == "primary"
-        if timeout_ns and was_primary and RESTARTS_AS_PRIMARY.holds(spec.version):
+        if timeout_ns and was_primary and RESTARTS_AS_PRIMARY.applies_to(spec.version):
             start = control.start(standby=False, primary=None, timeout_ns=timeout_ns)
             self.under_way = patroni.executor.try_run("starting primary after failure", start)
             return "starting primary after failure"
@@ -608,7 +608,7 @@ class Race:
         others = [patroni.members[name] for name in members if name != patroni.name]
         if not others:
             return []
-        has_pool = SHARES_THREAD_POOL.holds(patroni.spec.version)
+        has_pool = SHARES_THREAD_POOL.applies_to(patroni.spec.version)
         yield patroni.control.work(_POLL_DELAY_NS if has_pool else _POLL_DELAY_WITHOUT_POOL_NS)
         outcomes = [patroni.call_outcome(other) for other in others]
         statuses = [
@@ -670,7 +670,9 @@ class Race:
         if patroni.control.phase == "starting":
             return False
         if patroni.control.is_primary:
-            checks_timeline = KNOWS_LAST_TIMELINE.holds(patroni.spec.version) and not patroni.paused
+            checks_timeline = (
+                KNOWS_LAST_TIMELINE.applies_to(patroni.spec.version) and not patroni.paused
+            )
             return not checks_timeline or self._is_on_latest_timeline(cluster)
         if patroni.paused or patroni.tags.barred:
             return False
@@ -707,7 +709,9 @@ class Race:
                     return False
                 continue
             votes += sync.includes(status.name)
-            if int(status.position) == own_position and HAS_PRIORITIES.holds(patroni.spec.version):
+            if int(status.position) == own_position and HAS_PRIORITIES.applies_to(
+                patroni.spec.version
+            ):
                 preferred = status.priority > patroni.tags.failover_priority
                 counts = not by_quorum or sync.includes(status.name)
                 if preferred and counts and status.name != last_leader:

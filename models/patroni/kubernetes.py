@@ -44,7 +44,7 @@ class Renewals(Entity):
 
     def latest_ns(self) -> int:
         """Return the time of the latest renewal."""
-        last_ns = None if self.ticks is None else self.ticks.until(self.kernel.now)
+        last_ns = None if self.ticks is None else self.ticks.last_tick_at_or_before(self.kernel.now)
         return max(self.last_ns, last_ns or 0)
 
     def record_renewal(self) -> None:

@@ -15,7 +15,7 @@ from typing import Final
 
 from sengu.models.base.hosts.process import Process
 from sengu.models.base.hosts.thread import Thread, Wait, Work
-from sengu.models.base.network.connection import CallEnd, End
+from sengu.models.base.network.connection import CallOutcome, End
 from sengu.models.base.stores.dcs import find
 from sengu.models.patroni.async_executor import AsyncExecutor
 from sengu.models.patroni.cluster import Cluster, Member, read_cluster
@@ -190,7 +190,7 @@ class Patroni(Entity):
 
     # Other members -----------------------------------------------------------------------------
 
-    def call_outcome(self, other: Patroni) -> CallEnd:
+    def call_outcome(self, other: Patroni) -> CallOutcome:
         """Return how a request to another member's API would end now."""
         end = End(self.process, self.network)
         outcome = end.call(other.process, listening=other.api.listening)
@@ -258,7 +258,10 @@ class Patroni(Entity):
             yield Wait(self.kernel.now + from_seconds(0.001))
             return
         until_ns = self.next_run_ns
-        if WAITS_FOR_LEADER.holds(self.spec.version) and self.known.leader not in ("", self.name):
+        if WAITS_FOR_LEADER.applies_to(self.spec.version) and self.known.leader not in (
+            "",
+            self.name,
+        ):
             until_ns += _WAITS_FOR_STATUS_NS
         while not self.woken and self.kernel.now < until_ns:
             status_ns = self._next_status_ns()
@@ -273,7 +276,9 @@ class Patroni(Entity):
         leader = self.members.get(self.known.leader)
         if leader is None or leader is self or not leader.renews or leader.grid is None:
             return None
-        return leader.grid.after(self.kernel.now - _STATUS_ARRIVES_NS) + _STATUS_ARRIVES_NS
+        return (
+            leader.grid.first_tick_after(self.kernel.now - _STATUS_ARRIVES_NS) + _STATUS_ARRIVES_NS
+        )
 
     def wake_up(self) -> None:
         """Start the next cycle immediately."""
@@ -319,7 +324,7 @@ class Patroni(Entity):
             self.watchdog.pause()
             return
         self.dcs.stop_renewing()
-        last_ns = self.grid.until(self.kernel.now)
+        last_ns = self.grid.last_tick_at_or_before(self.kernel.now)
         if self.holds_lock and last_ns is not None:
             self.lock_expiry.arm(last_ns + self.spec.timers.ttl_ns)
         if last_ns is not None:
@@ -385,7 +390,7 @@ class Patroni(Entity):
         if self.busy:
             self.thread.resumed()
             return
-        missed_ns = self.ticker.grid.after(self.kernel.now - paused_ns)
+        missed_ns = self.ticker.grid.first_tick_after(self.kernel.now - paused_ns)
         if missed_ns <= self.kernel.now or self.woken:
             self._leave_grid(min(missed_ns, self.kernel.now))
 

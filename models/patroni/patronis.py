@@ -113,7 +113,7 @@ class PatroniCluster(ManagerOf[PostgresqlStore]):
         return {patroni.process: patroni.ticker for patroni in self.patronis.values()}
 
     @property
-    def remembered(self) -> Mapping[str, object]:
+    def retained_state(self) -> Mapping[str, object]:
         """The role that each Patroni has recorded for its server."""
         return {patroni.process.path: patroni.control.role for patroni in self.patronis.values()}
 
@@ -125,7 +125,7 @@ class PatroniCluster(ManagerOf[PostgresqlStore]):
     # For clients -------------------------------------------------------------------------------
 
     @property
-    def labelled(self) -> str:
+    def labelled_host(self) -> str:
         """The holder of the leader key, which publishes its address with the key."""
         leader_key = self.dcs_cluster.keys.get("leader")
         return "" if leader_key is None else str(leader_key.value)
@@ -153,7 +153,7 @@ class PatroniCluster(ManagerOf[PostgresqlStore]):
         return True
 
     @property
-    def at_work(self) -> bool:
+    def is_promoting(self) -> bool:
         """Whether a switchover is in progress."""
         return any(patroni.requests.under_way for patroni in self.patronis.values())
 
@@ -180,7 +180,7 @@ class PatroniCluster(ManagerOf[PostgresqlStore]):
         """Return whether a switchover to ``replica`` would be accepted."""
         return self.of(replica).requests.accepted
 
-    def hand_over(self, replica: Server) -> bool:
+    def request_switchover(self, replica: Server) -> bool:
         """Run ``patronictl switchover``; return False if there is no leader."""
         leader = next((patroni for patroni in self.patronis.values() if patroni.is_leader), None)
         if leader is None:
@@ -188,7 +188,7 @@ class PatroniCluster(ManagerOf[PostgresqlStore]):
         leader.requests.switch_over(replica.process.host.name)
         return True
 
-    def hand_over_commands(self, replica: Server) -> tuple[str, ...]:
+    def switchover_commands(self, replica: Server) -> tuple[str, ...]:
         """Return the switchover command, run on the replica because its host stays up."""
         host, store = replica.process.host.name, self.store.name
         return (f"ssh {host} {PATRONICTL} switchover {store} --candidate {host} --force",)

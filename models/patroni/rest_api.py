@@ -124,7 +124,7 @@ class RestApi(Entity):
         In the model, a streaming standby lags only by what is in flight.
         """
         patroni = self.patroni
-        if "lag" not in options and not READINESS_NEEDS_STREAM.holds(patroni.spec.version):
+        if "lag" not in options and not READINESS_NEEDS_STREAM.applies_to(patroni.spec.version):
             return True
         return patroni.server.streams
 

@@ -57,7 +57,7 @@ class ServerControl(Entity):
         super().__init__(kernel, path)
         self.server = server
         self.record = record
-        self.waits_for_close = WAITS_FOR_CLOSED_CONNECTION.holds(version)
+        self.waits_for_close = WAITS_FOR_CLOSED_CONNECTION.applies_to(version)
 
     def enter(self, phase: Phase) -> None:
         """Enter a phase, and record the time."""

@@ -199,7 +199,7 @@ class PatroniSpec(StrictModel):
                 "Patroni requires loop-wait + 2 * retry-timeout <= ttl, with minimums of 1s, 3s "
                 f"and 20s; it uses loop-wait {loop_wait}, retry-timeout {retry_timeout}, ttl {ttl}"
             )
-        if self.synchronous_mode == "quorum" and not HAS_QUORUM_COMMIT.holds(self.version):
+        if self.synchronous_mode == "quorum" and not HAS_QUORUM_COMMIT.applies_to(self.version):
             raise FieldError(("synchronous_mode",), "quorum requires Patroni 4.0.0; use yes")
         if self.watchdog.mode == "required" and not self.watchdog.device:
             raise FieldError(

@@ -89,7 +89,7 @@ class SynchronousMode:
         if not patroni.spec.synchronous_mode:
             return True
         wanted = self._sync_key_for(self.pick(cluster))
-        checks_postgresql = CHECKS_STANDBY_NAMES.holds(patroni.spec.version)
+        checks_postgresql = CHECKS_STANDBY_NAMES.applies_to(patroni.spec.version)
         return cluster.sync == wanted and (not checks_postgresql or self._is_applied(wanted))
 
     def _standby_names(self, picked: tuple[str, ...]) -> tuple[str, ...]:
@@ -146,7 +146,7 @@ class SynchronousMode:
 
     def restarted(self) -> None:
         """Rewrite the configuration of a running server, as Patroni does on startup."""
-        if not CHECKS_STANDBY_NAMES.holds(self.patroni.spec.version):
+        if not CHECKS_STANDBY_NAMES.applies_to(self.patroni.spec.version):
             self.patroni.server.set_synchronous_standby_names(())
 
 
@@ -176,9 +176,11 @@ class QuorumCommit(SynchronousMode):
     ) -> tuple[str, ...]:
         """Return all promotable standbys, and others only if there are too few."""
         names = sorted(eligible)
-        may_lead = tuple(name for name in names if not self.patroni.members[name].tags.barred)
-        enough = len(may_lead) >= self.patroni.spec.synchronous_node_count
-        return may_lead if enough else super()._select_standbys(names, present)
+        can_become_master = tuple(
+            name for name in names if not self.patroni.members[name].tags.barred
+        )
+        enough = len(can_become_master) >= self.patroni.spec.synchronous_node_count
+        return can_become_master if enough else super()._select_standbys(names, present)
 
     def _apply(self, sync: Sync) -> None:
         """Configure PostgreSQL to wait for the required number of voters."""

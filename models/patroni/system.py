@@ -37,7 +37,7 @@ def propose_synchronous_mode(design: DesignSpec, system: System) -> Iterator[Pro
             round_trip_ns(design, servers.primary, host) + design.hosts[host].fsync
             for host in servers.replicas
         ]
-        quorum = len(waits) > 1 and HAS_QUORUM_COMMIT.holds(group.version)
+        quorum = len(waits) > 1 and HAS_QUORUM_COMMIT.applies_to(group.version)
         mode, slower_ns = ("quorum", min(waits)) if quorum else ("yes", max(waits))
         text = f"Set synchronous_mode of Patroni to {mode.replace('yes', 'on')}"
         settings = (f"patroni.{name}.synchronous-mode={mode}",)

@@ -34,7 +34,7 @@ def effective_timers(version: str, configured: Timers) -> Timers:
     ``retry_timeout`` until ``loop_wait + 2 * retry_timeout <= ttl``
     (``_validate_and_adjust_timeouts`` in ``config.py``). Earlier versions use them unchanged.
     """
-    if not CORRECTS_TIMERS.holds(version):
+    if not CORRECTS_TIMERS.applies_to(version):
         return configured
     ttl_ns, loop_wait_ns, retry_timeout_ns = map(max, configured, LEAST_TIMERS)
     min_loop_ns = LEAST_TIMERS.loop_wait_ns

@@ -85,13 +85,13 @@ class PostgresqlRunbook(RunbookOf[PostgresqlStore]):
             server.writes_stopped = False
 
     @property
-    def at_work(self) -> bool:
+    def is_promoting(self) -> bool:
         """Whether a requested switchover is in progress."""
-        return self.successor is not None or self.manager.at_work
+        return self.successor is not None or self.manager.is_promoting
 
     def promote(self, server: Server) -> None:
         """Have the manager switch over to this server, or stop the old primary and promote it."""
-        if self.hand_over(server):
+        if self.request_switchover(server):
             return
         for other in self.store.servers.values():
             if other.process.running and not other.in_recovery:

@@ -146,7 +146,7 @@ class PostgresqlServer(ReplicatedData):
         return super().refusal
 
     @property
-    def may_lead(self) -> bool:
+    def can_become_master(self) -> bool:
         """True: any server can be promoted, including an old primary."""
         return True
 
@@ -278,7 +278,7 @@ class PostgresqlServer(ReplicatedData):
         self.in_recovery, self.primary = False, None
         self.own_timeline += 1
         self.process.reveal_latent_faults()
-        self.announce_role()
+        self.notify_role_listeners()
 
     def follow(self, primary: PostgresqlServer | None) -> None:
         """Set the ``primary_conninfo`` of a running standby to another server, or to none."""
@@ -286,7 +286,7 @@ class PostgresqlServer(ReplicatedData):
             self.stop_receiving()
             self.primary = primary
             self.receiver.reconnect()
-            self.announce_role()
+            self.notify_role_listeners()
 
     def set_synchronous_standby_names(
         self, names: tuple[str, ...], number: int | None = None
@@ -449,7 +449,7 @@ class PostgresqlServer(ReplicatedData):
         self.phase, self.clean = "open", False
         self.record("ready-for-connections")
         self.receiver.reconnect()
-        self.announce_role()
+        self.notify_role_listeners()
         if self.to_promote:
             self.promote()
 
@@ -469,11 +469,11 @@ class PostgresqlServer(ReplicatedData):
         if not self.clean and self.spec.synchronous_commit == "off":
             self.discard_unflushed()
 
-    def announce_role(self) -> None:
+    def notify_role_listeners(self) -> None:
         """Trace its role, and notify its followers."""
         role = "standby" if self.in_recovery else "primary"
         self.record("role", role=role, timeline=self.timeline)
-        super().announce_role()
+        super().notify_role_listeners()
 
     def _schedule(self, duration: Distribution, call: Callable[[], object]) -> None:
         """Schedule the next phase change, replacing any pending one."""

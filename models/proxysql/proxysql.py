@@ -159,7 +159,7 @@ class ProxySql(RoutingProxy):
             self.record_route()
 
     @property
-    def leads_to(self) -> tuple[str, ...]:
+    def routes_to(self) -> tuple[str, ...]:
         """The writers."""
         return self.writers
 

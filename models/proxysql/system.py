@@ -6,7 +6,7 @@ from typing import Final
 
 from sengu.models.base.changes import propose_local_proxies, propose_supervisor
 from sengu.models.base.evidence import Evidence, Level
-from sengu.models.base.system import HALTED, System, leads_to
+from sengu.models.base.system import HALTED, System, label_route
 
 INTERVALS: Final = {
     "galera": "monitor-galera-healthcheck-interval",
@@ -34,6 +34,6 @@ PROXYSQL: Final = System(
         }
     },
     beliefs={"proxysql": "ProxySQL"},
-    marks={"leads-to": leads_to},
+    marks={"leads-to": label_route},
     changes=(propose_local_proxies, propose_supervisor),
 )

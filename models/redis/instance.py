@@ -87,7 +87,9 @@ class Instance(Entity):
         if since_ns < 0:
             return 0
         if not self.link.was_linked:
-            return 0 if REPORTS_NEVER_LINKED.holds(self.server.spec.version) else _SINCE_1970_NS
+            return (
+                0 if REPORTS_NEVER_LINKED.applies_to(self.server.spec.version) else _SINCE_1970_NS
+            )
         return self.kernel.now - since_ns
 
     def replicaof_no_one(self) -> None:

@@ -13,7 +13,7 @@ from sengu.models.base.log_lines import LogContext, LogLine, ProgramLog
 
 def _values(words: Mapping[str, str], scene: LogContext) -> Mapping[str, str]:
     master = f"{scene.address_of(words.get('master', scene.leader))}:6379"
-    return {"master": master, "id": f"{scene.member_of(scene.leader)}{'0' * 24}:5312"}
+    return {"master": master, "id": f"{scene.member_id(scene.leader)}{'0' * 24}:5312"}
 
 
 REDIS_LOG: Final = ProgramLog(

@@ -227,7 +227,7 @@ class Replication(Entity):
         """
         if not self.server.resumable:
             return False
-        resyncs = RESYNCS_AFTER_FAILOVER.holds(self.server.spec.version)
+        resyncs = RESYNCS_AFTER_FAILOVER.applies_to(self.server.spec.version)
         if not resyncs and self.server.head.branch != master.head.branch:
             return False
         own_head = self.server.head_now()
@@ -262,7 +262,7 @@ class Replication(Entity):
         ahead_ns = round(fraction * NS_PER_S)
         asked_s = (now + ahead_ns) // NS_PER_S
         elapsed_ns = (asked_s - delay_ns // -NS_PER_S) * NS_PER_S - ahead_ns
-        return self._link_of(master).cron.grid.after(elapsed_ns - 1)
+        return self._link_of(master).cron.grid.first_tick_after(elapsed_ns - 1)
 
     def _on_sync_done(self) -> None:
         master = self.server.master
@@ -322,7 +322,9 @@ class Replication(Entity):
         """
         into_second = self.kernel.stream(self.path, "silent").uniform_at(self.kernel.now)
         beyond_ns = round((1 - into_second) * NS_PER_S)
-        return self.cron.grid.after(self.kernel.now + self.server.spec.repl_timeout + beyond_ns)
+        return self.cron.grid.first_tick_after(
+            self.kernel.now + self.server.spec.repl_timeout + beyond_ns
+        )
 
     def _on_role_changed(self) -> None:
         """Drop the old link after SLAVEOF. Since 6.2, connect to the new master immediately."""
@@ -331,7 +333,7 @@ class Replication(Entity):
             self._connect_immediately()
 
     def _connect_immediately(self) -> None:
-        if CONNECTS_AT_ONCE.holds(self.server.spec.version) and self._can_connect:
+        if CONNECTS_AT_ONCE.applies_to(self.server.spec.version) and self._can_connect:
             self._connect()
 
     def _on_alive_changed(self, alive: bool) -> None:
@@ -392,7 +394,7 @@ class Replication(Entity):
         return max(0.0, master.head_now().offset - self.server.recoverable_head().offset)
 
     def _next_ack_ns(self) -> int:
-        return self.cron.grid.after(self.kernel.now)
+        return self.cron.grid.first_tick_after(self.kernel.now)
 
     def _dropped_at_ns(self, cut_ns: int) -> int | None:
         """Return when the master drops a silent replica, which then reconnects."""

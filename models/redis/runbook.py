@@ -68,7 +68,9 @@ class RedisRunbook(RunbookOf[RedisStore]):
     @property
     def _uses_failover_command(self) -> bool:
         """Whether to switch over with FAILOVER, which is safe only without a manager."""
-        return not self.manager.programs and HANDS_OVER.holds(self.store.first_master.spec.version)
+        return not self.manager.programs and HANDS_OVER.applies_to(
+            self.store.first_master.spec.version
+        )
 
     def for_version(self, command: str) -> str:
         """Translate a command into the syntax of the servers' version."""
@@ -124,7 +126,7 @@ class RedisRunbook(RunbookOf[RedisStore]):
 
         Consul's check detects the new role by itself.
         """
-        if self.hand_over(server):
+        if self.request_switchover(server):
             return
         master = self.store.servers[server.address]
         promote_command = f"{_cli(master)} REPLICAOF NO ONE"

@@ -102,7 +102,7 @@ class RedisServer(ReplicatedData):
         return super().refusal
 
     @property
-    def may_lead(self) -> bool:
+    def can_become_master(self) -> bool:
         """Whether it is a replica that may be promoted."""
         return self.role == "slave" and self.spec.replica_priority > 0
 
@@ -157,19 +157,19 @@ class RedisServer(ReplicatedData):
         self.freeze()
         self.role, self.master = "slave", master
         # Before 4.0 it drops its cached master (``replicationSetMaster`` in 3.2.13).
-        self.has_offset &= RESYNCS_AFTER_FAILOVER.holds(self.spec.version)
+        self.has_offset &= RESYNCS_AFTER_FAILOVER.applies_to(self.spec.version)
         self._on_role_changed()
 
     def _on_role_changed(self) -> None:
         self.saved_role, self.saved_master = self.role, self.master
         self.disconnections += self.drops_clients
         self.resets += 1
-        self.announce_role()
+        self.notify_role_listeners()
 
-    def announce_role(self) -> None:
+    def notify_role_listeners(self) -> None:
         """Trace the role, and notify its listeners."""
         self.record("role", role=self.role, master=self.master.address if self.master else "-")
-        super().announce_role()
+        super().notify_role_listeners()
 
     def kill_clients(self) -> None:
         """Handle CLIENT KILL TYPE normal."""
@@ -222,7 +222,7 @@ class RedisServer(ReplicatedData):
                 other.socket.switch_to(None)
             if other.follows and other.master is self:
                 other.freeze()
-                if orderly and WAITS_FOR_REPLICAS.holds(self.spec.version):
+                if orderly and WAITS_FOR_REPLICAS.applies_to(self.spec.version):
                     other.head = own_head
 
     def backlog_covers(self, own_head: Head, since_ns: int) -> bool:
@@ -251,7 +251,7 @@ class RedisServer(ReplicatedData):
         are ahead of its dump, except after SIGTERM. Source: ``finishShutdown`` and
         ``loadDataFromDisk`` in ``server.c``; 2.8.19 and 3.0.0 store no ID.
         """
-        if self.spec.appendonly or not RESYNCS_AFTER_FAILOVER.holds(self.spec.version):
+        if self.spec.appendonly or not RESYNCS_AFTER_FAILOVER.applies_to(self.spec.version):
             return False
         if self.spec.save_rules:
             return orderly or self.role == "slave"
@@ -307,7 +307,7 @@ class RedisServer(ReplicatedData):
         if load_ns:
             self.loading = True
             self.load_timer.set(self.kernel.now + load_ns, self._on_loaded)
-        self.announce_role()
+        self.notify_role_listeners()
 
     def _on_loaded(self) -> None:
         self.loading = False
@@ -325,7 +325,7 @@ class RedisServer(ReplicatedData):
         replicas = [
             server.address for server in self.group if server.follows and server.master is self
         ]
-        if self.stopping or not (replicas and WAITS_FOR_REPLICAS.holds(self.spec.version)):
+        if self.stopping or not (replicas and WAITS_FOR_REPLICAS.applies_to(self.spec.version)):
             self.process.finished()
             return
         self.stopping = True

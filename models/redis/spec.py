@@ -109,13 +109,13 @@ class RedisSpec(StrictModel):
     def diskless(self) -> bool:
         """Whether a full resync waits for ``repl-diskless-sync-delay`` and skips the disk."""
         if self.repl_diskless_sync is None:
-            return SYNCS_DISKLESS.holds(self.version)
+            return SYNCS_DISKLESS.applies_to(self.version)
         return self.repl_diskless_sync
 
     @property
     def save_rules(self) -> tuple[tuple[int, int], ...]:
         """``save`` as pairs (seconds, changes); empty when snapshots are off."""
-        default = _DEFAULT_SAVE if SAVES_HOURLY.holds(self.version) else _DEFAULT_SAVE_BEFORE
+        default = _DEFAULT_SAVE if SAVES_HOURLY.applies_to(self.version) else _DEFAULT_SAVE_BEFORE
         rules = default if self.save is None else self.save
         words = [int(word) for word in rules.split()]
         return tuple(zip(words[::2], words[1::2], strict=True))

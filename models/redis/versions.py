@@ -50,7 +50,7 @@ HANDS_OVER: Final = REDIS_RELEASES.since("6.2.0")
 
 def command_for_version(command: str, version: str) -> str:
     """Translate a command into the syntax of a version."""
-    if SAYS_REPLICA.holds(version):
+    if SAYS_REPLICA.applies_to(version):
         return command
     return command.replace("REPLICAOF", "SLAVEOF").replace("min-replicas", "min-slaves")
 
@@ -124,7 +124,7 @@ _ENDS_PAUSE: Final = REDIS_RELEASES.since("6.2.8")
 
 def leaves_writers_paused(version: str) -> bool:
     """Return whether CLUSTER FAILOVER blocks writers for 10 s (``resetManualFailover``)."""
-    return _PAUSES_WRITES.holds(version) and not _ENDS_PAUSE.holds(version)
+    return _PAUSES_WRITES.applies_to(version) and not _ENDS_PAUSE.applies_to(version)
 
 
 FORGETS_OLD_ELECTION: Final = _SINCE_VALKEY.since("8.0.0")

@@ -97,8 +97,8 @@ class Bus(Entity):
             for epoch, store in enumerate(shards.values(), 1)
         )
         self.shards = tuple(shards.values())
-        self.pings_only_linked = PINGS_ONLY_LINKED.holds(spec.version)
-        self.orphaned_ns = _ORPHANED_NS if MOVES_TO_PROMOTED.holds(spec.version) else 0
+        self.pings_only_linked = PINGS_ONLY_LINKED.applies_to(spec.version)
+        self.orphaned_ns = _ORPHANED_NS if MOVES_TO_PROMOTED.applies_to(spec.version) else 0
         self.has_spares = spec.cluster_allow_replica_migration and any(
             len(store.servers) > _SHARD_WITHOUT_SPARE for store in self.shards
         )
@@ -160,7 +160,7 @@ class Bus(Entity):
             self.suspicion_call.cancel()
             self._apply_pending_loss()
 
-    def hand_over(self, node: Node) -> None:
+    def request_switchover(self, node: Node) -> None:
         """Send CLUSTER FAILOVER to a replica; an operator's commands run one after another."""
         self.last_command_ns = max(self.kernel.now, self.last_command_ns + _COMMAND_GAP_NS)
         if node.owners[

@@ -173,7 +173,7 @@ class Node(Entity):
         self.bus_rank = kernel.claim_rank(f"{self.path}/election")
         self.draws = kernel.stream(self.path, "draws")
         self.phase_ns = kernel.stream(self.path, "phase").between(0, TICK_NS)
-        self.gossips_all_suspects = GOSSIPS_ALL_SUSPECTS.holds(spec.version)
+        self.gossips_all_suspects = GOSSIPS_ALL_SUSPECTS.applies_to(spec.version)
 
     def meet_nodes(self, nodes: tuple[Node, ...], owners: tuple[Owner, ...]) -> None:
         """Start in the steady state, knowing all other nodes."""
@@ -391,7 +391,7 @@ class Node(Entity):
             return
         self.server.record("failing", node=view.node.name)
         self.receive_fail(view.node, now)
-        if not self.server.is_master and not REPLICAS_BROADCAST_FAIL.holds(self.spec.version):
+        if not self.server.is_master and not REPLICAS_BROADCAST_FAIL.applies_to(self.spec.version):
             return
         for other in self.others:
             if other.is_reachable and other.node is not view.node:
@@ -480,7 +480,7 @@ class Node(Entity):
 
     def _is_migration_target(self, shard_index: int) -> bool:
         """Return whether an orphaned master gets a replica; not if it never had any."""
-        if MOVES_TO_PROMOTED.holds(self.spec.version):
+        if MOVES_TO_PROMOTED.applies_to(self.spec.version):
             return len(self.spec.shards[shard_index]) > 1
         master = self.owners[shard_index].node.server
         return any(view.node.server.master is master for view in self.others)
@@ -501,7 +501,7 @@ class Node(Entity):
         self.owners = (*self.owners[:shard_index], owner, *self.owners[shard_index + 1 :])
         if shard_index == self.shard_index and owner.node is not self:
             self.server.replicaof(owner.node.server)
-            if FORGETS_OLD_ELECTION.holds(self.spec.version):
+            if FORGETS_OLD_ELECTION.applies_to(self.spec.version):
                 self.election_ns = _LONG_AGO_NS
         self.update_state(self.kernel.now)
 
@@ -555,7 +555,7 @@ class Node(Entity):
             self.server.record("election-delayed", rank=self.rank, delay_ms=delay_ms)
             return
         rank = self.rank if self.asked else self._compute_rank()
-        if rank > self.rank or RANKS_BY_ID.holds(self.spec.version):
+        if rank > self.rank or RANKS_BY_ID.applies_to(self.spec.version):
             self.election_ns += (rank - self.rank) * _RANK_DELAY_NS
             self.rank = rank
         if now < self.election_ns or self.asked:
@@ -571,7 +571,7 @@ class Node(Entity):
     def _compute_rank(self) -> int:
         """Count the replicas of its master that have more data (``clusterGetSlaveRank``)."""
         own_offset, master = self.server.head_now().offset, self.server.master
-        by_id = RANKS_BY_ID.holds(self.spec.version)
+        by_id = RANKS_BY_ID.applies_to(self.spec.version)
         rivals = (
             view.node
             for view in self.others

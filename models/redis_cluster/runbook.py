@@ -34,4 +34,4 @@ class ShardRunbook(RedisRunbook):
     def reconfigure(self) -> None:
         """Fail back to the original master."""
         if self.misconfigured():
-            self.nodes.hand_over(self.store.first_master)
+            self.nodes.request_switchover(self.store.first_master)

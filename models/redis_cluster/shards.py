@@ -96,7 +96,7 @@ class ShardManager(ManagerOf[Shard]):
         return self.elected.node.server is not server
 
     @property
-    def remembered(self) -> Mapping[str, object]:
+    def retained_state(self) -> Mapping[str, object]:
         """Each node's view of the others, and the owner of the slots."""
         return {
             node.server.process.path: (node.is_responsive, node.server.covered, node.opinion)
@@ -130,7 +130,7 @@ class ShardManager(ManagerOf[Shard]):
         """Return whether an operator, or the cluster itself, may promote the server."""
         return self.by_hand or not self.bus.spec.cluster_replica_no_failover
 
-    def hand_over(self, replica: Server) -> bool:
+    def request_switchover(self, replica: Server) -> bool:
         """Send CLUSTER FAILOVER to this replica, with TAKEOVER if the master is down.
 
         TAKEOVER needs no votes, so it is the remedy when most masters are lost.
@@ -138,12 +138,12 @@ class ShardManager(ManagerOf[Shard]):
         self.bus.wake()
         node = self.nodes[replica.address]
         if self.elected.node.is_responsive:
-            self.bus.hand_over(node)
+            self.bus.request_switchover(node)
         else:
             node.take_over()
         return True
 
-    def hand_over_commands(self, replica: Server) -> tuple[str, ...]:
+    def switchover_commands(self, replica: Server) -> tuple[str, ...]:
         """Return the failover commands; a host with several nodes needs the port."""
         host, old = replica.process.host.name, self.elected.node.server.process.host.name
         command = (

@@ -13,20 +13,20 @@ from sengu.sim.state import Entity, state
 
 
 class MovedAddress(Entity):
-    """The address on one host. ``holds`` is true until it is removed or the host goes down.
+    """The address on one host. ``has_address`` is true until it is removed or the host goes down.
 
     ``process`` represents the host's kernel, which answers for the address.
     """
 
     process: Final[Process]
     announce: Final[Callable[[MovedAddress], object]]
-    holds: bool = state(False)
+    has_address: bool = state(False)
 
     def __init__(
         self, name: str, process: Process, announce: Callable[[MovedAddress], object], holds: bool
     ) -> None:
         super().__init__(process.kernel, f"{process.host.path}/address/{name}")
-        self.process, self.announce, self.holds = process, announce, holds
+        self.process, self.announce, self.has_address = process, announce, holds
         host = process.host
         host.power_listeners = (*host.power_listeners, self._on_power)
 
@@ -37,11 +37,11 @@ class MovedAddress(Entity):
 
     def _on_power(self, on: bool) -> None:
         if not on:
-            self.holds = False
+            self.has_address = False
 
     def set(self, holds: bool) -> None:
         """Handle ``ip address add`` or ``del``. Clients keep using their ARP entries."""
-        self.holds = holds
+        self.has_address = holds
 
 
 def lane_of(address: MovedAddress, name: str) -> Lane:
@@ -49,7 +49,7 @@ def lane_of(address: MovedAddress, name: str) -> Lane:
     return Lane(
         f"{name} on {address.host}",
         "address",
-        lambda: "has the address" if address.holds else "without it",
+        lambda: "has the address" if address.has_address else "without it",
         name,
     )
 

@@ -90,7 +90,7 @@ class HelloChannel(Entity):
         return self.published_ns if silenced is None else self._published_until(silenced[1])
 
     def _published_until(self, until_ns: int) -> int:
-        tick = self.publish.grid.until(until_ns)
+        tick = self.publish.grid.last_tick_at_or_before(until_ns)
         # A timer that has restarted since then has no tick that early.
         if tick is None or tick > until_ns:
             return self.published_ns
@@ -98,7 +98,7 @@ class HelloChannel(Entity):
 
     def catch_up(self) -> None:
         """Publish now if a hello became due while the link was silent."""
-        tick = self.publish.grid.until(self.kernel.now)
+        tick = self.publish.grid.last_tick_at_or_before(self.kernel.now)
         if tick is not None and tick > self._published_before_silence():
             if self._has_update():
                 self._publish()

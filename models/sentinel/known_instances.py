@@ -74,7 +74,7 @@ def _create_link(sentinel: Sentinel, prefix: str, peer: Process) -> Link:
         sentinel.ticks,
         _ping_phase_ns(sentinel, prefix, peer),
         sentinel.spec.down_after_milliseconds,
-        every_tick=not RECONNECTS_EACH_SECOND.holds(sentinel.spec.version),
+        every_tick=not RECONNECTS_EACH_SECOND.applies_to(sentinel.spec.version),
     )
 
 

@@ -174,7 +174,7 @@ class Link(Entity):
             return self.kernel.now
         # Computed on demand, because it is rarely needed during a silence.
         pings, until_ns = self.silenced
-        last_ns = pings.until(until_ns)
+        last_ns = pings.last_tick_at_or_before(until_ns)
         return self.kernel.now - (until_ns if last_ns is None else last_ns)
 
     # Lifecycle -------------------------------------------------------------------------------
@@ -234,11 +234,13 @@ class Link(Entity):
     def _first_attempt_ns(self, cut_ns: int) -> int | None:
         """Return the start of the first connection attempt after a partition began, or None."""
         if not self.connected:
-            return self.reconnect.grid.after(max(cut_ns, self.reconnect_phase_ns) - 1)
+            return self.reconnect.grid.first_tick_after(max(cut_ns, self.reconnect_phase_ns) - 1)
         if self.pending_ns < 0:
             return None
         ticks = self._current_ticks()
-        return ticks.after(ticks.after(self.pending_ns + self.down_after_ns // 2))
+        return ticks.first_tick_after(
+            ticks.first_tick_after(self.pending_ns + self.down_after_ns // 2)
+        )
 
     # Loops -----------------------------------------------------------------------------------
 
@@ -428,7 +430,7 @@ class TcpConnection(Entity):
     def _next_attempt_ns(self, opened_ns: int) -> int:
         """Return the start of the next attempt: one tick after the first tick past 15 s."""
         ticks = self.ticks()
-        return ticks.after(ticks.after(opened_ns + MIN_RECONNECT_NS))
+        return ticks.first_tick_after(ticks.first_tick_after(opened_ns + MIN_RECONNECT_NS))
 
     def _resume(self) -> None:
         self.carries = True
@@ -476,9 +478,9 @@ class LateAnswers(LossyConnection):
         self.route = route
         self.pings = pings
 
-    def next_at_ns(self, drawn_ns: int) -> int:
+    def stall_start_ns(self, drawn_ns: int) -> int:
         """Return the instant before the next PING, so that this PING is the one that stalls."""
-        return self.pings.grid.after(drawn_ns) - 1
+        return self.pings.grid.first_tick_after(drawn_ns) - 1
 
     def length_s(self) -> float:
         """Draw the time in seconds until the first reply, on this or a later connection."""

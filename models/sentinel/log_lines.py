@@ -15,14 +15,14 @@ def _values(words: Mapping[str, str], scene: LogContext) -> Mapping[str, str]:
         "master": scene.group,
         "address": scene.address_of(subject),
         "port": "6379",
-        "id": f"{scene.member_of(subject)}{'a' * 24}",
-        "own": f"{scene.member_of(scene.host)}{'a' * 24}",
+        "id": f"{scene.member_id(subject)}{'a' * 24}",
+        "own": f"{scene.member_id(scene.host)}{'a' * 24}",
         "replica": f"{scene.address_of(subject)}:6379",
         "now": scene.address_of(scene.leader),
         "old": scene.address_of(words.get("old", subject)),
         "leader": scene.address_of(words["new"])
         if "new" in words
-        else f"{scene.member_of(words.get('leader', subject))}{'a' * 24}",
+        else f"{scene.member_id(words.get('leader', subject))}{'a' * 24}",
     }
 
 

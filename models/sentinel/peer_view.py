@@ -172,7 +172,7 @@ class PeerView(Entity):
         if is_polling:
             self.stale.disarm()
             return
-        tick = self.ask.grid.until(self.kernel.now)
+        tick = self.ask.grid.last_tick_at_or_before(self.kernel.now)
         last_ns = self.answer_ns if tick is None else max(tick, self.answer_ns)
         if self.says_down or self.vote:
             self.stale.arm(last_ns + ANSWER_VALID_NS)

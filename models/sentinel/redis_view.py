@@ -104,7 +104,7 @@ class RedisView(Entity):
             self._on_period_changed,
             initial=False,
         )
-        if not PINGS_BESIDE_INFO.holds(sentinel.spec.version):
+        if not PINGS_BESIDE_INFO.applies_to(sentinel.spec.version):
             link.info_first = lambda: self._is_info_overdue
         link.on_up = self._on_link_up
         link.on_silent = self._on_link_silent
@@ -143,7 +143,7 @@ class RedisView(Entity):
         if self.is_master:
             return False
         link_down = self.seen is not None and self.seen.role == "slave" and not self.seen.link_up
-        fast_by_link = link_down and ASKS_FOR_LINK.holds(self.sentinel.spec.version)
+        fast_by_link = link_down and ASKS_FOR_LINK.applies_to(self.sentinel.spec.version)
         return self.sentinel.odown or self.sentinel.failing_over or fast_by_link
 
     def has_info_within(self, limit_ns: int) -> bool:
@@ -169,12 +169,16 @@ class RedisView(Entity):
     def _resubscribes_at_ns(self, cut_ns: int) -> int | None:
         """Return when the subscription reopens: with a new record, or after 6 s of silence."""
         if not self.link.connected:
-            return self.link.reconnect.grid.after(max(cut_ns, self.link.reconnect_phase_ns) - 1)
+            return self.link.reconnect.grid.first_tick_after(
+                max(cut_ns, self.link.reconnect_phase_ns) - 1
+            )
         others = range(max(1, len(self.sentinel.peers)))
         stream = self.kernel.stream(self.path, "last-heard")
         last_heard_ns = cut_ns - round(min(stream.uniform() for _ in others) * HELLO_NS)
         ticks = self.sentinel.ticks
-        return ticks.after(ticks.after(last_heard_ns + SILENT_SUBSCRIPTION_NS))
+        return ticks.first_tick_after(
+            ticks.first_tick_after(last_heard_ns + SILENT_SUBSCRIPTION_NS)
+        )
 
     # INFO ------------------------------------------------------------------------------------
 
@@ -230,7 +234,7 @@ class RedisView(Entity):
         if answered is None:
             return self.info_ns
         grid, until_ns = answered
-        tick = grid.until(until_ns)
+        tick = grid.last_tick_at_or_before(until_ns)
         return self.info_ns if tick is None else max(tick, self.info_ns)
 
     def master_link_down_time(self) -> int:
@@ -281,7 +285,7 @@ class RedisView(Entity):
 
         For a new record it is due immediately.
         """
-        tick = self.info.grid.until(self.kernel.now)
+        tick = self.info.grid.last_tick_at_or_before(self.kernel.now)
         return not self.has_info or (tick is not None and tick > self._last_poll_ns(self.silenced))
 
     def _on_link_silent(self) -> None:
@@ -368,7 +372,10 @@ class RedisView(Entity):
         self.sentinel.network.send(
             own_host, server_host, self.info_rank, lambda: self.link.peer.deliver(command)
         )
-        if self.link.answering and self.info.grid.until(self.kernel.now) == self.kernel.now:
+        if (
+            self.link.answering
+            and self.info.grid.last_tick_at_or_before(self.kernel.now) == self.kernel.now
+        ):
             self.ask_info()
 
     # Lifecycle -------------------------------------------------------------------------------

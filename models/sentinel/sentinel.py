@@ -81,8 +81,8 @@ class Sentinel(Entity):
         self.network = network
         self.group = group
         self.phases = phases
-        fsyncs = 3 if SYNCS_DIRECTORY.holds(spec.version) else 1
-        fsyncs -= SYNCS_FILE_ONCE.holds(spec.version)
+        fsyncs = 3 if SYNCS_DIRECTORY.applies_to(spec.version) else 1
+        fsyncs -= SYNCS_FILE_ONCE.applies_to(spec.version)
         self.event_loop = EventLoop(process, network, fsyncs, self._on_blocked)
         phase_ns = kernel.now + kernel.stream(self.path, "timer").between(0, max(TICK_GAPS_NS))
         self.ticks = self._new_ticks(phase_ns)
@@ -320,7 +320,7 @@ class Sentinel(Entity):
 
     def _on_blocked(self, until_ns: int) -> None:
         """Delay the next tick if it falls within a configuration write."""
-        if self.ticks.after(self.kernel.now) < until_ns:
+        if self.ticks.first_tick_after(self.kernel.now) < until_ns:
             self._restart_timer(until_ns, until_ns - self.kernel.now)
 
     def _restart_timer(self, phase_ns: int, gap_ns: int) -> None:

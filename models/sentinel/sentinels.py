@@ -32,7 +32,7 @@ if TYPE_CHECKING:
 class Sentinels(ManagerOf[RedisStore]):
     """The Sentinels that monitor the master of one group."""
 
-    hands_over_safely: ClassVar[bool] = False
+    has_lossless_switchover: ClassVar[bool] = False
     title: ClassVar[str] = "Sentinel"
     commands: ClassVar[tuple[Command, ...]] = SENTINEL_COMMANDS
     spec: Final[SentinelSpec]
@@ -132,7 +132,7 @@ class Sentinels(ManagerOf[RedisStore]):
         return 2 * reported.count(server.address) < len(reported)
 
     @property
-    def remembered(self) -> Mapping[str, object]:
+    def retained_state(self) -> Mapping[str, object]:
         """Each Sentinel's host, number of peers, and view of the master."""
         states: dict[str, object] = {sentinel.process.path: None for sentinel in self.group.ever}
         for sentinel in self.group.members:
@@ -176,19 +176,19 @@ class Sentinels(ManagerOf[RedisStore]):
         running = (sentinel for sentinel in self.group.members if sentinel.process.running)
         return not any(view.sdown for sentinel in running for view in sentinel.views)
 
-    def names_as_master(self, master: Server) -> bool:
+    def reports_as_master(self, master: Server) -> bool:
         """Return whether any Sentinel reports this master. That begins 1 s after its promotion."""
         answers = (sentinel.answer for sentinel in self.group.members if sentinel.process.running)
         return master.address in answers
 
-    def hand_over(self, replica: Server) -> bool:
+    def request_switchover(self, replica: Server) -> bool:
         """Send SENTINEL FAILOVER. Sentinel picks the replica, and would undo a manual promotion."""
         for sentinel in self.group.members:
             if sentinel.process.running and sentinel.failover.force():
                 break
         return True
 
-    def hand_over_commands(self, replica: Server) -> tuple[str, ...]:
+    def switchover_commands(self, replica: Server) -> tuple[str, ...]:
         """Return the SENTINEL FAILOVER command for the first running Sentinel."""
         return (f"{self._cli} SENTINEL FAILOVER {self.store.name}",)
 

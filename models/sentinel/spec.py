@@ -77,7 +77,7 @@ class SentinelSpec(StrictModel):
 
     @model_validator(mode="after")
     def _check_version(self) -> SentinelSpec:
-        if self.master_reboot_down_after_period and not KNOWS_LOADING.holds(self.version):
+        if self.master_reboot_down_after_period and not KNOWS_LOADING.applies_to(self.version):
             raise FieldError(
                 ("master_reboot_down_after_period",), "needs Redis 7.0 or later; remove it"
             )

@@ -50,7 +50,7 @@ def find_stale_daemons(addresses: Front | None, store: Store) -> list[Process]:
         daemon.process
         for address in addresses.values()
         for daemon in address.holders
-        if daemon.process.running and daemon.holds != (daemon.process.host in masters)
+        if daemon.process.running and daemon.has_address != (daemon.process.host in masters)
     ]
 
 
@@ -103,10 +103,10 @@ def _lane_of(daemon: VipManager, group: str) -> Lane:
     """Return the timeline lane of one host, which shows whether it alone has the address."""
 
     def state() -> str:
-        if daemon.holds:
+        if daemon.has_address:
             if not daemon.process.alive:
                 return "left behind"
-            is_only_holder = sum(peer.holds for peer in daemon.peers) == 1
+            is_only_holder = sum(peer.has_address for peer in daemon.peers) == 1
             return "has the address" if is_only_holder else "two have it"
         return daemon.process.halt or "waits"
 

@@ -186,11 +186,11 @@ class EtcdChecker:
         self.spec = spec
         self.members = members
         self.election_ns = election_ns
-        self.backs_off = self.watches = WATCHES_ETCD.holds(spec.version)
-        self.needs_leader = NOTICES_SILENCE.holds(spec.version) or not self.watches
-        reads_once = NOTICES_SILENCE.holds(spec.version)
+        self.backs_off = self.watches = WATCHES_ETCD.applies_to(spec.version)
+        self.needs_leader = NOTICES_SILENCE.applies_to(spec.version) or not self.watches
+        reads_once = NOTICES_SILENCE.applies_to(spec.version)
         self.read_timeout_ns = max(spec.interval, NS_PER_S) if reads_once else None
-        may_block = WAITS_FOR_ETCD.holds(spec.version) and not self.watches
+        may_block = WAITS_FOR_ETCD.applies_to(spec.version) and not self.watches
         self.poller = EtcdPoller(process, members, spec.interval) if may_block else None
 
     @property
@@ -271,6 +271,6 @@ class PatroniChecker(PollingChecker):
 
     def delay_ns(self, reading: Reading, draws: Stream) -> int | None:
         """Return the delay until the next poll; 4.2 and older ignore a missing response."""
-        if reading.answer is None and not NOTICES_SILENCE.holds(self.spec.version):
+        if reading.answer is None and not NOTICES_SILENCE.applies_to(self.spec.version):
             return None
         return draws.between(0, self.spec.interval)

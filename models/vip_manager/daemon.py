@@ -22,7 +22,7 @@ class VipManager(Entity):
     """One vip-manager process.
 
     Attributes:
-        holds: whether the address is on the interface.
+        has_address: whether the address is on the interface.
         peers: all vip-managers of this address.
         since_ns: when it last connected or disconnected.
         reconnect_ns: when gRPC's backoff lets it reconnect.
@@ -38,7 +38,7 @@ class VipManager(Entity):
     peers: Final[list[VipManager]]
     draws: Final[Stream]
     decision: Final[Alarm]
-    holds: bool = state(False)
+    has_address: bool = state(False)
     last_reading: Reading = state(Reading())
     since_ns: int = hidden(0)
     reconnect_ns: int = hidden(0)
@@ -125,9 +125,9 @@ class VipManager(Entity):
         self._set_address(self.last_reading.answer == self.value)
 
     def _set_address(self, holds: bool) -> None:
-        if holds == self.holds:
+        if holds == self.has_address:
             return
-        self.holds = holds
+        self.has_address = holds
         self.process.record("Configuring address" if holds else "Removing address")
         if holds:
             self.announce(self)
@@ -148,7 +148,7 @@ class VipManager(Entity):
     def stopped(self) -> None:
         """Leave the address on the interface, unless the host is down too."""
         self.decision.disarm()
-        self.holds = self.holds and not self.process.host.down
+        self.has_address = self.has_address and not self.process.host.down
 
     def resumed(self, paused_ns: int) -> None:
         """Do nothing: it acts on the latest reading."""

@@ -91,7 +91,7 @@ class VipManagerSpec(StrictModel):
             )
         if self.trigger_key is None and self.dcs_type != "patroni":
             raise FieldError(("dcs_type",), f"dcs-type {self.dcs_type} needs a trigger-key")
-        if self.dcs_type == "patroni" and not ASKS_PATRONI.holds(self.version):
+        if self.dcs_type == "patroni" and not ASKS_PATRONI.applies_to(self.version):
             warnings.warn(
                 f"vip-manager {self.version} does not start with dcs-type patroni, which requires"
                 " 2.8.0",

@@ -47,9 +47,9 @@ def test_reload_keeps_the_record_and_redraws_the_phase() -> None:
     """If this fails, a reload acts like a restart (``restoreCheckState``)."""
     world = ConsulWorld("abcde", 3, redis="d")
     world.run(50.0)
-    before = world.checks["d"].ticker.grid.after(world.kernel.now)
+    before = world.checks["d"].ticker.grid.first_tick_after(world.kernel.now)
     world.cluster.agents["d"].reload()
-    after = world.checks["d"].ticker.grid.after(world.kernel.now)
+    after = world.checks["d"].ticker.grid.first_tick_after(world.kernel.now)
     assert after != before
     assert after <= world.kernel.now + from_seconds(30)
     world.run(60.0)

@@ -58,9 +58,9 @@ def test_full_syncs_are_rarer_in_a_large_cluster(
     """If this fails, a dropped change is repaired too early in a large cluster."""
     world = ConsulWorld([f"h{number}" for number in range(members)], 1, era=era)
     grid = world.cluster.agents["h1"].anti_entropy.full.grid
-    ticks = [grid.after(0)]
+    ticks = [grid.first_tick_after(0)]
     for _ in range(400):
-        ticks.append(grid.after(ticks[-1]))
+        ticks.append(grid.first_tick_after(ticks[-1]))
     gaps_s = [to_seconds(later - earlier) for earlier, later in pairwise(ticks)]
     assert shortest_s <= min(gaps_s) < shortest_s + 3.0
     assert longest_s - 3.0 < max(gaps_s) <= longest_s

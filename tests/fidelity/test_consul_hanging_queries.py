@@ -94,7 +94,7 @@ def test_an_agent_of_2015_sends_nothing_while_a_call_hangs(
     world = ConsulWorld("abcde", 3, redis="de", check=check)
     agent = world.cluster.agents["e"]
     # The next full sync is at least 60 s away.
-    world.kernel.run_until(agent.anti_entropy.full.grid.after(from_seconds(100.0)))
+    world.kernel.run_until(agent.anti_entropy.full.grid.first_tick_after(from_seconds(100.0)))
     world.run(1.0)
     server = agent.server
     assert server is not None

@@ -122,7 +122,9 @@ def publication_delays_s(era: Era, trials: int) -> list[float]:
     late = []
     for _ in range(trials):
         world.run(400.0 + 60.0 * jitter.uniform())
-        due_ns = world.checks["e"].ticker.grid.after(world.kernel.now + from_seconds(1.0))
+        due_ns = world.checks["e"].ticker.grid.first_tick_after(
+            world.kernel.now + from_seconds(1.0)
+        )
         world.kernel.run_until(due_ns - from_seconds(0.5))
         leader = world.cluster.leader
         assert leader is not None

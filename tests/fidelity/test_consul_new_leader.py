@@ -42,7 +42,7 @@ def test_a_reelection_triggers_a_sync(era: Era) -> None:
 
 def _fail_one_sync(world: ConsulWorld, sync: AntiEntropy) -> float:
     """Isolate the agent on e for one full sync, and return the time until a sync succeeds."""
-    due_ns = sync.full.grid.after(world.kernel.now + from_seconds(1.0))
+    due_ns = sync.full.grid.first_tick_after(world.kernel.now + from_seconds(1.0))
     world.kernel.run_until(due_ns - from_seconds(0.01))
     world.refuse("e")
     world.run(0.02)

@@ -45,7 +45,7 @@ def simulated(fault: str, *sets: str, trials: int = TRIALS) -> list[tuple[Trial,
             assert isinstance(cluster, PatroniCluster)
             grid = cluster.patronis["a"].grid
             assert grid is not None
-            renewed.append(grid.until(trial.fault_ns) or 0)
+            renewed.append(grid.last_tick_at_or_before(trial.fault_ns) or 0)
 
         trial = run_trial(
             TrialConfig(design, script, from_seconds(200), 0, replication), record_renewals

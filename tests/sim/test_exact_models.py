@@ -136,14 +136,18 @@ def test_poisson_ticks_are_poisson_and_can_be_jumped_to() -> None:
     ticks = []
     at = 0
     while len(ticks) < 4000:
-        at = grid.after(at)
+        at = grid.first_tick_after(at)
         ticks.append(at)
     gaps = np.diff(ticks) / NS_PER_S
     assert abs(np.mean(gaps) - 1) < LENIENT / math.sqrt(len(gaps))
     assert abs(np.mean(gaps > 1) - math.exp(-1)) < LENIENT * 0.48 / math.sqrt(len(gaps))
     for index in (2500, 17, 3999):
-        assert grid.after(ticks[index] - 1) == grid.until(ticks[index]) == ticks[index]
-    assert grid.until(ticks[0] - 1) is None
+        assert (
+            grid.first_tick_after(ticks[index] - 1)
+            == grid.last_tick_at_or_before(ticks[index])
+            == ticks[index]
+        )
+    assert grid.last_tick_at_or_before(ticks[0] - 1) is None
 
 
 def test_a_row_reports_a_deviation() -> None:

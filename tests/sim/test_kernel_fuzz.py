@@ -68,7 +68,7 @@ def test_everything_is_exercised() -> None:
 
 def _always_next_period(self: Ticker) -> None:
     now = self.kernel.now
-    self._next_tick = self.kernel.call_at(self.grid.after(now), self.rank, self._tick)
+    self._next_tick = self.kernel.call_at(self.grid.first_tick_after(now), self.rank, self._tick)
 
 
 def _rank_of_current_event(self: Kernel) -> None:

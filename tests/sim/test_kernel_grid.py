@@ -102,8 +102,9 @@ def test_a_grid_agrees_with_enumeration(
     assert ticks == sorted(set(ticks)), name
     for at in range(-10, END - 30):
         before = bisect_right(ticks, at)
-        assert grid.after(at) == ticks[before], (name, at)
-        assert grid.until(at) == (ticks[before - 1] if before else None), (name, at)
+        assert grid.first_tick_after(at) == ticks[before], (name, at)
+        last_tick = ticks[before - 1] if before else None
+        assert grid.last_tick_at_or_before(at) == last_tick, (name, at)
 
 
 @given(phase=st.integers(0, 10**12), period=st.integers(1, 10**12), at=st.integers(-5, 10**18))
@@ -112,7 +113,7 @@ def test_after_and_until_bracket_the_instant(phase: int, period: int, at: int) -
     phase.
     """
     grid = Regular(phase, period)
-    after, until = grid.after(at), grid.until(at)
+    after, until = grid.first_tick_after(at), grid.last_tick_at_or_before(at)
     assert after > at
     assert after >= phase
     assert (after - phase) % period == 0
@@ -137,7 +138,8 @@ def test_every_gap_of_a_shuffled_grid_comes_up_once_a_block() -> None:
     gaps = (3, 1, 4, 1, 5)
     ticks = _shuffled(0, gaps)
     grid = Shuffled(0, gaps, _stream())
-    assert [grid.until(block * sum(gaps)) for block in range(10)] == ticks[::5][:10]
+    block_starts = [grid.last_tick_at_or_before(block * sum(gaps)) for block in range(10)]
+    assert block_starts == ticks[::5][:10]
 
 
 @pytest.mark.parametrize(("at", "step"), [(3, 0), (4, 1), (6, 1), (7, 2), (12, 2), (13, 0), (2, 2)])

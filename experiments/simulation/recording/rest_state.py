@@ -32,13 +32,13 @@ def read_rest_state(world: World) -> RestState:
     details = [f"service {world.service.second}"]
     monitored: set[str] = set()
     for store, manager in world.managers.items():
-        views = manager.remembered
+        views = manager.retained_state
         monitored.update(views)
         # Monitors with the same view are interchangeable.
         texts = sorted(json.dumps(view) for view in views.values() if view is not None)
         details.append(f"monitors {store} {texts}")
     for name, front in world.fronts.items():
-        details.append(f"front {name} {json.dumps(front.remembered, sort_keys=True)}")
+        details.append(f"front {name} {json.dumps(front.retained_state, sort_keys=True)}")
     for name, script in world.scripts.items():
         details.append(f"script {name} {script.process.running} {script.over}")
     for name, process in world.processes.items():

@@ -90,7 +90,7 @@ def _write_hosts(context: HostContext, name: str, host: str) -> None:
 
 def _send_arp(context: HostContext, name: str) -> None:
     address = context.address(name)
-    if address.holds:
+    if address.has_address:
         address.announce(address)
 
 

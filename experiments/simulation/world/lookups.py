@@ -179,7 +179,7 @@ class Directory:
     def _resolve_static_slots(self, store: Store, process: Process) -> Resolution:
         """Resolve to the initial master until it has become a replica and replies with MOVED."""
         initial, host = self.written[store.name].read(process.host.name), process.host.name
-        moved = not initial.is_master and End(process, self.network).hears(initial.process)
+        moved = not initial.is_master and End(process, self.network).receives_from(initial.process)
         return self.managers[store.name].ask(host) if moved else Resolution((initial,))
 
     def _moving_endpoint(self, store: Store, use: StoreUseSpec) -> Address | None:
@@ -275,7 +275,7 @@ class Directory:
         writes.
         """
         if proxy := self._routing_proxy(store, use, process):
-            return [(store.servers[name], proxy.lines[name], None) for name in proxy.leads_to]
+            return [(store.servers[name], proxy.lines[name], None) for name in proxy.routes_to]
         relay, address = self._initial_route(store, use, process)
         if use.haproxy is None or len(store.co_writers(store.first_master)) == 1:
             return [(store.first_master, relay, address)]
@@ -364,7 +364,7 @@ def _reachable_masters(store: Store, client: End) -> tuple[Server, ...]:
     masters: list[Server] = []
     for master in store.accepting:
         peers = store.co_writers(master)
-        masters.append(next((peer for peer in peers if client.hears(peer.process)), master))
+        masters.append(next((peer for peer in peers if client.receives_from(peer.process)), master))
     return tuple(masters)
 
 

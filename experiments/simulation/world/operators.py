@@ -126,7 +126,7 @@ def switch_over(world: World, name: str, fenced: bool) -> None:
             _add_operator(world, f"switchovers/{name}"),
             partial(_is_master_published, world, name),
         )
-    world.switchovers[name].hand_over(fenced=fenced)
+    world.switchovers[name].request_switchover(fenced=fenced)
 
 
 def _sorted_processes(world: World) -> list[Process]:

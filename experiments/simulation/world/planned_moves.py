@@ -45,7 +45,7 @@ def preemption_commands(world: World, target: str) -> Iterator[str]:
     The preemption breaks connections.
     """
     for instance in _vrrp_instances(world):
-        stops = target in (instance.host, instance.process.path) and instance.holds
+        stops = target in (instance.host, instance.process.path) and instance.has_address
         if (
             stops
             and not instance.spec.nopreempt
@@ -107,7 +107,7 @@ class ManualAddressMoves:
         runbook.execute(lambda: None, _AWAIT_ADDRESS.format(new.host))
         undo = (_systemctl(previous, "start"), _systemctl(new, "stop"))
         runbook.undoes = "; ".join((runbook.undoes, *undo)).removeprefix("; ")
-        while not new.holds:
+        while not new.has_address:
             yield
         for other in new.others:
             if other.spec.nopreempt or other.priority <= new.priority:
@@ -119,7 +119,7 @@ class ManualAddressMoves:
         """Stop every instance that holds the address or outranks ``new``."""
         self._start(new)
         for other in new.others:
-            if other not in self._stopped and (other.holds or other.outranks(new)):
+            if other not in self._stopped and (other.has_address or other.outranks(new)):
                 self._stop(store, other)
 
     def start_all(self) -> None:

@@ -192,7 +192,9 @@ class Round:
         fronts = [front for front in self.world.fronts.values() if isinstance(front, Addresses)]
         holders = [holder for front in fronts for vip in front.values() for holder in vip.holders]
         leads = int(consul_leader_host(self.world) == host)
-        return leads + len([holder for holder in holders if holder.holds and holder.host == host])
+        return leads + len(
+            [holder for holder in holders if holder.has_address and holder.host == host]
+        )
 
     def _step_targets(self, target: str) -> tuple[str, ...]:
         """Return the targets of one step: a host, or all processes of a package on it."""
@@ -212,9 +214,9 @@ class Round:
         candidate = runbook.candidate()
         if self.given_up or candidate is None or mode == "no" or len(runbook.store.accepting) != 1:
             return
-        if self.work.kind == "down" and not self.world.managers[name].hands_over_to_newer:
+        if self.work.kind == "down" and not self.world.managers[name].can_switch_to_newer:
             return
-        fenced = mode == "safely" and not self.world.managers[name].hands_over_safely
+        fenced = mode == "safely" and not self.world.managers[name].has_lossless_switchover
         options, targets = FaultOptions(fenced=fenced), self.world.targets
         (old,) = runbook.store.accepting
         runbook.undoes = ""

@@ -146,7 +146,7 @@ class Swaps(Entity):
         """Roll back if the new master does not work or was never promoted."""
         if number != self.number:
             return
-        if self.runbook.at_work:
+        if self.runbook.is_promoting:
             self._schedule_verification()
             return
         if not self.runbook.store.accepting:
@@ -163,7 +163,7 @@ class Swaps(Entity):
         is_new = (
             len(masters) == 1
             and masters[0] is not self.old_master
-            and manager.names_as_master(masters[0])
+            and manager.reports_as_master(masters[0])
         )
         return self.waits_for_name and is_new and self.published()
 
@@ -238,13 +238,13 @@ class Switchovers(Swaps):
         others = (
             server for server in self.runbook.store.accepting if server is not self.old_master
         )
-        return next(filter(self.runbook.manager.names_as_master, others), None)
+        return next(filter(self.runbook.manager.reports_as_master, others), None)
 
     def _demote_old_master(self, new: Server | None) -> None:
         if new is not None and self.old_master is not None:
             self.runbook.demote_now(self.old_master, new)
 
-    def hand_over(self, *, fenced: bool) -> None:
+    def request_switchover(self, *, fenced: bool) -> None:
         """Switch over if a replica is in sync. If ``fenced``, stop writes first."""
         runbook = self.runbook
         candidate = runbook.candidate()
@@ -254,7 +254,7 @@ class Switchovers(Swaps):
             return
         (self.old_master,) = runbook.store.accepting
         self.begun_ns = self.kernel.now
-        self.handed_over = not fenced and runbook.hand_over(candidate)
+        self.handed_over = not fenced and runbook.request_switchover(candidate)
         if not self.handed_over:
             self.begin()
             return

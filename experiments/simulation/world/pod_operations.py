@@ -49,7 +49,9 @@ def _uses_hook(world: World, pod: str, runbook: Runbook) -> bool:
     design = world.service.design
     mode = design.hosts[pod].hands_over
     is_shard = runbook.store.name in design.stores_in("redis_cluster")
-    return mode == "plain" or bool(mode and (is_shard or not runbook.manager.hands_over_safely))
+    return mode == "plain" or bool(
+        mode and (is_shard or not runbook.manager.has_lossless_switchover)
+    )
 
 
 def _replicated_runbooks(world: World, pod: str) -> list[Runbook]:
@@ -73,14 +75,16 @@ def may_evict(world: World, pod: str, waited_ns: int) -> bool:
         if waited_ns < _BUDGET_NS and _is_last_spare_replica(world, pod, runbook):
             return False
         has_moved = any(
-            master.process.host.name != pod and manager.names_as_master(master)
+            master.process.host.name != pod and manager.reports_as_master(master)
             for master in runbook.store.accepting
         )
         if has_moved or waited_ns >= (_HOOK_NS if is_hook else _BUDGET_NS):
             continue
         is_allowed = False
         if not (is_hook and waited_ns):  # a hook runs only once
-            _switch_over(runbook, pod, fenced=mode == "safely" and not manager.hands_over_safely)
+            _switch_over(
+                runbook, pod, fenced=mode == "safely" and not manager.has_lossless_switchover
+            )
     return is_allowed
 
 
@@ -105,9 +109,9 @@ def _switch_over(runbook: Runbook, pod: str, *, fenced: bool) -> None:
     """Ask the manager to move the master away from the pod, if that is possible now."""
     manager = runbook.manager
     replica = next(filter(manager.accepts, runbook.in_sync()), None)
-    if _master_hosts(runbook) != [pod] or replica is None or manager.at_work:
+    if _master_hosts(runbook) != [pod] or replica is None or manager.is_promoting:
         return
-    if manager.hand_over(replica) and fenced:
+    if manager.request_switchover(replica) and fenced:
         typed = runbook.typed, runbook.typed_last
         runbook.stop_writes()
         runbook.typed, runbook.typed_last = typed  # keep the hook's commands out of the runbook
@@ -155,7 +159,9 @@ class RollingUpdate:
 
         def has_moved() -> bool:
             _switch_over(runbook, host.name, fenced=False)
-            return _master_hosts(runbook) not in ([], [host.name]) and not runbook.manager.at_work
+            return (
+                _master_hosts(runbook) not in ([], [host.name]) and not runbook.manager.is_promoting
+            )
 
         def is_ready() -> bool:
             follows = server in runbook.in_sync() and runbook.manager.accepts(server)

@@ -36,7 +36,7 @@ class Holder(Protocol):
         """Its process."""
 
     @property
-    def holds(self) -> bool:
+    def has_address(self) -> bool:
         """Whether the address is assigned to its host's interface. Observable."""
 
 
@@ -82,7 +82,7 @@ class ArpEntry(Entity):
     @property
     def valid_holder(self) -> Holder | None:
         """The cached holder if it still has the address, otherwise None."""
-        return self.cached if self.cached is not None and self.cached.holds else None
+        return self.cached if self.cached is not None and self.cached.has_address else None
 
     @property
     def host(self) -> Host | None:
@@ -90,7 +90,7 @@ class ArpEntry(Entity):
         local = next(
             (holder for holder in self.holders if holder.process.host is self.client), None
         )
-        if local is not None and local.holds:
+        if local is not None and local.has_address:
             return self.client
         return self.valid_holder.process.host if self.valid_holder is not None else None
 
@@ -113,7 +113,9 @@ class ArpEntry(Entity):
         if not self.expired.due:
             return ()
         client_host = self.client.name
-        active = (holder for holder in self.holders if holder.holds and holder.process.host.running)
+        active = (
+            holder for holder in self.holders if holder.has_address and holder.process.host.running
+        )
         return tuple(
             holder for holder in active if self.network.route(holder.host, client_host).open
         )

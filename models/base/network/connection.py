@@ -40,13 +40,13 @@ class Address(Protocol):
         """The host that currently receives its packets, or None if they are lost."""
 
 
-CallEnd = Literal["answered", "refused", "hung", "silent"]
+CallOutcome = Literal["answered", "refused", "hung", "silent"]
 """The outcome of a call. ``hung`` means that the host received it, but the process is frozen."""
 
 
-def call_now(
+def call_outcome(
     network: Network, here: str, other: Process, *, arrives: bool, listening: bool = True
-) -> CallEnd:
+) -> CallOutcome:
     """Return the outcome of a call from the host ``here`` to the process ``other`` now.
 
     ``arrives`` is whether packets get through: ``Route.open`` for a model that retries explicitly,
@@ -82,7 +82,7 @@ class End(NamedTuple):
         """Return the route to the host of another process."""
         return self.network.route(self.process.host.name, other.host.name)
 
-    def hears(self, other: Process) -> bool:
+    def receives_from(self, other: Process) -> bool:
         """Return whether the other process is running and its data arrives."""
         return other.running and self.route(other).tcp
 
@@ -94,10 +94,10 @@ class End(NamedTuple):
         """Return whether the host of another process is reachable."""
         return self.reaches(other.host)
 
-    def call(self, other: Process, *, listening: bool = True) -> CallEnd:
+    def call(self, other: Process, *, listening: bool = True) -> CallOutcome:
         """Return the outcome of a call to another process now."""
         host, arrives = self.process.host.name, self.route(other).tcp
-        return call_now(self.network, host, other, arrives=arrives, listening=listening)
+        return call_outcome(self.network, host, other, arrives=arrives, listening=listening)
 
     def attempt(self, server: Server, checks_role: bool, timeout_ns: int) -> Attempt:
         """Return the outcome of connecting to ``server`` now."""
@@ -156,7 +156,9 @@ class Connection(NamedTuple):
     def _is_relay_working(self, client: End) -> bool:
         """Return whether the proxy, if any, is reachable and still carries this connection."""
         relay = self.relay
-        return relay is None or (client.hears(relay.process) and self._is_open_at_relay(relay))
+        return relay is None or (
+            client.receives_from(relay.process) and self._is_open_at_relay(relay)
+        )
 
     def _is_open_at_relay(self, relay: Relay) -> bool:
         return (
@@ -168,14 +170,18 @@ class Connection(NamedTuple):
         end, server = self._connecting_end(client), self.server.process
         if self._has_address_moved:
             return False
-        return self._is_relay_working(client) and end.hears(server) and self._is_open_at_server
+        return (
+            self._is_relay_working(client) and end.receives_from(server) and self._is_open_at_server
+        )
 
     def silent(self, client: End) -> bool:
         """Return whether a request gets neither a reply nor an error."""
         relay = self.relay
-        if self._has_address_moved or (relay is not None and not client.hears(relay.process)):
+        if self._has_address_moved or (
+            relay is not None and not client.receives_from(relay.process)
+        ):
             return True
-        return not self._connecting_end(client).hears(self.server.process)
+        return not self._connecting_end(client).receives_from(self.server.process)
 
     def closed(self, client: End) -> bool:
         """Return whether the client can see that the connection is closed."""
@@ -198,7 +204,7 @@ class Connection(NamedTuple):
         them.
         """
         relay, end, peer = self.relay, client, self.server.process
-        if relay is not None and client.hears(relay.process):
+        if relay is not None and client.receives_from(relay.process):
             answer_ns, end = min(answer_ns, relay.silence_ns), self._connecting_end(client)
         elif relay is not None:
             peer = relay.process

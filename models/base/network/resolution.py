@@ -56,7 +56,7 @@ def via_proxy(
     """Return a lookup function for a client of a proxy; ``find`` resolves the proxy's backend."""
 
     def resolve() -> Resolution:
-        if client.hears(proxy):
+        if client.receives_from(proxy):
             return find()
         wait_ns = 0 if client.call(proxy) == "refused" else connect_timeout_ns
         return Resolution(wait_ns=wait_ns, proxy=proxy)
@@ -77,6 +77,6 @@ class NextAttempt(NamedTuple):
     @property
     def closed_since(self) -> bool:
         """Whether a proxy has closed the pending attempt."""
-        if not any(server.greets for server in self.resolution.servers):
+        if not any(server.sends_greeting for server in self.resolution.servers):
             return False
         return self.closings != tuple(relay.closings for relay in self.resolution.relays)

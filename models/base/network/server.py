@@ -20,7 +20,7 @@ class Server(Entity):
     change.
     """
 
-    greets: ClassVar[bool] = False
+    sends_greeting: ClassVar[bool] = False
     address: Final[str]
     process: Final[Process]
     network: Final[Network]
@@ -76,7 +76,7 @@ class Server(Entity):
         return "refuses writes", ""
 
     @property
-    def may_lead(self) -> bool:
+    def can_become_master(self) -> bool:
         """Whether the server is eligible to become the master, provided that it is healthy."""
         raise NotImplementedError
 
@@ -97,7 +97,7 @@ class Server(Entity):
 
     # For subclasses ----------------------------------------------------------------------------
 
-    def announce_role(self) -> None:
+    def notify_role_listeners(self) -> None:
         """Notify the role listeners."""
         for listener in self.role_listeners:
             listener()
@@ -155,7 +155,7 @@ class Relay(Entity):
         """The number of times that the proxy has closed all its connections to the server."""
         return self.closed
 
-    def silenced_ns(self, refused_ns: int) -> int:
+    def wait_if_silenced_ns(self, refused_ns: int) -> int:
         """Return how long a new client waits, in ns, if the server stops responding.
 
         The server refuses connections for the first ``refused_ns``, and is silent afterwards.

@@ -29,7 +29,7 @@ class Since(NamedTuple):
     program: Releases
     first: tuple[str, ...]
 
-    def holds(self, version: str) -> bool:
+    def applies_to(self, version: str) -> bool:
         """Return whether a version has the change, by its own series or the closest earlier one."""
         release = _version_key(self.program.release(version))
         series = [first for first in map(_version_key, self.first) if first[:2] <= release[:2]]

@@ -23,7 +23,7 @@ class ConsensusData(ReplicatedData):
     connect, and the timer ``change`` drives the transition to the next phase.
     """
 
-    greets: ClassVar[bool] = True
+    sends_greeting: ClassVar[bool] = True
     branches: Final[Branches]
     change: Final[Timer]
     phase: Phase = state("down")
@@ -63,6 +63,6 @@ class ConsensusData(ReplicatedData):
         if self.branches.missing(own_head, surviving) >= 0.5:
             self.record("writes-lost", count=round(self.branches.discard(own_head, surviving)))
 
-    def later(self, delay: Distribution, call: Callable[[], object]) -> None:
+    def schedule_transition(self, delay: Distribution, call: Callable[[], object]) -> None:
         """Schedule the next phase transition, replacing any pending one."""
         self.change.set(self.kernel.now + self.takes_ns(delay), call)

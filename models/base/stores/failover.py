@@ -37,9 +37,9 @@ class ManagerOf(Entity, Generic[D_co]):
     (``by_hand``), or nobody does. Each program overrides what differs.
     """
 
-    hands_over_safely: ClassVar[bool] = True
+    has_lossless_switchover: ClassVar[bool] = True
     """Whether a switchover preserves all acknowledged writes."""
-    hands_over_to_newer: ClassVar[bool] = True
+    can_switch_to_newer: ClassVar[bool] = True
     """Whether the manager can switch over to a replica that runs a newer version."""
     title: ClassVar[str] = "an operator"
     """The manager's name, for use as the subject of a sentence."""
@@ -57,7 +57,7 @@ class ManagerOf(Entity, Generic[D_co]):
         self.by_hand = operator is not None and store.name in operator.promote_by_hand
 
     @classmethod
-    def of_each(
+    def for_each_store(
         cls, ground: Infrastructure, stores: Mapping[str, D_co], clusters: Clusters
     ) -> list[Self]:
         """Create an independent manager for each store."""
@@ -136,7 +136,7 @@ class ManagerOf(Entity, Generic[D_co]):
         return {}
 
     @property
-    def remembered(self) -> Mapping[str, object]:
+    def retained_state(self) -> Mapping[str, object]:
         """The state that earlier incidents have left in each of the manager's processes.
 
         A value is None if its process is unused. Values must be JSON-serialisable, and are read
@@ -156,7 +156,7 @@ class ManagerOf(Entity, Generic[D_co]):
         return Resolution()
 
     @property
-    def labelled(self) -> str | None:
+    def labelled_host(self) -> str | None:
         """The host that the manager labels as the master for a Kubernetes Service.
 
         Empty if no host has the label now; None if this manager never sets labels.
@@ -184,7 +184,7 @@ class ManagerOf(Entity, Generic[D_co]):
         return False
 
     @property
-    def at_work(self) -> bool:
+    def is_promoting(self) -> bool:
         """Whether a promotion that an operator requested is in progress."""
         return False
 
@@ -193,7 +193,7 @@ class ManagerOf(Entity, Generic[D_co]):
         """Whether its status command shows each server running and in its role."""
         return True
 
-    def names_as_master(self, master: Server) -> bool:
+    def reports_as_master(self, master: Server) -> bool:
         """Return whether its status command shows this server as the master."""
         return True
 
@@ -205,12 +205,12 @@ class ManagerOf(Entity, Generic[D_co]):
         """Return whether the manager would accept a request to promote this replica."""
         return True
 
-    def hand_over(self, replica: Server) -> bool:
+    def request_switchover(self, replica: Server) -> bool:
         """Request a switchover to ``replica``. Return False if operators must do it manually."""
         return False
 
-    def hand_over_commands(self, replica: Server) -> tuple[str, ...]:
-        """Return the commands that an operator runs for :meth:`hand_over`."""
+    def switchover_commands(self, replica: Server) -> tuple[str, ...]:
+        """Return the commands that an operator runs for :meth:`request_switchover`."""
         return ()
 
     def pause(self, paused: bool) -> tuple[str, ...]:

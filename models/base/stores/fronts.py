@@ -30,7 +30,7 @@ class Front(Protocol):
         """The timeline lanes of these proxies or addresses."""
 
     @property
-    def remembered(self) -> object:
+    def retained_state(self) -> object:
         """JSON-serialisable state left by earlier incidents, such as the holder of an address."""
 
 
@@ -65,7 +65,9 @@ class VirtualAddress:
         self.ground = ground
         self.entries: dict[str, ArpEntry] = {}
         self.holders = start(self._announce)
-        self.first = next((holder for holder in self.holders if holder.holds), self.holders[0])
+        self.first = next(
+            (holder for holder in self.holders if holder.has_address), self.holders[0]
+        )
 
     def _announce(self, holder: Holder) -> None:
         for entry in self.entries.values():
@@ -96,10 +98,10 @@ class Addresses(dict[str, VirtualAddress]):
         ]
 
     @property
-    def remembered(self) -> dict[str, list[str]]:
+    def retained_state(self) -> dict[str, list[str]]:
         """The holders of each address."""
         return {
-            name: [holder.host for holder in address.holders if holder.holds]
+            name: [holder.host for holder in address.holders if holder.has_address]
             for name, address in self.items()
         }
 

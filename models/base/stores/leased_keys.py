@@ -25,14 +25,14 @@ class LeaseTimes(NamedTuple):
     """The timing of leases in a DCS.
 
     Attributes:
-        least_ns: the minimum TTL.
+        min_ttl_ns: the minimum TTL.
         after_election_ns: the extra time that a new leader grants each lease.
-        looks_every_ns: the interval of the leader's expiry check; 0 for immediate expiry.
+        check_interval_ns: the interval of the leader's expiry check; 0 for immediate expiry.
     """
 
-    least_ns: int
+    min_ttl_ns: int
     after_election_ns: int
-    looks_every_ns: int
+    check_interval_ns: int
 
 
 @dataclass(slots=True, eq=False)
@@ -90,7 +90,9 @@ class LeasedKeys(Entity):
         position in Patroni's member key (``touch_member`` in its ``ha.py``).
         """
         grids = (lease.renewals for lease in self.leases.values() if lease.renewals is not None)
-        skipped_ns = max((grid.until(self.kernel.now) or 0 for grid in grids), default=0)
+        skipped_ns = max(
+            (grid.last_tick_at_or_before(self.kernel.now) or 0 for grid in grids), default=0
+        )
         return self.revision, max(self.renewed_ns, skipped_ns)
 
     def get(self, key: str) -> Item | None:
@@ -118,7 +120,7 @@ class LeasedKeys(Entity):
         """Grant a lease and return its ID."""
         self.granted += 1
         ending = Timer(self.kernel, self.path)
-        self.leases[self.granted] = Lease(max(ttl_ns, self.times.least_ns), holder, ending)
+        self.leases[self.granted] = Lease(max(ttl_ns, self.times.min_ttl_ns), holder, ending)
         self.renew(self.granted)
         return self.granted
 
@@ -146,14 +148,14 @@ class LeasedKeys(Entity):
         lease = self.leases.get(number)
         if lease is None or lease.renewals is None:
             return
-        last_ns = lease.renewals.until(self.kernel.now) or 0
+        last_ns = lease.renewals.last_tick_at_or_before(self.kernel.now) or 0
         lease.renewals, self.renewed_ns = None, max(self.renewed_ns, last_ns)
         if last_ns >= self.leader_since_ns:
             self._expire_at(number, last_ns + lease.ttl_ns)
         else:
             self._expire_at(number, self._expiry_after_election(lease))
 
-    def new_leader(self) -> None:
+    def on_new_leader(self) -> None:
         """Reset all leases after an election."""
         self.revision += 1
         self.leader_since_ns = self.kernel.now
@@ -166,7 +168,7 @@ class LeasedKeys(Entity):
 
     def _expire_at(self, number: int, at_ns: int) -> None:
         phase = self.kernel.stream(self.path, "expiry", str(number)).uniform_at(at_ns)
-        seen_ns = max(at_ns, self.kernel.now) + round(phase * self.times.looks_every_ns)
+        seen_ns = max(at_ns, self.kernel.now) + round(phase * self.times.check_interval_ns)
         self.leases[number].ending.set(seen_ns, lambda: self._expire(number))
 
     def _expire_overdue(self, can_commit: bool) -> None:

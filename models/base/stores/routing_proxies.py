@@ -57,7 +57,7 @@ class RoutingProxy(Entity):
         process.program = self
 
     @property
-    def leads_to(self) -> tuple[str, ...]:
+    def routes_to(self) -> tuple[str, ...]:
         """The addresses of the servers that new connections go to."""
         raise NotImplementedError
 
@@ -70,15 +70,15 @@ class RoutingProxy(Entity):
         """Return the lookup function of a client that connects through this proxy."""
 
         def find() -> Resolution:
-            servers = tuple(self.servers[address] for address in self.leads_to)
-            relays = tuple(self.lines[address] for address in self.leads_to)
+            servers = tuple(self.servers[address] for address in self.routes_to)
+            relays = tuple(self.lines[address] for address in self.routes_to)
             return Resolution(servers, relays=relays, proxy=self.process)
 
         return via_proxy(self.process, client, use.connect_timeout, find)
 
     def record_route(self) -> None:
         """Trace a change of routing."""
-        self.process.record("leads-to", servers=" ".join(self.leads_to))
+        self.process.record("leads-to", servers=" ".join(self.routes_to))
 
     # Lifecycle ---------------------------------------------------------------------------------
 
@@ -139,6 +139,6 @@ class RoutingProxies(dict[str, list[P]], Generic[P]):
         return [lane_of(proxy) for proxies in self.values() for proxy in proxies]
 
     @property
-    def remembered(self) -> dict[str, list[tuple[str, ...]]]:
+    def retained_state(self) -> dict[str, list[tuple[str, ...]]]:
         """The current routes of each proxy."""
-        return {name: [proxy.leads_to for proxy in proxies] for name, proxies in self.items()}
+        return {name: [proxy.routes_to for proxy in proxies] for name, proxies in self.items()}

@@ -59,10 +59,10 @@ class RunbookOf(Entity, Generic[D_co]):
         self.typed = self.typed_last = ()
         return typed
 
-    def hand_over(self, server: Server) -> bool:
+    def request_switchover(self, server: Server) -> bool:
         """Ask the manager to promote a replica. Return False if operators must do it manually."""
-        commands = self.manager.hand_over_commands(server)
-        if not self.manager.hand_over(server):
+        commands = self.manager.switchover_commands(server)
+        if not self.manager.request_switchover(server):
             return False
         self.execute(lambda: None, *commands)
         return True
@@ -115,9 +115,9 @@ class RunbookOf(Entity, Generic[D_co]):
         """Disconnect the clients of an old master that is still running."""
 
     @property
-    def at_work(self) -> bool:
+    def is_promoting(self) -> bool:
         """Whether a promotion that an operator requested is in progress."""
-        return self.manager.at_work
+        return self.manager.is_promoting
 
     def start_as_replica(self, server: Server) -> None:
         """Start an old master as a replica."""

@@ -86,7 +86,9 @@ class StoreOf(Entity, Generic[S_co]):
         return [
             server
             for server in self.servers.values()
-            if server.process.running and not server.process.latent_noticed and server.may_lead
+            if server.process.running
+            and not server.process.latent_noticed
+            and server.can_become_master
         ]
 
     def in_sync(self, master: Server) -> Iterable[S_co]:

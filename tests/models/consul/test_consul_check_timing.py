@@ -19,7 +19,7 @@ class CheckedRedis:
         assert self.check.status == "passing"
 
     def next_run_ns(self) -> int:
-        return self.check.ticker.grid.after(self.kernel.now)
+        return self.check.ticker.grid.first_tick_after(self.kernel.now)
 
     def assert_turns_critical_at(self, at_ns: int) -> None:
         self.kernel.run_until(at_ns - 1000)

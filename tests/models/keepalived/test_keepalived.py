@@ -35,7 +35,7 @@ def entered(trial: Trial, role: str) -> list[tuple[float, str]]:
 
 def holders(trial: Trial) -> list[str]:
     (address,) = trial.world.fronts["keepalived"].values()
-    return [holder.host for holder in address.holders if holder.holds]
+    return [holder.host for holder in address.holders if holder.has_address]
 
 
 @cache

@@ -28,7 +28,7 @@ from tests.support.patroni_trials import PatroniTrial
 )
 def test_a_change_belongs_to_a_series(version: str, demotes_in_cycle: bool) -> None:
     """4.0.5 would have a fix that was backported to 3.3.7, or 3.3.7 would lack it."""
-    assert versions.DEMOTES_IN_CYCLE.holds(version) is demotes_in_cycle
+    assert versions.DEMOTES_IN_CYCLE.applies_to(version) is demotes_in_cycle
 
 
 @pytest.mark.parametrize(("version", "takes_back"), [("3.0", True), ("3.0.3", False)])

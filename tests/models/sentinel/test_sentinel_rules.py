@@ -185,7 +185,7 @@ def test_an_info_at_the_same_tick_as_a_command_shows_its_effect() -> None:
     """A promotion at an INFO tick would be noticed one period too late."""
     cluster = Cluster()
     view, kernel = view_of(cluster.s1, "redis@b"), cluster.kernel
-    tick_ns = view.info.grid.after(kernel.now)
+    tick_ns = view.info.grid.first_tick_after(kernel.now)
     kernel.call_at(tick_ns, kernel.claim_rank("command"), view.send_replicaof_no_one)
     kernel.run_until(tick_ns + from_seconds(0.01))
     assert view.seen.role == "master"
@@ -205,7 +205,7 @@ def test_the_next_ping_is_due_a_period_after_a_late_reply(hang_s: float) -> None
     cluster = Cluster()
     cluster.hang("redis@b", hang_s)
     now = cluster.kernel.now
-    next_ping_ns = view_of(cluster.s1, "redis@b").link.ping.grid.after(now)
+    next_ping_ns = view_of(cluster.s1, "redis@b").link.ping.grid.first_tick_after(now)
     assert 1 <= to_seconds(next_ping_ns - now) <= 1.15
 
 

@@ -26,7 +26,7 @@ def run_faults(
 
 def holders(trial: Trial) -> list[str]:
     (address,) = trial.world.fronts["vip_manager"].values()
-    return [daemon.host for daemon in address.holders if daemon.holds]
+    return [daemon.host for daemon in address.holders if daemon.has_address]
 
 
 def moves(trial: Trial, event: str) -> list[tuple[float, str]]:

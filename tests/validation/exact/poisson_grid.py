@@ -41,7 +41,7 @@ class PoissonGrid:
             self._ticks = (block, sorted(start_ns + int(p * self.block_ns) for p in offsets))
         return self._ticks[1]
 
-    def after(self, at_ns: int) -> int:
+    def first_tick_after(self, at_ns: int) -> int:
         """Return the first tick strictly after ``at_ns``, in ns."""
         block = max(at_ns // self.block_ns, 0)
         while True:
@@ -51,7 +51,7 @@ class PoissonGrid:
                 return ticks[index]
             block += 1
 
-    def until(self, at_ns: int) -> int | None:
+    def last_tick_at_or_before(self, at_ns: int) -> int | None:
         """Return the last tick at or before ``at_ns``, in ns; None before the first."""
         for block in range(at_ns // self.block_ns, -1, -1):
             ticks = self._ticks_of(block)

@@ -110,7 +110,7 @@ class Election(Entity):
         now = self.kernel.now
         self.leader, self.crashed_ns = None, now
         self.elections += 1
-        last = self.heartbeats.until(now)
+        last = self.heartbeats.last_tick_at_or_before(now)
         self._begin_round(now if last is None else last)
 
     def _begin_round(self, from_ns: int) -> None:

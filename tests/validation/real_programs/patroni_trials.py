@@ -273,7 +273,7 @@ def _milestones(trial: Trial, fault: str, faults: Sequence[FaultCommand]) -> Mil
         draws = trial.world.kernel.stream("inject", "still-there")
         late_s = _STILL_THERE.sample_ns(draws) / NS_PER_S
         row |= {name: float(row[name]) + late_s for name in ("gap_direct", "first_write")}
-    if fault == "switchover" and WAITS_FOR_REPLICAS.holds(_cluster(trial).spec.version):
+    if fault == "switchover" and WAITS_FOR_REPLICAS.applies_to(_cluster(trial).spec.version):
         # Patroni then waits a second for replicas before it releases the key.
         late = ("key_gone", "key_taken", "promoted", "first_write", "gap_direct")
         row |= {name: float(row[name]) + 1.0 for name in late}
