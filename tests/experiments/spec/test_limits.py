@@ -31,8 +31,9 @@ PAGE = (ROOT / "docs/reference/limits.md").read_text()
         f"| {contents.MAX_BYTES / 1e6:.0f} MB, {yaml_document.MAX_VALUES:,} values, "
         f"{yaml_document.MAX_DEPTH} levels",
         f"| {config_text.MAX_BYTES / 1e6:.0f} MB, {reading.MAX_LINES:,} lines, "
-        f"blocks {hcl._MAX_DEPTH} deep; in YAML {yaml_document.MAX_CHARACTERS / 1e6:.0f} MB "
-        f"and {mappings._MAX_VALUES:,} values; {includes._MAX_INCLUDES} files",
+        f"{hcl._MAX_DEPTH} levels of nesting and {includes._MAX_INCLUDES} included files; "
+        f"for YAML, {yaml_document.MAX_CHARACTERS / 1e6:.0f} MB "
+        f"and {mappings._MAX_VALUES:,} values",
         f"| {MAX_HOSTS} hosts |",
         f"| {mapping._MAX_TRACE_BYTES / 1e6:.0f} MB: a million",
         f"| {LONGEST_NS // YEAR_NS} years |",
