@@ -16,10 +16,12 @@ def figures() -> dict[Path, bytes]:
     """Return each image of the page: the first curve in the notebook of the same name."""
     targets = (link["target"] for link in LINK.finditer(PAGE.read_text(encoding="utf-8")))
     images = [PAGE.parent / target for target in targets if target.endswith(".png")]
-    return {image: _curve(ROOT / "notebooks" / f"{image.stem}.ipynb") for image in images}
+    return {
+        image: _extract_curve_image(ROOT / "notebooks" / f"{image.stem}.ipynb") for image in images
+    }
 
 
-def _curve(notebook: Path) -> bytes:
+def _extract_curve_image(notebook: Path) -> bytes:
     for cell in json.loads(notebook.read_text(encoding="utf-8"))["cells"]:
         if 'figure("curve"' in "".join(cell["source"]):
             for output in cell.get("outputs", ()):
@@ -29,6 +31,6 @@ def _curve(notebook: Path) -> bytes:
 
 
 def write() -> None:
-    """Bring the figures up to date."""
+    """Update the figures."""
     for image, content in figures().items():
         image.write_bytes(content)

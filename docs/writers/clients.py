@@ -77,7 +77,7 @@ REMEDIES: Final[dict[str, tuple[str, dict[str, Any]]]] = {
     "node-redis": _KERNEL,
     "lettuce": _KERNEL,
 }
-"""The settings that help each client, in its own syntax and as design options."""
+"""The recommended settings for each client, in its own syntax and as design options."""
 
 _PERIOD_S: Final = 0.5
 _WATCHED_S: Final = 3 * 3600.0
@@ -85,7 +85,7 @@ _SEEDS: Final = range(1, 10)
 
 
 def outcome(client: str, overrides: Mapping[str, Any]) -> list[float | None]:
-    """Return the median recovery time in each scenario, s; None if the client never recovers."""
+    """Return the median recovery time in each scenario, in seconds; None if it never recovers."""
     medians: list[float | None] = []
     for situation, writer in SCENARIOS.values():
         case_options = Case("", "", situation, writer, _PERIOD_S).request_options
@@ -107,7 +107,7 @@ def _format_cell(time_s: float | None) -> str:
 
 
 def _format_measured(client: str, scenario: tuple[str, str]) -> str:
-    """Format the longest measurement with the client's defaults, if there is one."""
+    """Format the median of the longest measurement with the client's defaults, if any."""
     cases = [
         case
         for case in measured()
@@ -137,20 +137,20 @@ def page() -> str:
             for time_s, scenario in results
         ]
         defaults.append([f"`{client}`", *cells])
-    helped = []
+    with_advice = []
     for client, (advice, options) in REMEDIES.items():
         read_only_s, _, _, silent_s, one_worker_s = outcome(client, options)
-        helped.append(
+        with_advice.append(
             [f"`{client}`", advice, *map(_format_cell, (read_only_s, silent_s, one_worker_s))]
         )
     heads = ["`client`", "write", "turns read-only", "falls silent", "falls silent, one worker"]
     parts = {
         "defaults": table(["the old server …", *SCENARIOS], defaults),
-        "helped": table(heads, helped),
+        "helped": table(heads, with_advice),
     }
     return fill(PAGE.read_text(encoding="utf-8"), parts)
 
 
 def write() -> None:
-    """Bring the page up to date."""
+    """Update the page."""
     PAGE.write_text(page(), encoding="utf-8")

@@ -60,7 +60,7 @@ def save_files(text: str, directory: Path) -> None:
 
 
 def run_examples(text: str, directory: Path) -> str:
-    """Run a page's commands in ``folder``, and return the page with their current output."""
+    """Run a page's commands in ``directory``, and return the page with their current output."""
     save_files(text, directory)
     printed = ""
 
@@ -70,21 +70,21 @@ def run_examples(text: str, directory: Path) -> str:
             printed = "".join(_run(command, directory) for command in parse_commands(block["text"]))
         elif block["info"].startswith("text output"):
             selector = block["info"].removeprefix("text output").strip()
-            return fenced(block["info"], _excerpt(printed, selector))
+            return fenced(block["info"], _select_excerpt(printed, selector))
         return block[0]
 
     return BLOCK.sub(update, text)
 
 
 def write(page: Path) -> None:
-    """Bring the output and the figures of a page up to date."""
+    """Update the output and the figures of a page."""
     with TemporaryDirectory() as directory:
         text = run_examples(page.read_text(encoding="utf-8"), Path(directory))
         page.write_text(text, encoding="utf-8")
         for link in LINK.finditer(text):
             image = page.parent / link["target"]
             if image.suffix == ".png" and (drawn := Path(directory) / image.name).exists():
-                _compress(drawn, image)
+                _compress_image(drawn, image)
 
 
 def _run(command: Command, directory: Path) -> str:
@@ -105,7 +105,7 @@ def _run(command: Command, directory: Path) -> str:
     return ""
 
 
-def _excerpt(printed: str, selector: str) -> str:
+def _select_excerpt(printed: str, selector: str) -> str:
     lines = [line.rstrip() for line in printed.splitlines()]
     if selector.startswith("head="):
         lines = lines[: int(selector.removeprefix("head="))]
@@ -117,11 +117,11 @@ def _excerpt(printed: str, selector: str) -> str:
     else:
         lines = [line for line in lines if re.search(selector, line)]
     if not any(lines):
-        raise LookupError(f"{selector!r} selects nothing of:\n{printed}")
+        raise LookupError(f"{selector!r} matches nothing in:\n{printed}")
     return "\n".join(lines).strip("\n")
 
 
-def _compress(drawn: Path, image: Path) -> None:
+def _compress_image(drawn: Path, image: Path) -> None:
     from PIL import Image
 
     with Image.open(drawn) as full:

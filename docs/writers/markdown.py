@@ -26,13 +26,13 @@ def fenced(info: str, text: str) -> str:
 
 
 def fill(text: str, parts: Mapping[str, str]) -> str:
-    """Return a page with each part between its markers, ``<!-- name -->`` and its closing twin."""
+    """Return a page with each part inserted between ``<!-- name -->`` and ``<!-- /name -->``."""
     for name, part in parts.items():
         pattern = re.compile(f"(<!-- {name} -->\n).*?(<!-- /{name} -->)", re.DOTALL)
-        # Not as a replacement pattern: the part may contain backslashes.
-        text = pattern.sub(partial(_between, part), text)
+        # Use a function, not a replacement pattern: the part may contain backslashes.
+        text = pattern.sub(partial(_insert_between, part), text)
     return text
 
 
-def _between(part: str, markers: re.Match[str]) -> str:
+def _insert_between(part: str, markers: re.Match[str]) -> str:
     return f"{markers[1]}{part}\n{markers[2]}"

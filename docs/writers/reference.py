@@ -44,12 +44,12 @@ EXAMPLE: Final = REFERENCE_DIR / "shop.yaml"
 CARDS: Final = ROOT / "docs/models"
 
 _SHARED_BY: Final = 4
-"""An option that at least this many commands have is listed once, under common options."""
+"""The number of commands from which an option is listed once, under common options."""
 
 Schema = Mapping[str, Any]
 
 
-class _Place(NamedTuple):
+class _BlockLocation(NamedTuple):
     """The page and heading level at which a block is documented, and its example."""
 
     block: Schema
@@ -60,17 +60,19 @@ class _Place(NamedTuple):
 
 def pages() -> dict[Path, str]:
     """Return the current text of every reference page."""
-    design = _File(json_schema(DesignSpec), split_by_key(EXAMPLE.read_text(encoding="utf-8")), True)
+    design = _FormatReference(
+        json_schema(DesignSpec), split_by_key(EXAMPLE.read_text(encoding="utf-8")), True
+    )
     parts = {
         "design": design.text(""),
-        "profile": _File(json_schema(ProfileSpec), {}, False).text(""),
-        "stages": table(("stage", "a second in which"), STAGES.items()),
-        "columns": _columns(),
-        "commands": _commands(),
-        "faults": _faults(),
-        "rules": _rules(),
-        "asks": _script_commands(),
-        **_evidence(),
+        "profile": _FormatReference(json_schema(ProfileSpec), {}, False).text(""),
+        "stages": table(("stage", "meaning"), STAGES.items()),
+        "columns": _render_columns(),
+        "commands": _render_commands(),
+        "faults": _render_faults(),
+        "rules": _render_rules(),
+        "asks": _render_script_commands(),
+        **_render_evidence(),
     }
     marked = [*sorted(REFERENCE_DIR.glob("*.md")), ROOT / "README.md", ROOT / "docs/validation.md"]
     texts = {page: page.read_text(encoding="utf-8") for page in marked}
@@ -98,8 +100,8 @@ def split_by_key(text: str) -> dict[str, str]:
     return sections
 
 
-class _File:
-    """The blocks of a kind of file, each with its description, an example and its keys.
+class _FormatReference:
+    """The reference of one file format: each block with its description, example and keys.
 
     With ``split``, each top-level block gets a page of its own, with the blocks nested in it. The
     main page is called ``""``.
@@ -109,8 +111,8 @@ class _File:
         self.schema = schema
         self.examples = examples
         self.split = split
-        self.places: dict[str, _Place] = {}
-        self._place(_Place(schema, "", 2, ""))
+        self.places: dict[str, _BlockLocation] = {}
+        self._register_block(_BlockLocation(schema, "", 2, ""))
 
     @property
     def systems(self) -> list[str]:
@@ -120,9 +122,9 @@ class _File:
     def text(self, page: str) -> str:
         """Return the blocks of a page, each before those nested in it."""
         places = (place for place in self.places.values() if place.page == page)
-        return "\n\n".join(part for place in places for part in self._parts(place))
+        return "\n\n".join(part for place in places for part in self._render_block(place))
 
-    def _place(self, place: _Place) -> None:
+    def _register_block(self, place: _BlockLocation) -> None:
         self.places[place.block["title"]] = place
         for key, field in place.block["properties"].items():
             for nested in self._nested_blocks(field):
@@ -130,13 +132,15 @@ class _File:
                     continue
                 example = self.examples.get(key, "")
                 if place.block is not self.schema:
-                    self._place(_Place(nested, place.page, min(place.level + 1, 4), example))
+                    self._register_block(
+                        _BlockLocation(nested, place.page, min(place.level + 1, 4), example)
+                    )
                 elif self.split:
-                    self._place(_Place(nested, nested["title"], 1, example))
+                    self._register_block(_BlockLocation(nested, nested["title"], 1, example))
                 else:
-                    self._place(_Place(nested, "", 2, example))
+                    self._register_block(_BlockLocation(nested, "", 2, example))
 
-    def _parts(self, place: _Place) -> Iterator[str]:
+    def _render_block(self, place: _BlockLocation) -> Iterator[str]:
         block = place.block
         yield f"{'#' * place.level} {block['title']}"
         yield block["description"]
@@ -148,55 +152,61 @@ class _File:
             yield fenced("yaml", place.example)
         required = block.get("required", ())
         fields = block["properties"].items()
-        rows = [self._row(key, field, key in required, place.page) for key, field in fields]
+        rows = [self._render_row(key, field, key in required, place.page) for key, field in fields]
         yield table(("key", "value", "default", "meaning"), rows)
 
-    def _row(self, key: str, field: Schema, required: bool, page: str) -> tuple[str, ...]:
+    def _render_row(self, key: str, field: Schema, required: bool, page: str) -> tuple[str, ...]:
         meaning, _, default = field["description"].partition(" Default: ")
         if not default:
-            default = "required" if required else _default(field)
-        return f"`{key}`", self._value(field, page), default, meaning
+            default = "required" if required else _format_default(field)
+        return f"`{key}`", self._describe_type(field, page), default, meaning
 
-    def _link(self, title: str, page: str) -> str:
+    def _render_link(self, title: str, page: str) -> str:
         home = self.places[title].page
         path = "" if home == page else f"{'' if page else 'design/'}{home}.md"
         return f"[{title}]({path}{'' if path and home == title else f'#{title}'})"
 
-    def _definition(self, field: Schema) -> Schema:
+    def _resolve_reference(self, field: Schema) -> Schema:
         definition: Schema = self.schema["$defs"][field["$ref"].rpartition("/")[2]]
         return definition
 
     def _nested_blocks(self, field: Schema) -> list[Schema]:
         """Return the blocks that a field may contain."""
         if "$ref" in field:
-            return [self._definition(field)]
+            return [self._resolve_reference(field)]
         inner = [*field.get("anyOf", ()), *field.get("patternProperties", {}).values()]
         return [block for part in inner for block in self._nested_blocks(part)]
 
-    def _value(self, field: Schema, page: str) -> str:
+    def _describe_type(self, field: Schema, page: str) -> str:
         """Describe the values that a field accepts."""
         if "$ref" in field:
-            return self._link(self._definition(field)["title"], page)
+            return self._render_link(self._resolve_reference(field)["title"], page)
         if "title" in field:
             return str(field["title"])
         if "anyOf" in field:
-            arms = [self._value(arm, page) for arm in field["anyOf"] if arm.get("type") != "null"]
+            arms = [
+                self._describe_type(arm, page)
+                for arm in field["anyOf"]
+                if arm.get("type") != "null"
+            ]
             return " or ".join(arms)
         if "enum" in field or "const" in field:
-            return ", ".join(f"`{_flow(word)}`" for word in field.get("enum", [field.get("const")]))
+            return ", ".join(
+                f"`{_format_flow_yaml(word)}`" for word in field.get("enum", [field.get("const")])
+            )
         if field["type"] == "object":
             (inner,) = field["patternProperties"].values()
-            return f"name: {self._value(inner, page)}"
+            return f"name: {self._describe_type(inner, page)}"
         if field["type"] == "array":
             return "list of names"
         if field["type"] in ("integer", "number"):
-            return _number(field)
+            return _describe_number(field)
         if field.get("pattern") == NAME_PATTERN:
             return "name"
         return f"text such as `{field['examples'][0]}`" if "examples" in field else "text"
 
 
-def _number(field: Schema) -> str:
+def _describe_number(field: Schema) -> str:
     kind = "whole number" if field["type"] == "integer" else "number"
     low = field.get("minimum", field.get("exclusiveMinimum", -1) + 1)
     if "maximum" in field:
@@ -204,22 +214,26 @@ def _number(field: Schema) -> str:
     return f"{kind}, {low} or more" if low else kind
 
 
-def _default(field: Schema) -> str:
+def _format_default(field: Schema) -> str:
     """Format the default of a field as in a design file."""
     if "default" not in field:
-        return "see there"
+        return "see its keys"
     default = field["default"]
     if isinstance(default, bool):
         return "yes" if default else "no"
-    return f"`{_flow(default)}`" if default not in (None, "", [], {}) else "none"
+    return f"`{_format_flow_yaml(default)}`" if default not in (None, "", [], {}) else "none"
 
 
-def _flow(value: object) -> str:
+def _format_flow_yaml(value: object) -> str:
     """Format a value as one line of YAML."""
     if isinstance(value, Mapping):
-        return "{" + ", ".join(f"{key}: {_flow(item)}" for key, item in value.items()) + "}"
+        return (
+            "{"
+            + ", ".join(f"{key}: {_format_flow_yaml(item)}" for key, item in value.items())
+            + "}"
+        )
     if isinstance(value, list):
-        return "[" + ", ".join(_flow(item) for item in value) + "]"
+        return "[" + ", ".join(_format_flow_yaml(item) for item in value) + "]"
     if isinstance(value, float):
         return f"{value:.4g}"
     # A version such as 2015 is text: without quotes it would be a number.
@@ -229,7 +243,7 @@ def _flow(value: object) -> str:
 # Columns of tables ----------------------------------------------------------------------------
 
 
-def _columns() -> str:
+def _render_columns() -> str:
     """Render the columns that all tables share, then those of each table."""
     parts = []
     for name, columns in {"": POINT, **TABLES}.items():
@@ -242,7 +256,7 @@ def _columns() -> str:
     return "\n\n".join(parts)
 
 
-def _faults() -> str:
+def _render_faults() -> str:
     rows = [
         (f"`{usage(kind, sort)}`", row.during, row.after)
         for kind, fault in FAULT_KINDS.items()
@@ -254,15 +268,15 @@ def _faults() -> str:
 # Commands -------------------------------------------------------------------------------------
 
 
-def _rules() -> str:
+def _render_rules() -> str:
     rows = (
         (f"`{rule.name}`", rule.level, rule.title, f"[source]({rule.source})")
         for rule in sorted(RULES, key=lambda rule: LEVELS.index(rule.level))
     )
-    return table(("rule", "level", "finds", "why"), rows)
+    return table(("rule", "level", "finding", "source"), rows)
 
 
-def _script_commands() -> str:
+def _render_script_commands() -> str:
     """Render the commands that scripts can send to each kind of program, and to hosts."""
     tables = {
         **{f"{kind.block}@a": kind.commands for kind in STORES},
@@ -283,13 +297,13 @@ def _script_commands() -> str:
         for target, commands in tables.items()
         for command in commands
     )
-    return table(("target", "command", "answer"), rows)
+    return table(("target", "command", "returns"), rows)
 
 
-def _commands() -> str:
+def _render_commands() -> str:
     """Render all commands with their options, starting with the common options."""
     commands = getattr(typer.main.get_command(application()), "commands", {})
-    options = {name: [*_options(command)] for name, command in commands.items()}
+    options = {name: [*_list_options(command)] for name, command in commands.items()}
     counted = Counter(option for command_options in options.values() for option in command_options)
     shared = [option for option, uses in counted.items() if uses >= _SHARED_BY]
     parts = ["## Common options", table(("option", "meaning"), shared)]
@@ -302,7 +316,7 @@ def _commands() -> str:
     return "\n\n".join(parts)
 
 
-def _options(command: Any) -> Iterator[tuple[str, str]]:
+def _list_options(command: Any) -> Iterator[tuple[str, str]]:
     """Yield the syntax and the help text of each argument and option."""
     for parameter in command.params:
         if getattr(parameter, "hidden", False):
@@ -323,20 +337,20 @@ def _options(command: Any) -> Iterator[tuple[str, str]]:
 # Evidence -------------------------------------------------------------------------------------
 
 
-def _evidence() -> dict[str, str]:
+def _render_evidence() -> dict[str, str]:
     """Return the evidence for each model as a table, and the models of each level as a list."""
-    known = [system.evidence for system in SYSTEMS if system.evidence is not None]
-    known.sort(key=lambda evidence: ([*Level].index(evidence.level), evidence.program.lower()))
+    evidences = [system.evidence for system in SYSTEMS if system.evidence is not None]
+    evidences.sort(key=lambda evidence: ([*Level].index(evidence.level), evidence.program.lower()))
     meanings = {
         Level.PREDICTED: "**Predicted** measurements of real servers",
         Level.FITTED: "**Fitted**, or checked against measurements known beforehand",
         Level.SOURCE_ONLY: "**Source only**, never compared with the whole program",
     }
     levels = (
-        f"- {meaning}: {', '.join(row.program for row in known if row.level is level)}."
+        f"- {meaning}: {', '.join(row.program for row in evidences if row.level is level)}."
         for level, meaning in meanings.items()
     )
-    return {"evidence": table(("model", "level", "basis"), known), "levels": "\n".join(levels)}
+    return {"evidence": table(("model", "level", "basis"), evidences), "levels": "\n".join(levels)}
 
 
 def _model_cards() -> dict[Path, str]:
@@ -351,7 +365,7 @@ def _model_cards() -> dict[Path, str]:
 
 
 def write() -> None:
-    """Write the reference pages, and remove those of blocks that are gone."""
+    """Write the reference pages, and remove those of blocks that no longer exist."""
     current = pages()
     for stale in set(SYSTEM_PAGES.glob("*.md")) - set(current):
         stale.unlink()

@@ -39,7 +39,7 @@ class ExitStatus(NamedTuple):
 
 
 class Answer(Renderable):
-    """The result of a question; the command prints its ``parts``.
+    """The result of a public function; the command of the same name prints its ``parts``.
 
     Attributes:
         ending: the exit status; the code is 1 if the request cannot be satisfied.
@@ -70,7 +70,7 @@ class Answer(Renderable):
 
 
 class Rows(Answer):
-    """A result that is one table."""
+    """A result that consists of one table."""
 
     @property
     @abstractmethod

@@ -57,10 +57,10 @@ Price = Annotated[float | str, Role.PRICE]
 """A number such as 1200, or one with its currency: ``"1200 EUR"``."""
 
 Pairs = Annotated[str | Sequence[str] | Mapping[str, object], Role.PAIRS]
-"""``"start=Begin"``, several of these, or a dict."""
+"""One ``"name=value"`` string, a list of them, or a dict."""
 
 Varied = Annotated[Mapping[str, Sequence[object]] | Sequence[str], Role.VARIATIONS]
-"""The values of each path; or strings such as ``"sentinel.foo.quorum=1,2"``."""
+"""A mapping from paths to values, or strings such as ``"sentinel.foo.quorum=1,2"``."""
 
 _COLLECTIONS: Final = (Sequence, Iterable, Mapping)
 _SCALARS: Final = (int, float, bool, Path)

@@ -25,7 +25,7 @@ T = TypeVar("T")
 W = TypeVar("W", bound=str)
 
 LONGEST_NS = 100 * YEAR_NS
-"""The longest duration: more than any study needs, and within 64 bits of nanoseconds."""
+"""The maximum duration: more than any study needs, and within 64 bits of nanoseconds."""
 
 _PYTHON_FOR: Final = {
     "--force": "force=True",
@@ -40,7 +40,7 @@ _QUOTED: Final = re.compile(r"((?<!\w)'.*?'(?!\w))", re.DOTALL)
 """Quoted text, which may contain apostrophes."""
 
 _RENAMED: Final = {"profiles": "profile", "under": "profile"}
-"""The names of arguments in 0.1.0."""
+"""Argument names from 0.1.0, mapped to their current names."""
 
 
 class ArgumentError(SenguError, ValueError):
@@ -66,22 +66,22 @@ def make_conflict_error(argument: str, other: str) -> ArgumentError:
 
 
 def as_list(value: Any) -> list[Any]:
-    """Return one value or several as a list; a string is one value."""
+    """Return a list or tuple as a list, and wrap any other value in one."""
     return list(value) if isinstance(value, (list, tuple)) else [value]
 
 
 def parse_pairs(
-    name: str, pairs: Pairs, example: str, *, at_last: bool = False
+    name: str, pairs: Pairs, example: str, *, split_at_last: bool = False
 ) -> Iterator[list[str]]:
     """Yield the ``name=value`` pairs of an argument; raise ArgumentError for any other form.
 
-    With ``at_last``, split at the last ``=`` instead of the first.
+    With ``split_at_last``, split at the last ``=`` instead of the first.
     """
     if isinstance(pairs, Mapping):
         yield from ([str(key), str(value)] for key, value in pairs.items())
         return
     for text in map(str, as_list(pairs)):
-        pair = text.rsplit("=", 1) if at_last else text.split("=", 1)
+        pair = text.rsplit("=", 1) if split_at_last else text.split("=", 1)
         if len(pair) < 2 or not all(side.strip() for side in pair):
             raise ArgumentError(
                 name, f"expected a value such as {example}, got {format_value(text)}"
@@ -98,19 +98,19 @@ def writing_to(argument: str, path: Path) -> Iterator[None]:
         raise ArgumentError(argument, f"{path}: {(error.strerror or str(error)).lower()}") from None
 
 
-def read_choice(name: str, word: object, known: Sequence[W]) -> W:
+def read_choice(name: str, word: object, choices: Sequence[W]) -> W:
     """Return the matching choice; raise ArgumentError, with a suggestion, if there is none.
 
     Underscores match hyphens: `retry_timeout` is `retry-timeout`.
     """
     from sengu.models.base.spec.quantities import did_you_mean
 
-    spelled = (str(word), str(word).replace("_", "-"))
-    if (match := next((choice for choice in known if choice in spelled), None)) is not None:
+    spellings = (str(word), str(word).replace("_", "-"))
+    if (match := next((choice for choice in choices if choice in spellings), None)) is not None:
         return match
-    hint = did_you_mean(str(word), known)
+    hint = did_you_mean(str(word), choices)
     shown = printable(str(word)[:60])
-    raise ArgumentError(name, f"expected one of {', '.join(known)}; got '{shown}'{hint}")
+    raise ArgumentError(name, f"expected one of {', '.join(choices)}; got '{shown}'{hint}")
 
 
 def read_integer(name: str, value: object, least: int = 0, most: int | None = None) -> int:
@@ -132,7 +132,7 @@ def read_workers(value: object) -> int:
 
 
 def read_duration(name: str, text: object, *, least_ns: int = 1) -> int:
-    """Parse a duration such as ``"30s"`` into ns: more than 0, at most `LONGEST_NS`."""
+    """Parse a duration such as ``"30s"`` into ns, between ``least_ns`` and `LONGEST_NS`."""
     if not isinstance(text, str):
         raise ArgumentError(
             name, f"expected a string such as '30s', got {printable(repr(text)[:60])}"
@@ -182,7 +182,7 @@ def expose_to_python(call: Callable[P, T]) -> Callable[P, T]:
             with PROCESS_LOCK:
                 return call(*args, **kwargs)
         except KeyboardInterrupt as interruption:
-            # Drop twenty internal frames, which would bury the note on the saved results.
+            # Drop sengu's internal frames, which would bury the note about saved results.
             raise interruption.with_traceback(None) from None
         except SpecError as error:
             error.file = re.sub(r"^--[a-z-]+ ", "", error.file)

@@ -58,7 +58,7 @@ class Findings(Sequence[Finding]):
     __repr__ = __str__
 
     def _repr_html_(self) -> str:
-        heads = ("place", "level", "what is wrong", "values", "write instead")
+        heads = ("place", "level", "problem", "values", "write instead")
         rows = [
             (
                 finding.place,
@@ -103,21 +103,21 @@ def deployment_of(
     clients: Iterable[str] = (),
     places: Mapping[str, Sequence[str]] | None = None,
 ) -> Deployment:
-    """Read files into one deployment; raises as :func:`draft` does."""
-    read = read_files(files).require_readable()
-    for word in read.designs:
+    """Read files into one deployment; raises the same errors as :func:`draft`."""
+    inputs = read_files(files).require_readable()
+    for word in inputs.designs:
         is_empty = not read_bytes(Path(word), MAX_BYTES).strip()  # raises if there is no such file
-        reason = "is a design or a profile, or of a program that sengu does not know"
-        read.skipped.append(
+        reason = "is a design, a profile, or the file of a program that sengu does not know"
+        inputs.skipped.append(
             ForeignFileError(word, 0, 0, "the file is empty" if is_empty else reason)
         )
-    read.designs.clear()
-    read.require_readable()
-    require_use(read.configs, sites, versions, clients, places)
-    return read.deployment(sites, versions, clients, places)
+    inputs.designs.clear()
+    inputs.require_readable()
+    reject_unused_options(inputs.configs, sites, versions, clients, places)
+    return inputs.deployment(sites, versions, clients, places)
 
 
-def require_use(
+def reject_unused_options(
     configs: Sequence[Config],
     sites: Mapping[str, str] | None = None,
     versions: Mapping[str, str] | None = None,
@@ -135,13 +135,15 @@ def require_use(
             raise ArgumentError("places", f"{name}: expected a list of host names or addresses")
     if clients and APPLICATION_FILES not in programs:
         raise ArgumentError("clients", "there is no URL of a data store in these files")
-    known = [*dict.fromkeys(name for program in PROGRAMS for name in program.versions)]
+    program_names = [*dict.fromkeys(name for program in PROGRAMS for name in program.versions)]
     for name, version in (versions or {}).items():
-        read_choice("versions", name, known)
-        users = [program for program in PROGRAMS if name in program.versions]
-        # A store that only an application names is assumed, with all its programs.
+        read_choice("versions", name, program_names)
+        matching_programs = [program for program in PROGRAMS if name in program.versions]
+        # A store that only an application mentions is assumed to exist, with its programs.
         stores = {connection.driver.store for connection in connections(Deployment(configs))}
-        if not programs & {*users} and not stores & {user.store for user in users}:
+        if not programs & {*matching_programs} and not stores & {
+            program.store for program in matching_programs
+        }:
             raise ArgumentError(
                 "versions", f"{name}={version}: none of these files belongs to {name}"
             )
@@ -156,7 +158,7 @@ def check_configs(
     ignore: Iterable[str] = (),
     places: Mapping[str, Sequence[str]] | None = None,
 ) -> Findings:
-    """Run the rules of :func:`check` on configurations that are already read."""
+    """Run the rules of :func:`check` on configurations that were already parsed."""
     with warnings.catch_warnings(record=True) as caught:
         warnings.simplefilter("always")
         sites = sites or sites_of_directories(Deployment(configs))
@@ -164,7 +166,7 @@ def check_configs(
         findings = find(_select_rules(ignore), deployment)
     for text in dict.fromkeys(
         str(warning.message) for warning in caught
-    ):  # several rules ask for a value
+    ):  # Several rules may warn about the same value.
         warn_once(text)
     return Findings(findings)
 
@@ -184,7 +186,7 @@ def check_design(design: Design, ignore: Iterable[str] = ()) -> Findings:
 
 
 def _select_rules(ignore: Iterable[str]) -> list[Rule]:
-    left_out = {*ignore}
-    if unknown := left_out - {rule.name for rule in RULES}:
+    ignored = {*ignore}
+    if unknown := ignored - {rule.name for rule in RULES}:
         raise SpecError("ignore", 0, 0, f"there is no rule {min(unknown)}")
-    return [rule for rule in RULES if rule.name not in left_out]
+    return [rule for rule in RULES if rule.name not in ignored]

@@ -1,4 +1,4 @@
-"""The input of a question: a design or configuration files, and a profile for its sites."""
+"""The input of a command: a design or configuration files, and a profile for its sites."""
 
 from __future__ import annotations
 
@@ -8,7 +8,7 @@ from pathlib import Path
 
 from sengu.experiments.api.argument_types import DesignLike, ProfileLike
 from sengu.experiments.api.arguments import ArgumentError, as_list
-from sengu.experiments.api.configs import deployment_of, require_use
+from sengu.experiments.api.configs import deployment_of, reject_unused_options
 from sengu.experiments.api.designs import Design, Profile, parse_design
 from sengu.experiments.api.provenance import report_provenance
 from sengu.experiments.spec.catalogue import split_overrides
@@ -38,19 +38,20 @@ class DesignInput:
         copies: Sequence[Path] | None = None,
         places: Mapping[str, Sequence[str]] | None = None,
     ) -> DesignInput:
-        """Read a design or configuration files; raises SpecError, or ArgumentError for others.
+        """Read a design or configuration files; a directory stands for all files in it.
 
-        A directory stands for all files in it. With ``copies``, the directories of one host each,
-        hosts are named as operators know them.
+        ``copies`` are directories that each contain the files of one host; with them, hosts get the
+        names that operators log in with. Raises SpecError for invalid files, and ArgumentError for
+        other invalid input.
         """
         sites, versions = sites or {}, versions or {}
         expanded = [file for source in files for file in _expand_directory(source)]
         if is_design(expanded):
-            require_use([], sites, versions, clients, places)
+            reject_unused_options([], sites, versions, clients, places)
             return cls(Design.of(expanded[0], settings))
         paths = [file for file in files if isinstance(file, (str, Path))]
         if not paths or len(paths) < len(files) or {*map(str, paths)} & {*shipped("design")}:
-            raise ArgumentError("", "name one design, or configuration files")
+            raise ArgumentError("", "specify either one design or configuration files")
         deployment = deployment_of(paths, sites, versions, clients, places)
         if copies is not None:
             deployment = replace(deployment, copies=copies, by_login=True)

@@ -75,7 +75,7 @@ class Loaded(Exclusive, Generic[M]):
                 return cls(_find_document(cls.kind, source), settings)
             except SpecError:
                 if cls.kind == "design" and not isinstance(source, Mapping):
-                    _refuse_configuration(source)
+                    _reject_configuration_file(source)
                 raise
         if not settings:
             return source
@@ -86,11 +86,11 @@ class Loaded(Exclusive, Generic[M]):
         return locate(self.whole(), path).mark.error(message)
 
     def whole(self) -> Place:
-        """Return the completed document, with the location of every value."""
+        """Return the completed document, with the source location of every value."""
         return root_place(self.written.document, self.model)
 
     def _check_buildable(self) -> None:
-        """Raise SpecError for a mistake that shows only when a world is built."""
+        """Raise SpecError for an error that appears only when the simulation is built."""
 
     @expose_to_python
     def set(self, path: str, value: object, *, name: str | None = None) -> Self:
@@ -132,7 +132,7 @@ class Loaded(Exclusive, Generic[M]):
 
     @property
     def word(self) -> str:
-        """The name on the command line: a path, or the name of a shipped spec."""
+        """Its command-line argument: a path, or the name of a shipped design or profile."""
         label = self._document.label
         return self._document.name if label == f"{self.kind}s/{self._document.name}.yaml" else label
 
@@ -224,7 +224,7 @@ class Design(Loaded[DesignSpec]):
         return self
 
     def remarks(self) -> Iterator[str]:
-        """Yield a note on its assumptions, and one on each value that is not simulated."""
+        """Yield a note on the assumed defaults, and one for each value that is not simulated."""
         if assumed := format_assumptions(self.assumptions):
             yield f"note: defaults assumed for {self.name}: {assumed}"
         yield from (f"note: {text}" for text in dict.fromkeys(self.spec.stated))
@@ -363,10 +363,10 @@ def _is_directory(source: str | Path) -> bool:
 
 
 class _IsManifestError(Exception):
-    """A file that was given as a design is a Kubernetes manifest."""
+    """Raised if a file that was given as a design is a Kubernetes manifest."""
 
 
-def _refuse_configuration(source: object) -> None:
+def _reject_configuration_file(source: object) -> None:
     """Raise a helpful error if a configuration file was given as a design."""
     from sengu.models.assembly.configs.reading import read_configs
 

@@ -28,8 +28,8 @@ WIDTH: Final = 100
 
 def width() -> int:
     """Return the terminal's width, or COLUMNS; `WIDTH` for a pipe."""
-    known = sys.stdout.isatty() or "COLUMNS" in os.environ
-    return shutil.get_terminal_size().columns if known else WIDTH
+    has_width = sys.stdout.isatty() or "COLUMNS" in os.environ
+    return shutil.get_terminal_size().columns if has_width else WIDTH
 
 
 _INDENT: Final = "&emsp;"
@@ -38,7 +38,7 @@ _LIST_PADDING: Final = 8
 _LABEL_WIDTHS: Final = (WIDTH, 24, 18)
 """The maximum widths of a table's first column, tried in order."""
 
-_BEFORE_BOUNDS: Final = re.compile(r" (?=\[|\((?!!))")
+_BEFORE_INTERVAL: Final = re.compile(r" (?=\[|\((?!!))")
 """The break point of a cell in a narrow terminal: between a number and its interval."""
 
 
@@ -66,13 +66,13 @@ class Verbatim(str):
 
 
 def format_paragraph(sentences: Sequence[str]) -> Iterable[str]:
-    """Yield the sentences, one a line, with a blank line after the last."""
+    """Yield one sentence per line, with a blank line after the last."""
     yield from sentences[:-1]
     yield from (f"{last}\n" for last in sentences[-1:])
 
 
 def format_notes(notes: Sequence[str]) -> Iterable[str]:
-    """Format notes, one a line."""
+    """Format each note as one line."""
     return (f"Note: {text}." for text in notes)
 
 
@@ -152,7 +152,7 @@ def _narrow_table(table: Table, width: int) -> Iterator[Table | str]:
 
 
 def _squeeze_columns(columns: Sequence[Sequence[str]], free: int) -> list[list[str]]:
-    """Break as few cells as needed for the columns to fit; return nothing if they cannot."""
+    """Wrap as few cells as needed for the columns to fit; return [] if they cannot."""
     lengths = {len(line) for column in columns for cell in column for line in cell.splitlines()}
     for longest in sorted(lengths, reverse=True):
         squeezed = []
@@ -218,7 +218,7 @@ def _fold_lines(text: str, longest: int, *, hang: int = 0, at_hyphens: bool = Fa
 def _break_cell(cell: str, longest: int) -> str:
     """Move a cell's confidence interval below its number if the line is too long."""
     lines = (
-        line if len(line) <= longest else _BEFORE_BOUNDS.sub("\n", line)
+        line if len(line) <= longest else _BEFORE_INTERVAL.sub("\n", line)
         for line in cell.splitlines()
     )
     return "\n".join(lines)

@@ -1,4 +1,4 @@
-"""Output files and directories: checked before the work starts, and never overwrite user data."""
+"""Output files and directories, which are checked in advance and never overwrite user data."""
 
 from __future__ import annotations
 
@@ -34,12 +34,12 @@ def guard_outputs(targets: Sequence[Target]) -> Iterator[None]:
         with writing_to(argument, path):
             _require_writable(argument, path, kind)
         if not is_special_file(path) and named.setdefault(path.resolve(), argument) != argument:
-            raise ArgumentError(argument, f"{path}: is named for two outputs; name another file")
+            raise ArgumentError(argument, f"{path}: is used for two outputs; choose another file")
     try:
         with declare_outputs((argument, path) for argument, path, _ in targets):
             yield
     except InputIsOutput as error:
-        why = f"{error.path}: is also an input, and would be overwritten; name another file"
+        why = f"{error.path}: is also an input, and would be overwritten; choose another file"
         raise ArgumentError(error.argument, why) from None
 
 
@@ -55,11 +55,11 @@ def _require_writable(argument: str, path: Path, kind: Output) -> None:
     if not path.absolute().parent.is_dir():
         raise ArgumentError(argument, f"{path}: no such directory")
     if path.is_dir():
-        raise ArgumentError(argument, f"{path}: is a directory; name a file in it")
+        raise ArgumentError(argument, f"{path}: is a directory; specify a file in it")
     if is_special_file(path):
         return
     if path.exists() and _is_part_of_study(path.resolve()):
-        raise ArgumentError(argument, f"{path}: is part of a stored study; name another file")
+        raise ArgumentError(argument, f"{path}: is part of a stored study; choose another file")
     # Test by writing: permissions do not reveal a read-only file system to root.
     probe = temporary_path(path)
     probe.touch()
@@ -79,7 +79,7 @@ def _is_part_of_study(path: Path) -> bool:
 def require_replaceable(argument: str, path: Path, header: str) -> None:
     """Raise ArgumentError if the file exists without the header that sengu would write there."""
     if path.is_file() and not path.read_bytes().startswith(header.encode()):
-        raise ArgumentError(argument, f"{path}: was not written by sengu; name another directory")
+        raise ArgumentError(argument, f"{path}: was not written by sengu; choose another directory")
 
 
 def generate_directory(
@@ -99,25 +99,27 @@ def generate_directory(
     try:
         return write(directory)
     finally:
-        # Also after an interruption, so that the same command can be repeated.
-        digests = {_relative(file, directory): _digest(file) for file in _list_files(directory)}
+        # Write the manifest even after an interruption, so that the command can be repeated.
+        digests = {
+            _relative_name(file, directory): _digest(file) for file in _list_files(directory)
+        }
         (directory / MANIFEST).write_text(json.dumps(digests, indent=1) + "\n", encoding="utf-8")
 
 
 def _list_generated(argument: str, directory: Path) -> list[Path]:
-    """Return the files in a directory; raise ArgumentError if any is foreign or was edited."""
+    """Return the files in a directory; raise ArgumentError unless sengu generated them all."""
     try:
         digests = dict(json.loads((directory / MANIFEST).read_bytes()))
     except (OSError, ValueError, TypeError):
         digests = {}
     files = []
     for file in _list_files(directory):
-        name = _relative(file, directory)
+        name = _relative_name(file, directory)
         if name not in digests or not file.is_file() or digests[name] != _digest(file):
             raise ArgumentError(
                 argument,
                 f"{directory}: contains {name}, which sengu did not write or which was edited; "
-                "name a new or empty directory",
+                "choose a new or empty directory",
             )
         files.append(file)
     return files
@@ -130,7 +132,7 @@ def _list_files(directory: Path) -> Iterator[Path]:
             yield path
 
 
-def _relative(file: Path, directory: Path) -> str:
+def _relative_name(file: Path, directory: Path) -> str:
     return file.relative_to(directory).as_posix()
 
 

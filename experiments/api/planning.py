@@ -41,10 +41,10 @@ if TYPE_CHECKING:
 DEFAULT_YEARS: Final = 100
 MAX_YEARS: Final = 10_000_000
 MAX_YEARS_FOR_PRECISION: Final = 100_000
-"""The default limit for a study with a precision target."""
+"""The default limit on the years of a study with a precision target."""
 
 MAX_YEARS_TO_DECIDE: Final = 10_000
-"""The default limit for a study with ``decide``."""
+"""The default limit on the years of a study with ``decide``."""
 
 Note = Callable[[str], object]
 """Called with each warning about input that is valid but probably unintended."""
@@ -71,7 +71,7 @@ ADVANCED_OPTIONS: Final = ContextVar("ways", default=_DEFAULT_OPTIONS)
 
 
 class FaultRefused(SpecError, ValueError):
-    """A fault of a profile whose target the design lacks, or to which it does not apply."""
+    """Raised if a profile's fault has a target that the design lacks or that it cannot affect."""
 
 
 def build_study(
@@ -118,8 +118,8 @@ def build_study(
     for_design, for_profile = split_overrides(settings)
     loaded = [Design.of(design, for_design).require_service() for design in as_list(designs)]
     loaded_profiles = [_load_profile(profile, for_profile) for profile in as_list(profiles)]
-    _require_names("designs", [design.name for design in loaded])
-    _require_names("profiles", [profile.name for profile in loaded_profiles])
+    _require_unique_names("designs", [design.name for design in loaded])
+    _require_unique_names("profiles", [profile.name for profile in loaded_profiles])
     specs = [design.spec for design in loaded]
     points = tuple(
         _build_point(design, profile, specs, note)
@@ -127,11 +127,11 @@ def build_study(
         for design in loaded
     )
     if goal is not None:
-        # Incident mode estimates annual means from states at rest. It does not apply to other
-        # horizons, or to user scripts, for which rest cannot be detected.
-        can_detect_rest = not any(design.spec.scripts for design in loaded)
+        # Incident mode estimates annual means between quiescent states. It does not apply to other
+        # horizons, or to user scripts, for which quiescence cannot be detected.
+        can_detect_quiescence = not any(design.spec.scripts for design in loaded)
         by_year = horizon_ns == YEAR_NS and options.engine == "fast"
-        goal = replace(goal, incidents=can_detect_rest and by_year and not options.only_years)
+        goal = replace(goal, incidents=can_detect_quiescence and by_year and not options.only_years)
     life_runs = 1 if fresh_start or horizon_ns != YEAR_NS else SERVICE_LIFE_YEARS
     return Study(points, replications, root_seed, horizon_ns, options.engine, goal, life_runs)
 
@@ -220,7 +220,7 @@ def _load_profile(source: ProfileLike, settings: Sequence[str]) -> Profile:
         raise with_profile_prefix(error) from None
 
 
-def _require_names(kind: str, names: Sequence[str]) -> None:
+def _require_unique_names(kind: str, names: Sequence[str]) -> None:
     """Raise ArgumentError if there is no name, or a duplicate."""
     if not names:
         raise ArgumentError(kind, "at least one is required")
@@ -247,17 +247,17 @@ def _build_point(
         raise ArgumentError("", f"{design.name} under {profile.name}: {error}") from None
     for text in design.spec.stated:
         note(text)
-    operator, people = design.spec.operator, profile.spec.people
-    if operator is not None and operator.promote_by_hand and people is None:
+    operator, on_call = design.spec.operator, profile.spec.people
+    if operator is not None and operator.promote_by_hand and on_call is None:
         note(
             f"{profile.name} has no people block, so no operator promotes a replica of "
             f"{', '.join(operator.promote_by_hand)} in {design.name}"
         )
     for cause, names in unsupervised_kill_targets(design.spec, fitted, world.processes).items():
-        is_on_call = people is not None and (operator is None or operator.on_call)
-        ends = "its host boots" + " or an outage pages an operator" * is_on_call
+        is_on_call = on_call is not None and (operator is None or operator.on_call)
+        recovery = "its host boots" + " or an outage pages an operator" * is_on_call
         killed = f"in {design.name}, {cause} kills {', '.join(names)}"
-        note(f"{killed}, and no restart is set: each stays dead until {ends}")
+        note(f"{killed}, and no restart is set: each stays dead until {recovery}")
     for system in stores_never_killed(design.spec, fitted):
         note(
             f"{system.singular} never crashes in {design.name}: no fault of {profile.name} kills it"

@@ -20,7 +20,7 @@ _PRICE: Final = re.compile(r"([^\d\s.,+-]{0,12})\s*(\d[\d,]*(?:\.\d+)?)\s*([^\d\
 
 
 class Prices(NamedTuple):
-    """The two prices; 0 if not given. ``currency`` is empty if not given."""
+    """The annual cost of a host and the cost of a minute of downtime; 0 if not given."""
 
     host: float = 0.0
     minute: float = 0.0
@@ -43,7 +43,7 @@ NO_PRICES: Final = Prices()
 
 
 def list_paid_hosts(design: DesignSpec) -> set[str]:
-    """Return the hosts that run something; idle ones cost nothing."""
+    """Return the hosts that run a program; idle hosts cost nothing."""
     return {program.host for program in design.programs() if program.text}
 
 

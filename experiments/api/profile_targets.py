@@ -19,7 +19,7 @@ def fit_profile(
 ) -> ProfileSpec:
     """Return the profile without the named targets that only other designs have.
 
-    A name that no design has stays, so that a typo is still an error. Each target has its own
+    A name that no design has is retained, so that a typo is still an error. Each target has its own
     random stream, so the remaining targets fail at the same times in all designs.
     """
     causes: tuple[FaultSpec | PlannedSpec, ...] = (
@@ -28,7 +28,7 @@ def fit_profile(
     )
     if len(all_designs) < 2 or all(isinstance(cause.on, str) for cause in causes):
         return profile
-    own, others = names_of(design), [names_of(other) for other in all_designs]
+    design_names, all_names = names_of(design), [names_of(other) for other in all_designs]
 
     def restrict(specs: dict[str, _Cause]) -> dict[str, _Cause]:
         fitted = {}
@@ -38,7 +38,8 @@ def fit_profile(
             elif targets := tuple(
                 target
                 for target in spec.on
-                if _has(own, spec, target) or not any(_has(names, spec, target) for names in others)
+                if _has_target(design_names, spec, target)
+                or not any(_has_target(names, spec, target) for names in all_names)
             ):
                 fitted[name] = spec.model_copy(update={"on": targets})
         return fitted
@@ -47,7 +48,7 @@ def fit_profile(
     return profile.model_copy(update=update)
 
 
-def _has(names: TargetNames, spec: FaultSpec | PlannedSpec, target: str) -> bool:
+def _has_target(names: TargetNames, spec: FaultSpec | PlannedSpec, target: str) -> bool:
     try:
         if isinstance(spec, FaultSpec):
             resolve_target(spec.fault, target, names)

@@ -35,7 +35,7 @@ _REFRESH_S: Final = 0.25
 
 
 class Progress:
-    """Progress reports of a running study; ``update`` displays them."""
+    """A receiver of a running study's progress reports; ``update`` displays them."""
 
     def __init__(self, update: Callable[..., object] = lambda **fields: None) -> None:
         self._update = update
@@ -124,7 +124,7 @@ def emit(*parts: Part) -> None:
 
 
 def announce(line: str) -> None:
-    """Print an essential line: on stdout for the command line, on stderr with JSON or Python."""
+    """Print an important line: on stdout for the command line, on stderr for JSON or Python."""
     if is_command_line() and _LISTENER.get():
         emit(line)
     else:
@@ -157,7 +157,8 @@ def _print_once(listener: Listener | None, message: str) -> None:
 class Notes(list[str]):
     """Warnings about the input, without duplicates.
 
-    The command line prints each at once; for Python they are collected and shown with the result.
+    The command line prints each immediately; for Python they are collected and shown with the
+    result.
     """
 
     def __init__(self) -> None:
@@ -178,13 +179,13 @@ class Notes(list[str]):
 def show_progress(total: int, *, silent: bool = False) -> Iterator[Progress]:
     """Show finished runs and the remaining time during the block.
 
-    In Jupyter below the cell, otherwise on stderr. In a pipe or in CI, a single line gives the
-    estimate.
+    They appear below the cell in Jupyter, and otherwise on stderr. In a pipe or in CI, a single
+    line gives the estimate.
     """
     if silent or _LISTENER.get() is None:
         yield Progress()
     elif _is_jupyter():
-        line = _CellLine(total)
+        line = _NotebookProgressBar(total)
         try:
             yield Progress(line.update)
         finally:
@@ -193,7 +194,7 @@ def show_progress(total: int, *, silent: bool = False) -> Iterator[Progress]:
         with _show_in_terminal(total) as progress:
             yield progress
     else:
-        yield Progress(_Announcement(total).update)
+        yield Progress(_EstimatePrinter(total).update)
 
 
 def _is_jupyter() -> bool:
@@ -233,8 +234,8 @@ def _show_in_terminal(total: int) -> Iterator[Progress]:
         yield Progress(update)
 
 
-class _Announcement:
-    """Progress without a terminal: prints one estimate, and another if it changes substantially."""
+class _EstimatePrinter:
+    """A progress reporter for pipes: it prints an estimate, and again if that changes a lot."""
 
     def __init__(self, total: int) -> None:
         self.total = total
@@ -263,16 +264,16 @@ class _Announcement:
         )
 
 
-class _CellLine:
+class _NotebookProgressBar:
     """A progress bar below a notebook cell; rich would need ipywidgets."""
 
     def __init__(self, total: int) -> None:
         display: Any = import_module("IPython.display")
         self._fields: dict[str, Any] = {"completed": 0, "total": total, "left": "estimating"}
         self._handle: Any = display.DisplayHandle()
-        self._handle.display(self._data(), raw=True)
+        self._handle.display(self._mime_bundle(), raw=True)
 
-    def _data(self) -> dict[str, str]:
+    def _mime_bundle(self) -> dict[str, str]:
         done, total = self._fields["completed"], self._fields["total"]
         # The total may not be known yet.
         counted = f"{done:,} of {total:,} runs, " if total else ""
@@ -283,7 +284,7 @@ class _CellLine:
     def update(self, **fields: object) -> None:
         """Update the bar."""
         self._fields |= fields
-        self._handle.update(self._data(), raw=True)
+        self._handle.update(self._mime_bundle(), raw=True)
 
     def clear(self) -> None:
         """Remove the bar."""

@@ -26,7 +26,7 @@ from sengu.experiments.spec.phrases import capital
 P = ParamSpec("P")
 T = TypeVar("T")
 
-TYPED: Final[Mapping[str, str]] = {
+_COMMON_USAGE: Final[Mapping[str, str]] = {
     "settings": "--set PATH=VALUE",
     "sites": "--site SITE=HOSTS",
     "places": "--place PROGRAM=HOSTS",
@@ -35,7 +35,7 @@ TYPED: Final[Mapping[str, str]] = {
     "trials": "--repeat N",
     "metrics": "--metric NAME",
 }
-"""Usage of the options that are named differently from their parameter, in all commands."""
+"""The syntax of the options whose name differs from their parameter's, in all commands."""
 
 FILES: Final = "FILE..."
 """The label in the help for the default command, which has no name."""
@@ -48,9 +48,9 @@ class FileOption(NamedTuple):
     """An option that writes a part of the answer to a file or directory.
 
     Attributes:
-        typed: its usage, such as ``--out FILE``.
+        typed: its syntax, such as ``--out FILE``.
         meaning: its help text.
-        made: the member of the answer to write: text, bytes, or an object with ``save``. For a
+        made: the attribute of the answer to write: text, bytes, or an object with ``save``. For a
             directory, a method that takes its path.
         kind: the kind of path.
         of_files: whether it applies only to configuration files, and not to a design.
@@ -58,8 +58,8 @@ class FileOption(NamedTuple):
     """
 
     typed: str
-    meaning: str
-    made: str
+    help_text: str
+    attribute: str
     kind: Output = Output.FILE
     of_files: bool = False
     not_with: str = ""
@@ -86,8 +86,8 @@ class ViewOption(NamedTuple):
     """
 
     flag: str
-    meaning: str
-    made: str
+    help_text: str
+    attribute: str
 
 
 class Argument(NamedTuple):
@@ -99,17 +99,17 @@ class Argument(NamedTuple):
         default: the function's default; ``inspect.Parameter.empty`` if it is required.
         type: its analysed annotation.
         is_variadic: whether the function takes it as ``*args``.
-        is_own: whether the question declares its usage, so that no shared option applies.
+        is_own: whether the function declares its own syntax, so that no shared option applies.
     """
 
     name: str
     flag: str
     metavar: str
-    meaning: str
+    help_text: str
     default: Any
     type: ArgumentType
     is_variadic: bool
-    is_own: bool
+    has_own_usage: bool
 
     @property
     def is_positional(self) -> bool:
@@ -128,13 +128,14 @@ class Question(NamedTuple):
     Attributes:
         function: the undecorated function; its errors are worded for the command line.
         examples: commands for the help.
-        also: other names that users try, for "did you mean".
-        typed: usage of parameters, such as ``--host HOST``; one without a flag is positional.
+        also: other names that users may type, for "did you mean" suggestions.
+        typed: the syntax of parameters, such as ``--host HOST``; without a flag, positional.
         outputs: the parameters that name a file which the function itself writes.
         writes: options that write a part of the answer.
         prints: options that print another view of the answer.
-        without_name: it is called with files in place of a command name, and has no ``--json``.
-        files_optional: its first argument, ``*files``, may be empty.
+        without_name: whether it is called with files in place of a command name, and has no
+            ``--json``.
+        files_optional: whether its first argument, ``*files``, may be empty.
     """
 
     function: Callable[..., Any]
@@ -165,13 +166,15 @@ class Question(NamedTuple):
         meanings = dict(_ARGUMENT.findall(documented[1] if documented else ""))
         parameters = inspect.signature(self.function).parameters.values()
         arguments = (
-            self._describe(parameter, meanings.get(parameter.name, ""), is_first=index == 0)
+            self._build_argument(parameter, meanings.get(parameter.name, ""), is_first=index == 0)
             for index, parameter in enumerate(parameters)
             if not inspect.isfunction(parameter.default)  # A callback has no command-line form.
         )
         return [argument for argument in arguments if argument.type.role is not Role.SCRIPT]
 
-    def _describe(self, parameter: inspect.Parameter, meaning: str, *, is_first: bool) -> Argument:
+    def _build_argument(
+        self, parameter: inspect.Parameter, help_text: str, *, is_first: bool
+    ) -> Argument:
         name = parameter.name
         usage = self.typed.get(name, "" if is_first else usage_of(name))
         flag, _, metavar = usage.partition(" ") if usage.startswith("-") else ("", "", usage)
@@ -179,11 +182,11 @@ class Question(NamedTuple):
             name,
             flag,
             metavar,
-            capital(" ".join(meaning.replace("``", "").split())),
+            capital(" ".join(help_text.replace("``", "").split())),
             None if is_first and self.files_optional else parameter.default,
             analyse_annotation(parameter.annotation, self.function),
             is_variadic=parameter.kind is parameter.VAR_POSITIONAL,
-            is_own=name in self.typed,
+            has_own_usage=name in self.typed,
         )
 
     def ask(self, *args: Any, **kwargs: Any) -> Any:
@@ -210,7 +213,7 @@ class Question(NamedTuple):
             return self.function(*args, **kwargs)
 
     def _list_inputs(self, values: Mapping[str, Sequence[Any]]) -> Iterator[Path]:
-        """Yield the files named as input: also scripts, and the sources of `Design` objects."""
+        """Yield the input files, including scripts and the sources of `Design` objects."""
         from sengu.models.script.code import available_files
 
         yield from map(Path, available_files())
@@ -229,8 +232,8 @@ def _is_path(word: str) -> bool:
 
 
 def usage_of(parameter: str) -> str:
-    """Return the usual option for a parameter, such as ``--max-time`` or ``--repeat N``."""
-    return TYPED.get(parameter, f"--{parameter.replace('_', '-')}")
+    """Return the default syntax of a parameter, such as ``--max-time`` or ``--repeat N``."""
+    return _COMMON_USAGE.get(parameter, f"--{parameter.replace('_', '-')}")
 
 
 def question(

@@ -195,7 +195,7 @@ def _exit_status_of_goal(stopping: Stopping) -> ExitStatus:
         advice = "too few events to estimate how many are needed"
         if needed is not None:
             longer = f"--max-years {needed}" if stopping.limit == "years" else "a longer --max-time"
-            advice = f"about {needed:,} are needed: try {longer}, or a greater --worth"
+            advice = f"about {needed:,} are needed: try {longer}, or a larger --worth"
         return ExitStatus(1, (f"not decided {within}, after {look.years:,} years; {advice}",))
     target_percent = 100 * goal.error_share
     if stopping.reached:

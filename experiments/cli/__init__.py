@@ -2,7 +2,7 @@
 
 Most commands are generated from questions (`api/question.py`). Each imports what it needs when it
 runs, so ``--help`` never waits for pandas. A user error prints one line on stderr and exits with
-code 2. Exit code 1 means that the command ran and the result is bad. Any other exception is a bug.
+code 2. Exit code 1 means that the command ran and found a problem. Any other exception is a bug.
 """
 
 from __future__ import annotations
@@ -35,11 +35,11 @@ PANELS: Final[Mapping[str, Sequence[str]]] = {
     "Analyse real outages": ("explain", "learn"),
     "Inspect stored results (--out)": ("resume", "incidents", "replay", "shrink"),
 }
-"""The groups of ``sengu --help``, in order. Other commands are named only in its epilog."""
+"""The command groups of ``sengu --help``, in order. Other commands appear only in its epilog."""
 
 
 def application(only: str = "") -> typer.Typer:
-    """Build the application; if ``only`` names a question, register just that one, for speed."""
+    """Build the Typer application; if ``only`` names a command, register just that, for speed."""
     app = typer.Typer(
         name="sengu",
         cls=CommandGroup,

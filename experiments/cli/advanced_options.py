@@ -11,27 +11,28 @@ from typing import Annotated, Any, Final, get_args
 import typer
 
 from sengu.experiments.cli.errors import UsageError
-from sengu.experiments.cli.options import MORE, extend_options, is_given
+from sengu.experiments.cli.options import MORE_OPTIONS_PANEL, extend_options, is_given
 from sengu.experiments.cli.output import show, show_json
 from sengu.experiments.cli.reporting import report_early_end
 
 INCIDENTS: Final = 20_000
 SPLITS: Final = "1,8,8"
-"""The defaults of those functions, repeated here because importing them is slow."""
+"""The defaults of the two estimators, repeated here because importing them is slow."""
 
 _EXECUTION: Final = {
     "on_error": ("record", "--on-error", "record|raise", "Record a failed run, or abort the study"),
     "chunk_runs": (None, "--chunk-runs", "N", "Runs per chunk"),
 }
 _ENGINE: Final = {
-    "engine": ("fast", "--engine", "fast|naive|audit", "naive and audit are for testing sengu"),
+    "engine": ("fast", "--engine", "fast|naive|audit", "The engine; naive and audit test sengu"),
 }
 _ESTIMATORS: Final = {
     "estimator": (
         "years",
         "--estimator",
         "NAME",
-        "years or, for the mean of rare events, incident (importance sampling) or splitting",
+        "How to estimate means: years (plain simulation) or, for rare events, incident "
+        "(importance sampling) or splitting",
     ),
     "incidents": (
         INCIDENTS,
@@ -47,8 +48,8 @@ _OPTIONS_READ: Final = {
     "splitting": {"designs", "profile", "metrics", "splits", "seed", "workers", "dask"}
     | {"years", "horizon"},
 }
-"""The options that each estimator reads, in addition to `_ALWAYS`."""
-_ALWAYS: Final = {"estimator", "settings", "scripts", "as_json"}
+"""The options that each estimator reads, in addition to `_COMMON_OPTIONS`."""
+_COMMON_OPTIONS: Final = {"estimator", "settings", "scripts", "as_json"}
 
 
 def _build_options(
@@ -60,7 +61,11 @@ def _build_options(
             Annotated[
                 int | None if default is None else type(default),
                 typer.Option(
-                    flag, metavar=metavar, help=f"{meaning}.", hidden=hidden, rich_help_panel=MORE
+                    flag,
+                    metavar=metavar,
+                    help=f"{meaning}.",
+                    hidden=hidden,
+                    rich_help_panel=MORE_OPTIONS_PANEL,
                 ),
             ],
             default,
@@ -105,7 +110,7 @@ def add_estimator_options(command: Callable[..., None]) -> Callable[..., None]:
         from sengu.sim.engine import Engine
 
         read_choice("estimator", estimator, ("years", *_OPTIONS_READ))
-        _refuse_unread(context, estimator)
+        _reject_unused_options(context, estimator)
         if estimator != "years":
             sizes = {"incidents": incidents, "splits": splits}
             _run_estimator(estimator, context, options | sizes)
@@ -127,14 +132,14 @@ def add_estimator_options(command: Callable[..., None]) -> Callable[..., None]:
     )
 
 
-def _refuse_unread(context: typer.Context, estimator: str) -> None:
+def _reject_unused_options(context: typer.Context, estimator: str) -> None:
     """Raise UsageError for an option that the estimator would not read."""
-    read = _OPTIONS_READ.get(estimator, set())
+    accepted = _OPTIONS_READ.get(estimator, set())
     for option in context.command.params:
         is_read = (
             option.name not in ("incidents", "splits")
-            if not read
-            else option.name in read | _ALWAYS
+            if not accepted
+            else option.name in accepted | _COMMON_OPTIONS
         )
         if not is_read and is_given(context, str(option.name)):
             message = f"{option.opts[0]} has no effect with --estimator {estimator}; leave it out"

@@ -65,7 +65,7 @@ class Command(TyperCommand):
 
 
 class CommandGroup(TyperGroup):
-    """The command group: reports a signal in one line, and never drops an option silently."""
+    """The top-level command group, which also accepts files in place of a command name."""
 
     def get_params(self, ctx: Any) -> Any:
         """Return the global options, with ``--help``."""
@@ -81,21 +81,21 @@ class CommandGroup(TyperGroup):
     def resolve_command(self, ctx: Any, args: Any) -> Any:
         """Return the command that was typed or meant, and its arguments."""
         if self.get_command(ctx, args[0]) is None:
-            args = self._interpret(ctx, args)
+            args = self._resolve_unknown_command(ctx, args)
         name, command, rest = super().resolve_command(ctx, args)
         if not ctx.resilient_parsing:
             refuse_repeated_options(command, ctx, rest)
         # The first argument is a file, so the command has no name.
         return "" if name == FILES else name, command, rest
 
-    def _interpret(self, ctx: Any, args: list[str]) -> list[str]:
+    def _resolve_unknown_command(self, ctx: Any, args: list[str]) -> list[str]:
         word, *rest = args
         if Path(word).suffix.lower() in _TABLES and Path(word).is_file():
             command = f"sengu learn {shlex.quote(word)} --design my-design.yaml"
             raise UsageError(
                 f"{word}: is a table; to build a profile from a list of outages, run: {command}"
             )
-        if _is_known(word):
+        if _is_file_or_shipped_name(word):
             return [FILES, *args]
         if ctx.resilient_parsing:
             return args
@@ -121,17 +121,17 @@ class CommandGroup(TyperGroup):
             from sengu.models.base.files.errors import without_secrets
             from sengu.models.base.spec.quantities import did_you_mean
 
-            hint = did_you_mean(word, [*map(str, _list_candidates())])
+            hint = did_you_mean(word, [*map(str, _list_config_candidates())])
             raise UsageError(f"{without_secrets(word)}: no such file{hint}")
-        return self._refuse_misspelt(args)
+        return self._reject_misspelt_design(args)
 
-    def _refuse_misspelt(self, args: list[str]) -> list[str]:
-        """Return the arguments; raise UsageError if the first is a misspelt design."""
+    def _reject_misspelt_design(self, args: list[str]) -> list[str]:
+        """Return the arguments; raise UsageError if the first is a misspelt design name."""
         from sengu.experiments.spec.shipped import shipped
         from sengu.models.base.spec.quantities import nearest
 
-        known = [*shipped("design"), *shipped("profile")]
-        if suggestion := nearest(args[0], known):
+        shipped_names = [*shipped("design"), *shipped("profile")]
+        if suggestion := nearest(args[0], shipped_names):
             raise UsageError(
                 f"there is no command or design '{args[0][:60]}'; did you mean '{suggestion}'?"
             )
@@ -156,7 +156,7 @@ class CommandGroup(TyperGroup):
 def format_first_steps() -> str:
     """Return first steps, with the configuration files of this directory if there are any."""
     examples = dict(_EXAMPLES)
-    local_files = [*islice(filter(_is_configuration, _list_candidates()), _MAX_NAMED)]
+    local_files = [*islice(filter(_is_configuration, _list_config_candidates()), _MAX_NAMED)]
     if local_files:
         purpose = examples.pop("patroni.yml haproxy.cfg")
         examples = {shlex.join(map(str, local_files)): purpose, **examples}
@@ -164,7 +164,7 @@ def format_first_steps() -> str:
     return _FIRST_STEPS.format(examples=lines).rstrip()
 
 
-def _is_known(word: str) -> bool:
+def _is_file_or_shipped_name(word: str) -> bool:
     """Return whether the word is a file, or the name of a shipped design or profile."""
     if Path(word).is_file():
         return True
@@ -177,7 +177,7 @@ def _is_known(word: str) -> bool:
     return word in {*shipped("design"), *shipped("profile")}
 
 
-def _list_candidates() -> Iterator[Path]:
+def _list_config_candidates() -> Iterator[Path]:
     """Yield the files of this directory that may be configuration, sorted."""
     paths = (path for path in Path().iterdir() if path.suffix in _SUFFIXES and path.is_file())
     yield from sorted(islice(paths, _MAX_FILES))

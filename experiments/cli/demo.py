@@ -28,7 +28,7 @@ DESIGNS: Final = ("deck-redis", "deck-redis-never-moved")
 PROFILE: Final = "cloud-2015"
 YEARS: Final = 100
 FIRST_YEARS: Final = 5
-"""The size of a first pass that takes a few seconds, so that output appears early."""
+"""The years of a first pass that takes a few seconds, so that output appears early."""
 
 OUT: Final = Path("demo-output")
 FAULT: Final = "cut east-west at 60s for 45s"

@@ -30,8 +30,8 @@ def register(app: typer.Typer) -> None:
 def list_shipped() -> None:
     """List the designs and profiles that come with sengu.
 
-    A design says what runs where. A profile gives failure rates, repair times and on-call staff.
-    Other commands take these names, or the paths of your own YAML files.
+    A design describes which programs run on which hosts. A profile gives failure rates, repair
+    times and on-call staff. Other commands take these names, or the paths of your own YAML files.
 
     Example: `sengu list`
     """
@@ -146,7 +146,7 @@ def _format_profile(name: str, profile: ProfileSpec, design: DesignSpec) -> Iter
         yield f"# {cause}: planned work {planned.in_words}"
         yield f"#   source: {planned.source}"
     if profile.people is not None:
-        yield from (f"# {line}".rstrip() for line in _format_people(profile.people))
+        yield from (f"# {line}".rstrip() for line in _format_operators(profile.people))
 
 
 def _format_fault(cause: str, fault: FaultSpec, design: DesignSpec) -> Iterator[str]:
@@ -162,20 +162,21 @@ def _format_fault(cause: str, fault: FaultSpec, design: DesignSpec) -> Iterator[
     yield f"  source: {fault.source}"
 
 
-def _format_people(people: PeopleSpec) -> Iterator[str]:
+def _format_operators(people: PeopleSpec) -> Iterator[str]:
     from sengu.experiments.commands.review.assumptions import operator_tasks
     from sengu.sim.distributions import distribution_to_text
 
     yield ""
     yield f"people: a crew of {people.crew}"
     yield from (
-        f"  {task}: {distribution_to_text(law)}" for task, law in operator_tasks(people).items()
+        f"  {task}: {distribution_to_text(distribution)}"
+        for task, distribution in operator_tasks(people).items()
     )
     yield f"  source: {people.source}"
 
 
 def schema(
-    kind: Annotated[str, typer.Argument(help="design or profile", metavar="design|profile")] = (
+    kind: Annotated[str, typer.Argument(help="The kind of file.", metavar="design|profile")] = (
         "design"
     ),
 ) -> None:

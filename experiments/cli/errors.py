@@ -1,6 +1,6 @@
 """Error reporting of the command line: one line on stderr, and an exit code.
 
-Exit code 2: the user can correct the input. 1: the command or its output failed.
+Exit code 2 means invalid input; 1 means that the command or its output failed.
 """
 
 from __future__ import annotations
@@ -23,11 +23,11 @@ from sengu.models.base.errors import SenguError
 
 
 class UsageError(SenguError):
-    """An invalid command line."""
+    """Raised for an invalid command line."""
 
 
 class StoppedError(SenguError):
-    """A command that ended early: interrupted, terminated, or its study failed."""
+    """Raised if a command ends early: it was interrupted or terminated, or its study failed."""
 
     def __init__(self, message: str, exit_code: int) -> None:
         super().__init__(message)
@@ -37,12 +37,12 @@ class StoppedError(SenguError):
 def report_error(error: Exception) -> int | None:
     """Print an expected error and return its exit code; return None for a bug in sengu."""
     if isinstance(error, SenguError):
-        return _fail(_format_error(error), error.exit_code)
+        return _print_error(_format_error(error), error.exit_code)
     if isinstance(error, MemoryError):
-        return _fail("sengu: out of memory; try fewer --workers", 1)
+        return _print_error("sengu: out of memory; try fewer --workers", 1)
     # Typer's own errors (unknown option, bad value), wherever this version of typer defines them.
     format_message = getattr(error, "format_message", None)
-    return None if format_message is None else _report_usage(error, str(format_message()))
+    return None if format_message is None else _report_usage_error(error, str(format_message()))
 
 
 def _format_error(error: SenguError) -> str:
@@ -53,7 +53,7 @@ def _format_error(error: SenguError) -> str:
     return str(error) if error.has_location else f"sengu: {error}"
 
 
-def _report_usage(error: Exception, message: str) -> int:
+def _report_usage_error(error: Exception, message: str) -> int:
     if not message:
         # Called without a command: the help has been printed.
         return 2
@@ -62,7 +62,9 @@ def _report_usage(error: Exception, message: str) -> int:
     suggest = {"profile": _suggest_profile, "faults": _suggest_fault}
     if parameter is not None and parameter.name in suggest:
         message += suggest[parameter.name](_find_design(context))
-    return _fail(f"{getattr(context, 'command_path', 'sengu')}: {' '.join(message.split())}", 2)
+    return _print_error(
+        f"{getattr(context, 'command_path', 'sengu')}: {' '.join(message.split())}", 2
+    )
 
 
 def _find_design(context: Any) -> str | None:
@@ -102,7 +104,7 @@ def _suggest_fault(design: str | None) -> str:
     return f' It names the fault to inject: try --fault "down {host or "a01"} at 60s for 5min".'
 
 
-def _fail(text: str, code: int) -> int:
+def _print_error(text: str, code: int) -> int:
     typer.echo(text, err=True)
     return code
 
@@ -122,16 +124,16 @@ def prepare_streams() -> None:
 
 
 def _open_unwritable() -> TextIO:
-    """Open a stream that rejects writes, and so stop other files from reusing the descriptor."""
+    """Open a stream that rejects writes, so that no other file reuses the descriptor."""
     return open(os.open(os.devnull, os.O_RDONLY), "w", encoding="utf-8")
 
 
 def report_os_error(error: OSError) -> int:
     """Report an operating-system error on the output or a named file; return the exit code.
 
-    A closed pipe (head, less) is silent, with the exit code of a program that SIGPIPE ended.
+    A closed pipe (head, less) prints nothing, and gives the exit code of SIGPIPE.
     """
-    _discard(sys.stdout)
+    _discard_buffered_output(sys.stdout)
     if error.errno == errno.EPIPE:
         return 141
     reason = (error.strerror or str(error)).lower()
@@ -172,10 +174,10 @@ def flush_stderr() -> None:
     try:
         sys.stderr.flush()
     except (OSError, ValueError):
-        _discard(sys.stderr)
+        _discard_buffered_output(sys.stderr)
 
 
-def _discard(stream: TextIO) -> None:
+def _discard_buffered_output(stream: TextIO) -> None:
     """Send buffered output to the null device, or Python would retry and complain at exit."""
     with suppress(OSError, ValueError):
         null = os.open(os.devnull, os.O_WRONLY)

@@ -15,8 +15,8 @@ import typer
 from sengu.experiments.cli.completion import complete_profile
 from sengu.experiments.cli.errors import UsageError
 
-MORE: Final = "More options"
-"""The panel of a command's help for rarely needed options."""
+MORE_OPTIONS_PANEL: Final = "More options"
+"""The title of the help panel for rarely needed options."""
 
 REPEATABLE: Final = "Can be repeated."
 
@@ -49,13 +49,13 @@ Workers = Annotated[
         min=0,
         max=1024,
         help="Worker processes; 0 means one for each CPU.",
-        rich_help_panel=MORE,
+        rich_help_panel=MORE_OPTIONS_PANEL,
     ),
 ]
 
 
 def profile_option(*, multiple: bool, optional: bool) -> Any:
-    """Build ``--profile``; a command for which it is ``optional`` chooses one itself."""
+    """Build ``--profile``; if it is ``optional``, the command chooses a default."""
     option = typer.Option(
         "--profile",
         metavar="PROFILE",
@@ -110,7 +110,7 @@ def read_share(option: str, text: str) -> float:
 
 
 def refuse_repeated_options(command: Any, parent: Any, words: Sequence[str]) -> None:
-    """Raise UsageError for an option among ``words`` that takes one value and was given several."""
+    """Raise UsageError if an option that takes one value is given more than once."""
     context = command.context_class(command, info_name=command.name, parent=parent)
     parsed = command.make_parser(context).parse_args(args=[*words])[2]
     for option in parsed:
@@ -123,13 +123,13 @@ def refuse_repeated_options(command: Any, parent: Any, words: Sequence[str]) -> 
 
 
 def refuse_repeated_paths(option: str, texts: Sequence[str]) -> None:
-    """Raise UsageError if two ``path=value`` of ``option`` have the same path."""
+    """Raise UsageError if two ``path=value`` arguments of ``option`` have the same path."""
     values: dict[str, str] = {}
     for text in texts:
         path, _, value = text.partition("=")
         if path.strip() in values:
             raise UsageError(
-                f"{option} {path.strip()[:200]}: is given twice, with {values[path.strip()][:60]} "
-                f"and with {value[:60]}; leave one out"
+                f"{option} {path.strip()[:200]}: is given twice ({values[path.strip()][:60]} and "
+                f"{value[:60]}); remove one"
             )
         values[path.strip()] = value

@@ -34,7 +34,7 @@ from sengu.experiments.cli.options import (
 from sengu.experiments.cli.output import show, show_json
 from sengu.experiments.cli.reporting import print_note, stream_output
 from sengu.experiments.cli.scripts import add_script_option
-from sengu.experiments.cli.shared_options import NEEDS, SHARED
+from sengu.experiments.cli.shared_options import REQUIRED_COMPANIONS, SHARED
 from sengu.experiments.commands.board.question import board
 from sengu.experiments.commands.check.question import check
 from sengu.experiments.commands.compare.question import compare
@@ -70,7 +70,7 @@ _EXTRA_OPTIONS: Final[Mapping[str, Sequence[Callable[..., Callable[..., None]]]]
     "run": (add_estimator_options, add_execution_options),
     "resume": (add_execution_options,),
 }
-"""Decorators that give a command hidden options, which its question does not have."""
+"""Decorators that add command-line options which the public function does not have."""
 
 _PARSERS: Final[Mapping[str, Callable[[Any], Any]]] = {
     "sites": parse_sites,
@@ -105,15 +105,15 @@ def _build_command(question: Question) -> Callable[..., None]:
     subject, *options = arguments = question.arguments
 
     def command(*, context: typer.Context, as_json: bool = False, **raw: Any) -> None:
-        given = [option for option in options if is_given(context, option.name)]
+        passed = [option for option in options if is_given(context, option.name)]
         files: Any = raw[subject.name] or []
         outputs = {file: path for file in question.writes if (path := raw[_parameter_of(file)])}
-        _check_options(options, given, raw)
+        _check_options(options, passed, raw)
         for file in outputs:
-            _check_file_option(file, files, [option.name for option in given])
+            _check_file_option(file, files, [option.name for option in passed])
         # For an omitted optional argument, the question chooses the value.
         values = {option.name: None for option in options if option.type.is_optional}
-        values |= {option.name: _parse(option, raw[option.name]) for option in given}
+        values |= {option.name: _parse_value(option, raw[option.name]) for option in passed}
         with (
             _guard_files(outputs),
             _name_flags_in_errors(options),
@@ -123,7 +123,7 @@ def _build_command(question: Question) -> Callable[..., None]:
                 files = _load_design(files, {name: raw[name] or [] for name in _PARSERS})
             with stream_output(silent=as_json) as printed:
                 answer = question.ask(*(files if subject.is_variadic else [files]), **values)
-                views = (view.made for view in question.prints if raw[view.made])
+                views = (view.attribute for view in question.prints if raw[view.attribute])
                 if as_json:
                     show_json(with_provenance(answer.json(), provenance))
                 else:
@@ -136,12 +136,16 @@ def _build_command(question: Question) -> Callable[..., None]:
             raise typer.Exit(code)
 
     parameters = [
-        _keyword("context", typer.Context, inspect.Parameter.empty),
+        _keyword_parameter("context", typer.Context, inspect.Parameter.empty),
         *map(_build_parameter, arguments),
-        *(_keyword(name, SHARED[name], None) for name in _PARSERS if _accepts_configs(subject)),
+        *(
+            _keyword_parameter(name, SHARED[name], None)
+            for name in _PARSERS
+            if _accepts_configs(subject)
+        ),
         *map(_build_file_parameter, question.writes),
         *map(_build_view_parameter, question.prints),
-        *(() if question.without_name else [_keyword("as_json", AsJson, False)]),
+        *(() if question.without_name else [_keyword_parameter("as_json", AsJson, False)]),
     ]
     command.__signature__ = inspect.Signature(parameters)  # type: ignore[attr-defined]
     return command
@@ -152,18 +156,18 @@ def _accepts_configs(argument: Argument) -> bool:
     return argument.name == "of" and argument.type.role is Role.DESIGN
 
 
-def _load_design(files: list[str], described: Mapping[str, list[str]]) -> object:
+def _load_design(files: list[str], config_options: Mapping[str, list[str]]) -> object:
     """Return the name of a design, or a design drafted from configuration files."""
     from sengu.experiments.api.design_input import DesignInput
     from sengu.experiments.api.designs import parse_design
     from sengu.experiments.spec.configs.drafts.build import draft_yaml
 
     words = [*files]
-    for name, values in described.items():
+    for name, values in config_options.items():
         words += (f"{usage_of(name).partition(' ')[0]}={value}" for value in values)
     if len(words) == 1:
         return files[0]
-    parsed = {name: _PARSERS[name](values) for name, values in described.items()}
+    parsed = {name: _PARSERS[name](values) for name, values in config_options.items()}
     deployment = DesignInput.of(files, **parsed).deployment
     assert deployment is not None  # these options are rejected with a design
     print_note(f"to see what was assumed, run: sengu design {join(words)} > {_DRAFT_NAME}")
@@ -174,7 +178,7 @@ def _print_answer(answer: Answer, view: str, printed: Sequence[Part]) -> None:
     """Print a view of the answer, without the parts that were printed while it was computed."""
     parts = [*getattr(answer, view)()]
     rest = [part for part in parts if not (isinstance(part, str) and part in printed)]
-    # A blank line sets the early parts apart, unless the rest continues them.
+    # A blank line separates the early output, unless the rest continues it.
     show(["", *rest] if printed and rest and len(rest) == len(parts) else rest)
     for line in answer.remarks():
         print_note(line)
@@ -191,35 +195,39 @@ def _build_parameter(argument: Argument) -> inspect.Parameter:
     if argument.is_positional:
         positional = typer.Argument(
             metavar=argument.metavar or ("FILE" if argument.is_variadic else "DESIGN"),
-            help=argument.meaning or _DESIGNS_HELP,
+            help=argument.help_text or _DESIGNS_HELP,
             autocompletion=_COMPLETERS.get(role),
         )
-        return _keyword(argument.name, Annotated[kind, positional], default)
-    if not argument.is_own and (shared := _find_shared(argument)):
+        return _keyword_parameter(argument.name, Annotated[kind, positional], default)
+    if not argument.has_own_usage and (shared := _find_shared_option(argument)):
         is_optional = type(None) in get_args(get_args(shared)[0])
-        return _keyword(argument.name, shared, None if is_optional else default)
+        return _keyword_parameter(argument.name, shared, None if is_optional else default)
     option = typer.Option(
         argument.flag,
         metavar=argument.metavar or {int: "N", float: "NUMBER"}.get(scalar),
-        help=f"{argument.meaning} {REPEATABLE}" if argument.is_multiple else argument.meaning,
+        help=f"{argument.help_text} {REPEATABLE}" if argument.is_multiple else argument.help_text,
         autocompletion=_COMPLETERS.get(role),
     )
-    return _keyword(argument.name, Annotated[kind if is_required else kind | None, option], default)
+    return _keyword_parameter(
+        argument.name, Annotated[kind if is_required else kind | None, option], default
+    )
 
 
-def _find_shared(argument: Argument) -> Any:
+def _find_shared_option(argument: Argument) -> Any:
     if argument.type.role is Role.PROFILE:
         return profile_option(multiple=argument.is_multiple, optional=argument.type.is_optional)
     return SHARED.get(argument.name)
 
 
 def _build_file_parameter(file: FileOption) -> inspect.Parameter:
-    option = typer.Option(file.flag, metavar=file.typed.partition(" ")[2], help=file.meaning)
-    return _keyword(_parameter_of(file), Annotated[Path | None, option], None)
+    option = typer.Option(file.flag, metavar=file.typed.partition(" ")[2], help=file.help_text)
+    return _keyword_parameter(_parameter_of(file), Annotated[Path | None, option], None)
 
 
 def _build_view_parameter(view: ViewOption) -> inspect.Parameter:
-    return _keyword(view.made, Annotated[bool, typer.Option(view.flag, help=view.meaning)], False)
+    return _keyword_parameter(
+        view.attribute, Annotated[bool, typer.Option(view.flag, help=view.help_text)], False
+    )
 
 
 def _parameter_of(file: FileOption) -> str:
@@ -227,36 +235,38 @@ def _parameter_of(file: FileOption) -> str:
     return f"{file.name.replace('-', '_')}_file"
 
 
-def _keyword(name: str, annotation: Any, default: Any) -> inspect.Parameter:
+def _keyword_parameter(name: str, annotation: Any, default: Any) -> inspect.Parameter:
     kind = inspect.Parameter.KEYWORD_ONLY
     return inspect.Parameter(name, kind, default=default, annotation=annotation)
 
 
-def _parse(option: Argument, raw: Any) -> Any:
+def _parse_value(option: Argument, raw: Any) -> Any:
     """Convert a command-line value to the value that the question takes."""
     if option.type.role is Role.SHARE:
         return read_share(option.flag, raw)
-    return _PARSERS[option.name](raw) if option.name in _PARSERS and not option.is_own else raw
+    return (
+        _PARSERS[option.name](raw) if option.name in _PARSERS and not option.has_own_usage else raw
+    )
 
 
 def _check_options(
     options: Sequence[Argument], passed: Sequence[Argument], raw: Mapping[str, Any]
 ) -> None:
-    """Raise UsageError for an option that lacks its companion, or that repeats a path."""
+    """Raise UsageError for an option that requires another, or that repeats a path."""
     flags = {option.name: option.flag for option in options}
     names = {option.name for option in passed}
     for option in passed:
-        needed = [name for name in NEEDS.get(option.name, ()) if name in flags]
-        if needed and not option.is_own and names.isdisjoint(needed):
+        needed = [name for name in REQUIRED_COMPANIONS.get(option.name, ()) if name in flags]
+        if needed and not option.has_own_usage and names.isdisjoint(needed):
             companions = " or ".join(flags[name] for name in needed)
             raise UsageError(f"{option.flag}: requires {companions}")
         if option.name == "settings" or option.type.role is Role.VARIATIONS:
             refuse_repeated_paths(option.flag, raw[option.name])
 
 
-def _check_file_option(file: FileOption, inputs: Any, given: Sequence[str]) -> None:
-    """Raise UsageError if the answer will have no such file."""
-    if file.not_with in given and file.except_with not in given:
+def _check_file_option(file: FileOption, inputs: Any, passed: Sequence[str]) -> None:
+    """Raise UsageError if a file option does not apply to these inputs and options."""
+    if file.not_with in passed and file.except_with not in passed:
         raise UsageError(f"--{file.not_with}: cannot be combined with {file.flag}; leave one out")
     if file.of_files:
         from sengu.experiments.api.arguments import as_list
@@ -288,7 +298,7 @@ def _write_files(answer: Answer, outputs: Mapping[FileOption, Path]) -> None:
 def _write_file(answer: Answer, file: FileOption, path: Path) -> None:
     from sengu.experiments.results.atomic_write import atomic_write
 
-    member = getattr(answer, file.made)
+    member = getattr(answer, file.attribute)
     if file.kind in (Output.FOLDER, Output.GENERATED_FOLDER):
         member(path)
         return

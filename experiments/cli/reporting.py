@@ -28,13 +28,13 @@ def stream_output(*, silent: bool = False) -> Iterator[list[Part]]:
     Yields the parts that were printed. With ``silent``, nothing is printed early.
     """
 
-    def print_at_once(part: Part) -> None:
+    def print_immediately(part: Part) -> None:
         show([part])
         sys.stdout.flush()  # stdout may be a pipe
 
     with (
         report_early_end(),
-        send_output_to(None if silent else print_at_once),
+        send_output_to(None if silent else print_immediately),
         collect_output() as early,
     ):
         yield early

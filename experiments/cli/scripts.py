@@ -8,7 +8,7 @@ from typing import Annotated, Any
 
 import typer
 
-from sengu.experiments.cli.options import MORE, REPEATABLE, extend_options
+from sengu.experiments.cli.options import MORE_OPTIONS_PANEL, REPEATABLE, extend_options
 from sengu.experiments.cli.reporting import print_note
 
 _Scripts = Annotated[
@@ -17,7 +17,7 @@ _Scripts = Annotated[
         "--script",
         metavar="FILE.py",
         help=f"A Python file with a function for each script that the design names. {REPEATABLE}",
-        rich_help_panel=MORE,
+        rich_help_panel=MORE_OPTIONS_PANEL,
     ),
 ]
 

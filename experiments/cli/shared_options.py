@@ -9,7 +9,7 @@ import typer
 
 from sengu.experiments.cli.config_options import Clients, Places, Sites, Versions
 from sengu.experiments.cli.options import (
-    MORE,
+    MORE_OPTIONS_PANEL,
     Overrides,
     Seed,
     Workers,
@@ -20,10 +20,10 @@ _MAX_YEARS: Final = 10_000_000
 _Text = str | None
 
 
-def _build_option(usage: str, kind: Any, meaning: str, **options: Any) -> Any:
+def _build_option(usage: str, kind: Any, help_text: str, **options: Any) -> Any:
     """Build a typer option; ``usage`` gives its flags and placeholder: ``--slo|--sla 99%``."""
     flags, _, metavar = usage.partition(" ")
-    option = typer.Option(*flags.split("|"), metavar=metavar or None, help=meaning, **options)
+    option = typer.Option(*flags.split("|"), metavar=metavar or None, help=help_text, **options)
     return Annotated[kind, option]
 
 
@@ -38,40 +38,40 @@ SHARED: Final = {
     "years": _build_option(
         "--years N",
         int,
-        "Runs to simulate for each design; a run is one year unless --horizon is set.",
+        "The number of runs for each design; a run is one year unless --horizon is set.",
         min=1,
         max=_MAX_YEARS,
     ),
     "horizon": _build_option(
         "--horizon TIME",
         str,
-        "The length of each run, such as 30d. Runs of another length than 1y start afresh.",
-        rich_help_panel=MORE,
+        "The length of each run, such as 30d. Any length but 1y implies --fresh-start.",
+        rich_help_panel=MORE_OPTIONS_PANEL,
     ),
     "fresh_start": _build_option(
         "--fresh-start",
         bool,
-        "Start every year from the design file, instead of simulating service lives of ten years.",
-        rich_help_panel=MORE,
+        "Start every year from the design file, instead of simulating ten-year service lives.",
+        rich_help_panel=MORE_OPTIONS_PANEL,
     ),
     "dask": _build_option(
         "--dask ADDRESS",
         _Text,
         "Run on this Dask scheduler (tcp://...), or start one (local).",
-        rich_help_panel=MORE,
+        rich_help_panel=MORE_OPTIONS_PANEL,
     ),
     "out": _build_option("--out DIR", Path | None, "Save the results in this directory."),
     "force": _build_option(
         "--force",
         bool,
         "Write to DIR even if it contains another study or other files.",
-        rich_help_panel=MORE,
+        rich_help_panel=MORE_OPTIONS_PANEL,
     ),
     "decide": _build_option(
         "--decide NAME",
         _Text,
         "Simulate until a sequential test decides which design is better on this metric: downtime, "
-        "split-brain or writes-lost. By default 10 to 10,000 years.",
+        "split-brain or writes-lost. By default it simulates 10 to 10,000 years.",
         rich_help_panel=_STOPPING,
     ),
     "worth": _build_option(
@@ -84,7 +84,7 @@ SHARED: Final = {
         "--precision 5%",
         _Text,
         "Simulate until the 95 % confidence interval of each mean is within this relative error. "
-        "At least --years, and by default at most 100,000.",
+        "It simulates at least --years, and by default at most 100,000 years.",
         rich_help_panel=_STOPPING,
     ),
     "metrics": _build_option(
@@ -97,7 +97,7 @@ SHARED: Final = {
     "max_years": _build_option(
         "--max-years N",
         int | None,
-        "Stop after this many years, even without a decision or the precision.",
+        "Stop after this many years, even if the goal of --decide or --precision is not reached.",
         min=1,
         max=_MAX_YEARS,
         rich_help_panel=_STOPPING,
@@ -111,8 +111,8 @@ SHARED: Final = {
     "promise": _build_option(
         "--promise|--slo|--sla 99.95%",
         _Text,
-        "A monthly availability SLO: report how often it is missed. Exit code 1: too often; 3: "
-        "undecided, more years are needed.",
+        "A monthly availability SLO: report how often it is missed. The exit code is 1 if that is "
+        "too often, and 3 if more years are needed to decide.",
     ),
     "at_most": _build_option(
         "--at-most 1%",
@@ -122,12 +122,12 @@ SHARED: Final = {
     "long_split_brain": _build_option(
         "--long-split-brain 60s",
         str,
-        "Split-brain risk is the probability of a year with a split brain longer than this.",
+        "Report the probability that a year has a split brain longer than this (split-brain risk).",
     ),
 }
 """The shared options, by parameter name."""
 
-NEEDS: Final = {
+REQUIRED_COMPANIONS: Final = {
     "worth": ("decide",),
     "metrics": ("precision",),
     "max_years": ("decide", "precision"),

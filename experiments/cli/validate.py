@@ -12,7 +12,7 @@ from sengu.experiments.cli.options import Workers
 from sengu.experiments.cli.reporting import report_early_end
 
 NAMES: Final = {
-    "redis-sentinel": "public and own failover measurements, step by step. A step with at "
+    "redis-sentinel": "published failover measurements and our own, step by step. A step with at "
     "least 40 measurements is *ok* if the medians differ by at most 60 ms, and the 90th "
     "percentiles by at most 120 ms.",
     "mysqlfailover": "detection times (within 2 % or 0.5 s; exits within 0.3 points) and false "
@@ -24,7 +24,8 @@ NAMES: Final = {
     "clients": "whether and when connection pools recover after their server moves. *ok* within "
     "1.5 s or a tenth of the measured times.",
     "client-advice": "real clients with the settings that `sengu check` recommends recover within "
-    "150 s from a silent server. As root on Debian it repeats the measurements, in ten minutes.",
+    "150 s from an unresponsive server. Run as root on Debian, it repeats the measurements, which "
+    "takes ten minutes.",
     "source-rules": "the decisions of Patroni, HAProxy, keepalived and Sentinel, function by "
     "function: which were compared, which match, and which are not modelled.",
     "run-sheets": "the runbooks of `sengu plan`, run verbatim on real servers, against the "
@@ -81,7 +82,9 @@ _Trials = Annotated[
 ]
 _Data = Annotated[
     Path | None,
-    typer.Option("--data", metavar="DIR", help="Other measurements, for redis-sentinel."),
+    typer.Option(
+        "--data", metavar="DIR", help="A directory of other measurements, for redis-sentinel."
+    ),
 ]
 _Seed = Annotated[
     int | None,

@@ -10,7 +10,12 @@ from shlex import join, quote
 from typing import Final
 
 from sengu.experiments.api.answer import Answer, ExitStatus
-from sengu.experiments.api.configs import Findings, check_configs, check_design, require_use
+from sengu.experiments.api.configs import (
+    Findings,
+    check_configs,
+    check_design,
+    reject_unused_options,
+)
 from sengu.experiments.api.display import WIDTH, Verbatim, width
 from sengu.experiments.api.progress import is_command_line
 from sengu.experiments.spec.configs.drafts.build import (
@@ -123,7 +128,7 @@ def check_files(
         print(refusal, file=sys.stderr)
     if not refused:
         file_set.require_readable()
-        require_use(configs, sites, versions, clients, places)
+        reject_unused_options(configs, sites, versions, clients, places)
     file_set.skipped = [error for error in file_set.skipped if error not in refused]
     deployment = file_set.deployment(sites, versions, clients, places)
     config_findings = check_configs(deployment.configs, sites, versions, ignore, places)

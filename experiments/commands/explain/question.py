@@ -22,7 +22,7 @@ if TYPE_CHECKING:
     also=("postmortem", "post-mortem", "logs"),
     typed={"design": "--design DESIGN", "zone": "--zone ZONE", "trials": "--repeat N"},
     writes=(
-        FileOption("--out FILE", "Write the draft of a post-mortem: .md.", "post_mortem"),
+        FileOption("--out FILE", "Write a draft post-mortem, as Markdown.", "post_mortem"),
         FileOption(
             "--timeline FILE",
             "Draw the worst incident: .png, .svg or .pdf.",

@@ -5,7 +5,7 @@ from __future__ import annotations
 from typing import TYPE_CHECKING, Any, Final
 
 from sengu.experiments.commands.incidents.listing import IncidentError
-from sengu.experiments.commands.incidents.stored_run import NotReproduced, order_of, resimulate
+from sengu.experiments.commands.incidents.stored_run import NotReproduced, resimulate, run_order_of
 from sengu.experiments.figures.picture import NotDrawable, Place
 from sengu.experiments.figures.stored_study import StoredStudy
 from sengu.experiments.figures.timeline import MAX_ROWS, draw_timeline, harm_title
@@ -18,13 +18,13 @@ if TYPE_CHECKING:
     import pandas as pd
     from matplotlib.axes import Axes
 
-AROUND_SHARE: Final = 0.08
+MARGIN_SHARE: Final = 0.08
 """The margin shown before and after the incident, as a fraction of its length."""
 
 DOWN: Final = "down"
 
 NAME_KINDS: Final = ("name", "names", "application", "class", "split-brain")
-"""The lanes in the figure of names: the names, their clients, and the service state."""
+"""The kinds of lane in the `names` figure: published names, clients and the service state."""
 
 COLUMNS: Final = (
     *("replication", "incident", "id", "start_s", "end_s", "cause", "target"),
@@ -43,9 +43,9 @@ def names_timeline(study: StoredStudy, place: Place) -> Axes:
 
 
 def _plot_stored(study: StoredStudy, place: Place, kinds: tuple[str, ...] | None) -> Axes:
-    stored = chosen_incident(study)
+    stored = selected_incident(study)
     try:
-        replay = resimulate(order_of(study.directory, stored), stored, AROUND_SHARE)
+        replay = resimulate(run_order_of(study.directory, stored), stored, MARGIN_SHARE)
     except (IncidentError, NotReproduced) as error:
         raise NotDrawable(str(error)) from None
     origin_ns = replay.run.recorder.incidents[replay.number].start_ns
@@ -68,7 +68,7 @@ def draw_incident(
     With ``differs``, the subtitle says that the replay differs from the stored incident. Raises
     NotDrawable if only names are to be shown, and none changed.
     """
-    intervals = drop_dead_lanes(timeline.intervals)
+    intervals = drop_lanes_down_throughout(timeline.intervals)
     if kinds is not None:
         intervals = intervals[intervals["kind"].isin(kinds)]
         if not intervals["kind"].isin(NAME_KINDS[:1]).any():
@@ -80,7 +80,7 @@ def draw_incident(
     return draw_timeline(lanes, place, title=title, subtitle=subtitle, rows=rows or MAX_ROWS)
 
 
-def drop_dead_lanes(intervals: pd.DataFrame) -> pd.DataFrame:
+def drop_lanes_down_throughout(intervals: pd.DataFrame) -> pd.DataFrame:
     """Drop the lanes that are down throughout, such as Sentinels that were moved long ago.
 
     The figure starts before the first fault, so everything that the incident affects is up at
@@ -90,8 +90,8 @@ def drop_dead_lanes(intervals: pd.DataFrame) -> pd.DataFrame:
     return intervals[~intervals["lane"].map(dead)]
 
 
-def chosen_incident(study: StoredStudy) -> dict[str, Any]:
-    """Return the chosen incident; by default that with the most downtime, then split brain.
+def selected_incident(study: StoredStudy) -> dict[str, Any]:
+    """Return the selected incident; by default the worst by downtime, then by split brain.
 
     Raises NotDrawable if there is none.
     """
@@ -103,12 +103,12 @@ def chosen_incident(study: StoredStudy) -> dict[str, Any]:
             raise NotDrawable(f"{study.directory}: no incident '{identity[:100]}'")
     if table.empty:
         raise NotDrawable(f"{study.directory}: the study has no incidents")
-    return _worst(table)
+    return _worst_incident(table)
 
 
-def _worst(table: pd.DataFrame) -> dict[str, Any]:
-    known = table.assign(unserved_s=table["unserved_s"].fillna(table["downtime_s"]))
-    order = known.sort_values(["unserved_s", "split_brain_s"], ascending=False, kind="stable")
+def _worst_incident(table: pd.DataFrame) -> dict[str, Any]:
+    filled = table.assign(unserved_s=table["unserved_s"].fillna(table["downtime_s"]))
+    order = filled.sort_values(["unserved_s", "split_brain_s"], ascending=False, kind="stable")
     (row,) = table.loc[order.index[:1]].to_dict("records")
     return {str(key): value for key, value in row.items()}
 

@@ -33,7 +33,7 @@ _MAX_SUGGESTIONS: Final = 5
 
 
 class IncidentError(SenguError):
-    """An invalid request for an incident, such as an unknown name or a missing table."""
+    """Raised for an invalid request for an incident, such as an unknown id or a missing table."""
 
 
 @dataclass(frozen=True)
@@ -58,7 +58,7 @@ class Filters:
         return {"design": self.designs, "profile": self.profiles, "cause": self.causes}
 
     def mask(self, rows: Any) -> Any:
-        """Return a mask of the rows of an Arrow table that pass."""
+        """Return a Boolean mask of the rows of an Arrow table that pass the filters."""
         import pyarrow as pa
         import pyarrow.compute as pc
 
@@ -96,9 +96,11 @@ def worst_incidents(
     Raises:
         IncidentError: if there is no finished study, or a name does not occur in it.
     """
-    filters = Filters(_names(design), _names(profile), _names(cause), replication, min_downtime_s)
+    filters = Filters(
+        _as_tuple(design), _as_tuple(profile), _as_tuple(cause), replication, min_downtime_s
+    )
     column = sort_column(by)
-    return _frame(_worst(Path(directory), column, limit, filters))
+    return _to_frame(_select_worst_rows(Path(directory), column, limit, filters))
 
 
 def sort_column(by: str) -> str:
@@ -106,7 +108,7 @@ def sort_column(by: str) -> str:
     if by in (*SORTS.values(), "downtime_s"):
         return by
     if by not in SORTS:
-        raise IncidentError(f"cannot sort by '{by[:60]}'{_hint(by, list(SORTS))}")
+        raise IncidentError(f"cannot sort by '{by[:60]}'{_suggest_name(by, list(SORTS))}")
     return SORTS[by]
 
 
@@ -117,10 +119,10 @@ def find_incident(directory: Path | str, identity: str) -> dict[str, Any]:
     """
     prefix_matches: list[str] = []
     scored: list[tuple[float, str]] = []
-    for batch in _batches(Path(directory), COLUMNS):
+    for batch in _read_batches(Path(directory), COLUMNS):
         ids = batch["id"].to_pylist()
         if identity in ids:
-            return _row(batch, ids.index(identity))
+            return _row_as_dict(batch, ids.index(identity))
         prefix_matches += [
             candidate for candidate in ids if identity and candidate.startswith(identity)
         ]
@@ -147,25 +149,27 @@ def _read_column(rows: Any, column: str) -> Any:
     return pc.coalesce(rows[column], rows["downtime_s"]) if column == "unserved_s" else rows[column]
 
 
-def _names(names: str | Sequence[str]) -> tuple[str, ...]:
+def _as_tuple(names: str | Sequence[str]) -> tuple[str, ...]:
     return (names,) if isinstance(names, str) else tuple(names)
 
 
-def _worst(directory: Path, column: str, limit: int, filters: Filters) -> list[dict[str, Any]]:
+def _select_worst_rows(
+    directory: Path, column: str, limit: int, filters: Filters
+) -> list[dict[str, Any]]:
     import pyarrow.compute as pc
 
     sign = 1.0 if column == "start_s" else -1.0
     worst: list[tuple[float, int, dict[str, Any]]] = []
     seen: dict[str, set[str]] = {name: set() for name in filters.names}
     first = 0
-    for batch in _batches(directory, COLUMNS):
+    for batch in _read_batches(directory, COLUMNS):
         for name, values_seen in seen.items():
             values_seen.update(pc.unique(batch[name]).to_pylist())
         passed = batch.filter(filters.mask(batch))
         indices = pc.indices_nonzero(filters.mask(batch)).to_pylist()
         values = _read_column(passed, column).to_pylist()
         order = heapq.nsmallest(limit, range(len(values)), key=lambda n: (sign * values[n], n))
-        worst += [(sign * values[n], first + indices[n], _row(passed, n)) for n in order]
+        worst += [(sign * values[n], first + indices[n], _row_as_dict(passed, n)) for n in order]
         worst = heapq.nsmallest(limit, worst, key=lambda entry: entry[:2])
         first += batch.num_rows
     for name, names in filters.names.items():
@@ -178,16 +182,16 @@ def _require_known(
 ) -> None:
     for name in names:
         if name not in known:
-            hint = _hint(name, known) if known else ": the study has no incidents"
+            hint = _suggest_name(name, known) if known else ": the study has no incidents"
             raise IncidentError(f"{directory}: no incident of {column} '{name[:60]}'{hint}")
 
 
-def _hint(word: str, known: Sequence[str]) -> str:
+def _suggest_name(word: str, known: Sequence[str]) -> str:
     closest = difflib.get_close_matches(word[:60], known, n=1)
-    return f"; did you mean {closest[0]}?" if closest else f"; there are {', '.join(known)}"
+    return f"; did you mean {closest[0]}?" if closest else f"; choose from {', '.join(known)}"
 
 
-def _batches(directory: Path, columns: Sequence[str]) -> Iterator[Any]:
+def _read_batches(directory: Path, columns: Sequence[str]) -> Iterator[Any]:
     from sengu.experiments.results.parquet import batches
     from sengu.experiments.results.schema import ResultsError
 
@@ -201,12 +205,12 @@ def _batches(directory: Path, columns: Sequence[str]) -> Iterator[Any]:
         raise IncidentError(str(error)) from None
 
 
-def _row(batch: Any, index: int) -> dict[str, Any]:
+def _row_as_dict(batch: Any, index: int) -> dict[str, Any]:
     (row,) = batch.slice(index, 1).to_pylist()
     return dict(row)
 
 
-def _frame(rows: list[dict[str, Any]]) -> pd.DataFrame:
+def _to_frame(rows: list[dict[str, Any]]) -> pd.DataFrame:
     from sengu.experiments.results.tables import table_from_rows
 
     return table_from_rows("incidents", rows)

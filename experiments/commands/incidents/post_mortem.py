@@ -82,7 +82,7 @@ def describe_start(row: Mapping[str, Any], began_with: str) -> tuple[str, str]:
 
 
 def began_with(row: Mapping[str, Any]) -> str:
-    """Describe the first fault of an incident; an aftermath starts without an active fault."""
+    """Describe the first fault of an incident, or the aftermath of an earlier one."""
     if row["cause"] == "aftermath":
         return "the aftermath of an earlier fault"
     return f"{row['cause']} on {row['target']}"
@@ -138,24 +138,24 @@ def _format_events(timeline: Timeline) -> str:
     origin_s, marks = timeline.origin_s, timeline.marks
     events = [
         # The operators' marks are on the lane of the service state.
-        (float(time_s) - origin_s, "people" if lane == CLASS_LANE else lane, label)
+        (float(time_s) - origin_s, "operators" if lane == CLASS_LANE else lane, label)
         for lane, time_s, label in marks[["lane", "time_s", "label"]].itertuples(index=False)
     ]
     events = [
         (at_s, escape_markdown(str(source)), escape_markdown(str(event)))
         for at_s, source, event in events
     ]
-    events += [(at_s, "users", f"**{state}**") for at_s, state in _changes(timeline, "class")]
-    split = dropwhile(lambda change: change[1] == "none", _changes(timeline, "split-brain"))
+    events += [(at_s, "users", f"**{state}**") for at_s, state in _state_changes(timeline, "class")]
+    split = dropwhile(lambda change: change[1] == "none", _state_changes(timeline, "split-brain"))
     events += [(at_s, "split brain", "ends" if s == "none" else "**begins**") for at_s, s in split]
     rows = [
         (format_clock(at_s), source, event)
         for at_s, source, event in sorted(events, key=lambda entry: entry[0])
     ]
-    return f"## What happened\n\n{table(('when', 'who', 'what'), rows)}"
+    return f"## What happened\n\n{table(('time', 'source', 'event'), rows)}"
 
 
-def _changes(timeline: Timeline, kind: str) -> Iterator[tuple[float, str]]:
+def _state_changes(timeline: Timeline, kind: str) -> Iterator[tuple[float, str]]:
     bars = timeline.intervals
     of_kind = bars[bars["kind"] == kind]
     for state, start_s in of_kind[["state", "start_s"]].itertuples(index=False):

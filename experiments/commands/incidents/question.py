@@ -48,15 +48,15 @@ def incidents(
     caused it.
 
     Args:
-        directory: a results directory, written by the --out of sengu run, compare or sweep.
-        sort: downtime, split-brain, writes-lost or duration (highest first), or start (earliest
-            first).
+        directory: a results directory, written by sengu run, compare or sweep with --out.
+        sort: sort by downtime, split-brain, writes-lost or duration (highest first), or by start
+            (earliest first).
         limit: the maximum number of incidents.
-        designs: only incidents of this design.
-        profiles: only incidents under this profile.
-        causes: only incidents that this fault started.
-        replication: only incidents of this run.
-        min_downtime: only incidents with at least this downtime, such as 5min.
+        designs: list only incidents of this design.
+        profiles: list only incidents under this profile.
+        causes: list only incidents that began with this fault.
+        replication: list only incidents of this run.
+        min_downtime: list only incidents with at least this downtime, such as 5min.
 
     Raises IncidentError if there is no finished study, or a name does not occur in it.
     """
@@ -97,11 +97,11 @@ def incidents(
 def replay(directory: Path | str, identity: str) -> Replay:
     """Show an incident event by event.
 
-    The incident is simulated again, and compared with the stored one. Times count from its first
-    fault.
+    The incident is simulated again, and compared with the stored one. Times are relative to its
+    first fault.
 
     Args:
-        directory: a results directory, written by the --out of sengu run, compare or sweep.
+        directory: a results directory, written by sengu run, compare or sweep with --out.
         identity: an id from sengu incidents, or a unique prefix of one.
 
     Raises IncidentError if there is no such study or incident, and NotReproduced if no incident
@@ -134,7 +134,7 @@ def shrink(
     reduces the impact below ``--least``.
 
     Args:
-        directory: a results directory, written by the --out of sengu run, compare or sweep.
+        directory: a results directory, written by sengu run, compare or sweep with --out.
         identity: an id from sengu incidents, or a unique prefix of one.
         keep: the impact that the faults must still cause: downtime, split-brain or writes-lost. By
             default, the first of these that the incident has.

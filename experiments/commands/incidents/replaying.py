@@ -10,7 +10,11 @@ from typing import TYPE_CHECKING, Any, Final
 from sengu.experiments.api.answer import Answer
 from sengu.experiments.api.display import Verbatim
 from sengu.experiments.commands.incidents.listing import find_incident
-from sengu.experiments.commands.incidents.stored_run import faults_in, order_of, resimulate
+from sengu.experiments.commands.incidents.stored_run import (
+    faults_from_trace,
+    resimulate,
+    run_order_of,
+)
 from sengu.experiments.simulation.recording.driven_world import RunOrder
 from sengu.experiments.simulation.recording.rows import Point, stage_rows
 from sengu.experiments.simulation.timeline.timeline import Timeline, build_timeline
@@ -25,10 +29,10 @@ if TYPE_CHECKING:
 
     from sengu.experiments.figures.picture import Picture
 
-AROUND_SHARE: Final = 0.05
+MARGIN_SHARE: Final = 0.05
 """The margin reported before and after the incident, as a fraction of its length."""
 
-HEAD: Final = f"{'time_s':>14}  {'entity':<24} event and details"
+_TRACE_HEADER: Final = f"{'time_s':>14}  {'entity':<24} event and details"
 """The header line of the trace."""
 
 
@@ -49,7 +53,7 @@ class Replay(Answer):
         timeline: the lanes and marks of that period.
         start_ns, end_ns: its start and end, on the kernel's clock.
         difference: one line on how it differs from the stored incident; empty if it does not.
-        losses_end_ns: until when lost writes are attributed to it: the next incident's start.
+        losses_end_ns: the start of the next incident, until which lost writes count for this one.
     """
 
     incident: dict[str, Any]
@@ -68,7 +72,7 @@ class Replay(Answer):
         lines = (
             str(record._replace(time_ns=record.time_ns - self.start_ns)) for record in self.records
         )
-        return "\n".join([HEAD, *lines])
+        return "\n".join([_TRACE_HEADER, *lines])
 
     def figure(
         self, *, ax: Axes | None = None, size: str | tuple[float, float] = "slide"
@@ -135,8 +139,8 @@ def replay_incident(directory: Path | str, identity: str) -> Replay:
     """
     path = Path(directory)
     stored = find_incident(path, identity)
-    order = order_of(path, stored)
-    rerun = resimulate(order, stored, AROUND_SHARE)
+    order = run_order_of(path, stored)
+    rerun = resimulate(order, stored, MARGIN_SHARE)
     recorder, records = rerun.run.recorder, rerun.run.world.trace.records
     incident = recorder.incidents[rerun.number]
     point = Point(order.design_name, order.profile_name, order.replication)
@@ -151,7 +155,7 @@ def replay_incident(directory: Path | str, identity: str) -> Replay:
         ),
         faults=tuple(
             fault
-            for fault in faults_in(records)
+            for fault in faults_from_trace(records)
             if fault.start_ns <= incident.end_ns
             and (fault.end_ns is None or fault.end_ns >= incident.start_ns)
         ),

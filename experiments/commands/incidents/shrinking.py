@@ -21,7 +21,7 @@ from sengu.experiments.api.answer import Answer
 from sengu.experiments.api.display import Verbatim
 from sengu.experiments.commands.incidents.listing import IncidentError
 from sengu.experiments.commands.incidents.replaying import Replay, replay_incident
-from sengu.experiments.commands.incidents.stored_run import NotReproduced, faults_in
+from sengu.experiments.commands.incidents.stored_run import NotReproduced, faults_from_trace
 from sengu.experiments.results.formatting import format_clock, format_elapsed, short_number
 from sengu.experiments.results.metrics import HARM_COLUMNS
 from sengu.experiments.simulation.recording.driven_world import build_run
@@ -115,14 +115,14 @@ def shrink_incident(
     Raises the errors of :func:`~sengu.experiments.commands.incidents.question.shrink`.
     """
     if not 0 < least_share <= 1:
-        raise IncidentError(f"the share of the harm must be above 0 and at most 1: {least_share}")
+        raise IncidentError(f"the fraction must be above 0 and at most 1, not {least_share}")
     original = replay_incident(directory, identity)
-    keep = _harm_to_keep(original, keep)
-    faults = _faults_until(original)
-    trial = _Trials(original, keep, least_share)
+    keep = _choose_impact(original, keep)
+    faults = _faults_before_end(original)
+    trial = _SubsetRunner(original, keep, least_share)
     if not trial.still_causes(faults):
         raise NotReproduced(
-            f"{original.incident['id']}: replaying its faults causes only {trial.harm:g} of "
+            f"{original.incident['id']}: replaying its faults causes only {trial.impact:g} of "
             f"{trial.total:g} ({keep})"
         )
     concurrent = [fault for fault in faults if fault in original.faults]
@@ -133,7 +133,7 @@ def shrink_incident(
         keep=keep,
         least_share=least_share,
         faults=minimal,
-        kept_share=trial.harm_of(minimal) / trial.total,
+        kept_share=trial.impact_of(minimal) / trial.total,
         considered=len(faults),
         runs=trial.runs,
         start_ns=original.start_ns,
@@ -141,13 +141,13 @@ def shrink_incident(
     )
 
 
-def _harm_to_keep(original: Replay, keep: str | None) -> str:
+def _choose_impact(original: Replay, keep: str | None) -> str:
     incident = original.incident
     present = [word for word, column in HARM_COLUMNS.items() if incident[column] > 0]
     if not present:
         suffix = f"; {original.difference}" if original.difference else ""
         raise IncidentError(
-            f"{incident['id']} did no harm: no downtime, split brain or lost writes{suffix}"
+            f"{incident['id']} caused no downtime, split brain or lost writes{suffix}"
         )
     if keep is None:
         return present[0]
@@ -158,32 +158,32 @@ def _harm_to_keep(original: Replay, keep: str | None) -> str:
     return keep
 
 
-def _faults_until(original: Replay) -> list[RecordedFault]:
+def _faults_before_end(original: Replay) -> list[RecordedFault]:
     """Return the faults and planned work that started before the incident ended."""
     rerun = build_run(original.order, traced=True)
     rerun.kernel.run_until(original.end_ns)
-    faults = faults_in(rerun.world.trace.records)
+    faults = faults_from_trace(rerun.world.trace.records)
     # A fault that ended later stays active to the end of the replayed period.
     started = (fault for fault in faults if fault.start_ns <= original.end_ns)
     return [fault for fault in started if is_independent(fault, original.order.profile)]
 
 
-class _Trials:
-    """Simulates the run with subsets of its faults, caching the results and counting the runs."""
+class _SubsetRunner:
+    """A runner that simulates subsets of a run's faults, and caches and counts the results."""
 
     def __init__(self, original: Replay, keep: str, least_share: float) -> None:
         self.original, self.keep = original, keep
         self.total = float(original.incident[HARM_COLUMNS[keep]])
-        self.least = least_share * self.total
-        self.harm = 0.0
+        self.threshold = least_share * self.total
+        self.impact = 0.0
         self.runs = 0
         self._cache: dict[tuple[RecordedFault, ...], float] = {}
 
     def still_causes(self, faults: Sequence[RecordedFault]) -> bool:
-        self.harm = self.harm_of(tuple(faults))
-        return self.harm >= self.least
+        self.impact = self.impact_of(tuple(faults))
+        return self.impact >= self.threshold
 
-    def harm_of(self, faults: tuple[RecordedFault, ...]) -> float:
+    def impact_of(self, faults: tuple[RecordedFault, ...]) -> float:
         """Return the impact of only these faults during the incident, in seconds or writes."""
         if faults not in self._cache:
             self.runs += 1
@@ -223,7 +223,7 @@ def ddmin(items: Sequence[T], predicate: Callable[[Sequence[T]], bool]) -> list[
     """
     remaining, pieces = list(items), 2
     while len(remaining) > 1:
-        smaller = _reduce(remaining, min(pieces, len(remaining)), predicate)
+        smaller = _reduce_once(remaining, min(pieces, len(remaining)), predicate)
         if smaller is not None:
             remaining, pieces = smaller
         elif pieces >= len(remaining):
@@ -233,7 +233,7 @@ def ddmin(items: Sequence[T], predicate: Callable[[Sequence[T]], bool]) -> list[
     return remaining if not predicate([]) else []
 
 
-def _reduce(
+def _reduce_once(
     items: list[T], pieces: int, predicate: Callable[[Sequence[T]], bool]
 ) -> tuple[list[T], int] | None:
     """Return a piece or a complement that satisfies ``predicate``, and the next granularity."""

@@ -33,13 +33,13 @@ _STEP_NS: Final = 86_400 * NS_PER_S
 
 
 class NotReproduced(SenguError):
-    """A stored incident does not occur when its run is simulated again."""
+    """Raised if a stored incident does not occur when its run is simulated again."""
 
     exit_code = 1
 
 
-def order_of(directory: Path, incident: Mapping[str, Any]) -> RunOrder:
-    """Return the run that the incident belongs to.
+def run_order_of(directory: Path, incident: Mapping[str, Any]) -> RunOrder:
+    """Return the parameters of the run that the incident belongs to.
 
     Raises IncidentError if the directory contains no study, or an unreadable one: from a later
     version, or with an edited ``spec.json``.
@@ -78,12 +78,12 @@ class IncidentRun:
 
     @property
     def losses_end_ns(self) -> int:
-        """Until when lost writes are attributed to the incident, on the kernel's clock."""
+        """The kernel time until which lost writes are attributed to the incident."""
         later = self.run.recorder.incidents[self.number + 1 :]
         return later[0].start_ns if later else self.run.kernel.now
 
 
-def resimulate(order: RunOrder, stored: Mapping[str, Any], around_share: float) -> IncidentRun:
+def resimulate(order: RunOrder, stored: Mapping[str, Any], margin_share: float) -> IncidentRun:
     """Simulate a run again, with a trace, until an incident is over.
 
     Args:
@@ -95,7 +95,7 @@ def resimulate(order: RunOrder, stored: Mapping[str, Any], around_share: float) 
     """
     run = build_run(order, traced=True)
     collector = Collector(run.world)
-    _, end_ns = _report_window(stored, around_share, order)
+    _, end_ns = _report_window(stored, margin_share, order)
     run.kernel.run_until(end_ns)
     stored_end_ns = order.start_ns + from_seconds(stored["end_s"])
     # If the incident lasts longer than the stored one, follow it to its end.
@@ -104,7 +104,7 @@ def resimulate(order: RunOrder, stored: Mapping[str, Any], around_share: float) 
             break
         end_ns = min(2 * end_ns - run.recorder.open.start_ns, order.end_ns)
         run.kernel.run_until(end_ns)
-    _run_until_the_next(run, order.end_ns)
+    _run_until_next_incident(run, order.end_ns)
     run.recorder.close()
     collector.close()
     rows = incident_rows(
@@ -118,15 +118,15 @@ def resimulate(order: RunOrder, stored: Mapping[str, Any], around_share: float) 
             f"{stored['cause']} {stored['target']}".rstrip()
         )
     incident = {**match, **{name: stored[name] for name in _ID_COLUMNS}}
-    start_ns, last_ns = _report_window(match, around_share, order)
+    start_ns, last_ns = _report_window(match, margin_share, order)
     difference = _describe_difference(stored, incident)
     return IncidentRun(
         incident, int(match["incident"]), difference, run, collector, start_ns, min(last_ns, end_ns)
     )
 
 
-def _run_until_the_next(run: DrivenWorld, end_ns: int) -> None:
-    """Continue until the next incident starts, since losses count until then."""
+def _run_until_next_incident(run: DrivenWorld, end_ns: int) -> None:
+    """Run until the next incident starts, since lost writes are attributed until then."""
     finished = len(run.recorder.incidents)
     while run.recorder.open is None and len(run.recorder.incidents) == finished:
         if run.kernel.now >= end_ns:
@@ -139,8 +139,8 @@ def _report_window(incident: Mapping[str, Any], share: float, order: RunOrder) -
     start_ns, end_ns = (
         order.start_ns + from_seconds(incident[key]) for key in ("start_s", "end_s")
     )
-    around_ns = max(MIN_MARGIN_NS, round(share * (end_ns - start_ns)))
-    return max(order.start_ns, start_ns - around_ns), min(end_ns + around_ns, order.end_ns)
+    margin_ns = max(MIN_MARGIN_NS, round(share * (end_ns - start_ns)))
+    return max(order.start_ns, start_ns - margin_ns), min(end_ns + margin_ns, order.end_ns)
 
 
 def _find_matching(
@@ -174,7 +174,7 @@ def _describe_difference(stored: Mapping[str, Any], incident: Mapping[str, Any])
     return f"{stored['id']} differs from the stored incident: {listed}{others}"
 
 
-def faults_in(records: Sequence[Record]) -> tuple[RecordedFault, ...]:
+def faults_from_trace(records: Sequence[Record]) -> tuple[RecordedFault, ...]:
     """Return the faults of a trace in order of their start; a missing end is None."""
     faults: dict[int, RecordedFault] = {}
     for record in records:

@@ -10,8 +10,8 @@ dates.py               dates and durations
 host_records.py        crashes and reboots from `last`, journald and Prometheus
 observation_period.py  the period that the records cover
 causes.py              classifies the free-text cause of an outage
-fault_effects.py       how many outages each fault causes in a design
-yearly_counts.py       the same over whole years, in which masters move
+fault_effects.py       the number of outages that each fault causes in a design
+yearly_counts.py       corrects that number by simulating whole years, in which masters move
 rates.py               estimates of rates and durations
 profile.py             combines these into a profile
 significance.py        tests whether a year was unusual

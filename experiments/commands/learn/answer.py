@@ -70,21 +70,21 @@ def learn_profile(
 ) -> LearnedProfile:
     """Read the records, and simulate the design's faults to find which of them users notice."""
     if not files:
-        raise ArgumentError("files", "name at least one file with records")
+        raise ArgumentError("files", "specify at least one file of records")
     records = [read_records(Path(file), options) for file in files]
     base = Profile.of(profile)
     loaded_design = Design.of(design).require_service() if design is not None else None
-    others = load_profile(_FALLBACK_PROFILE)[1].faults
-    known_causes = list(dict.fromkeys((NO_FAULT, *base.spec.faults, *others)))
+    fallback_faults = load_profile(_FALLBACK_PROFILE)[1].faults
+    known_causes = list(dict.fromkeys((NO_FAULT, *base.spec.faults, *fallback_faults)))
     context = LearningContext(
         base.name,
         base.spec,
-        others,
+        fallback_faults,
         period,
         datetime.now(UTC).replace(tzinfo=None, microsecond=0),
         user_causes={
             text: read_choice("cause", name, known_causes)
-            for text, name in parse_pairs("cause", cause, "switch=zone-network", at_last=True)
+            for text, name in parse_pairs("cause", cause, "switch=zone-network", split_at_last=True)
         },
         counts={
             group: _parse_count(group, number)

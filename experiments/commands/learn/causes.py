@@ -56,7 +56,7 @@ _KEYWORDS: Final[tuple[tuple[str, str], ...]] = (
 
 
 class CauseClassifier:
-    """Maps the text of a record to a cause of the profile, by keywords.
+    """A keyword classifier that maps the text of a record to a cause of the profile.
 
     ``user_causes`` is the user's own mapping from keywords to causes. ``others`` supplies the
     faults in `_KEYWORDS` that this profile lacks.
@@ -97,8 +97,9 @@ class CauseClassifier:
             fault = self._others[cause]
             equivalents = (
                 name
-                for name, known in self.faults.items()
-                if (known.fault, known.on) == (fault.fault, fault.on) and known.every is not None
+                for name, candidate in self.faults.items()
+                if (candidate.fault, candidate.on) == (fault.fault, fault.on)
+                and candidate.every is not None
             )
             name = next(equivalents, "")
             if name:
@@ -107,6 +108,6 @@ class CauseClassifier:
         return cause
 
 
-def quote_some(texts: list[str], most: int = 3) -> str:
+def quote_examples(texts: list[str], most: int = 3) -> str:
     """Quote the first few texts for a note: ``'a', 'b' and 4 more``."""
     return join_first([format_value(text, 40) for text in dict.fromkeys(texts)], most)

@@ -65,7 +65,7 @@ _UNIT: Final = re.compile(
 
 
 class AmbiguousColumnError(ValueError):
-    """A column is missing, or two columns match the same role."""
+    """Raised if a column is missing, or two columns match the same role."""
 
 
 def normalise_name(name: str) -> str:
@@ -102,9 +102,11 @@ def detect_roles(headers: Sequence[str], user_columns: Mapping[str, str]) -> dic
             )
         roles[role] = names.index(normalise_name(column))  # type: ignore[index]
     ambiguity: AmbiguousColumnError | None = None
-    for role, known in _NAMES.items():
+    for role, known_names in _NAMES.items():
         try:
-            index = None if role in roles else _match_column(role, known, names, roles, headers)
+            index = (
+                None if role in roles else _match_column(role, known_names, names, roles, headers)
+            )
         except AmbiguousColumnError as error:
             if role == "start":
                 raise
@@ -119,7 +121,7 @@ def detect_roles(headers: Sequence[str], user_columns: Mapping[str, str]) -> dic
 
 def _match_column(
     role: Role,
-    known: Sequence[str],
+    known_names: Sequence[str],
     names: Sequence[str],
     taken: Mapping[Role, int],
     headers: Sequence[str],
@@ -130,7 +132,7 @@ def _match_column(
         if name and index not in taken.values() and not _EXCLUDED_WORDS & {*name.split()}
     ]
     for matcher in _MATCHERS:
-        for word in known:
+        for word in known_names:
             matches = [index for index in free if matcher(names[index], word)]
             if len(matches) > 1:
                 first, other = (headers[index].strip() for index in matches[:2])

@@ -64,29 +64,29 @@ class Cell(NamedTuple):
 def detect_date_order(cells: Iterable[Cell], user_order: Order | None) -> Order:
     """Detect whether a file's dates have the day or the month first; raise SpecError if unclear."""
     ambiguous: tuple[Cell, int, int] | None = None
-    proofs: dict[Order, Cell] = {}
+    evidence: dict[Order, Cell] = {}
     for cell in cells:
         match = _NUMERIC.match(cell.text.strip())
         if match is None or match[2] == ".":
             continue  # With dots, the day always comes first.
         first, second = int(match[1]), int(match[3])
         if first > 12:
-            proofs.setdefault("day-first", cell)
+            evidence.setdefault("day-first", cell)
         elif second > 12:
-            proofs.setdefault("month-first", cell)
+            evidence.setdefault("month-first", cell)
         elif first != second:
             ambiguous = ambiguous or (cell, first, second)
     if user_order is not None:
         return user_order
-    if len(proofs) == 2:
-        day, month = (proofs[order] for order in ORDERS)
+    if len(evidence) == 2:
+        day, month = (evidence[order] for order in ORDERS)
         raise month.error(
             f"{format_value(month.text)} has the month first, "
             f"and {format_value(day.text)} on line {day.line} "
             "the day; use one format for all dates"
         )
-    if proofs:
-        return next(iter(proofs))
+    if evidence:
+        return next(iter(evidence))
     if ambiguous is not None:
         cell, first, second = ambiguous
         raise cell.error(
@@ -135,7 +135,7 @@ def _parse_free_form(text: str) -> datetime:
     except (ValueError, OverflowError):
         moment, other = _DEFAULTS
     if moment != other:
-        raise ValueError(f"{format_value(text)} is not a date; write it as 2026-01-31 14:30")
+        raise ValueError(f"{format_value(text)} is not a date; use the format 2026-01-31 14:30")
     parsed: datetime = moment
     return parsed
 
@@ -148,7 +148,7 @@ def _parse_number(text: str) -> datetime:
     for low, high, per_s in _EPOCHS:
         if low <= number < high:
             return datetime.fromtimestamp(number / per_s, UTC).replace(tzinfo=None)
-    raise ValueError(f"{format_value(text)} is not a date; write it as 2026-01-31 14:30")
+    raise ValueError(f"{format_value(text)} is not a date; use the format 2026-01-31 14:30")
 
 
 def _resolve_zone(name: str | None, offset_s: int | None) -> tzinfo | None:

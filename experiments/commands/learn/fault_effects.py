@@ -31,10 +31,10 @@ like the longest.
 
 TRIALS: Final = 4
 TRIALS_WITH_SHARE: Final = 24
-"""Trials for each injection; more if the affected hosts are random."""
+"""The number of trials per injection, and the larger number if random hosts are affected."""
 
 _BINS: Final = 200
-"""Equal-probability bins of a duration's distribution, each represented by its median."""
+"""The number of equal-probability bins of a duration; each is represented by its median."""
 
 
 @dataclass(frozen=True)
@@ -60,7 +60,11 @@ class FaultEffect:
         if lasts is None:
             return self.targets * next(iter(shares.values()))
         lengths = (lasts.quantile((part + 0.5) / _BINS) for part in range(_BINS))
-        return self.targets * sum(shares[self._nearest(length_s)] for length_s in lengths) / _BINS
+        return (
+            self.targets
+            * sum(shares[self._nearest_duration_s(length_s)] for length_s in lengths)
+            / _BINS
+        )
 
     def failover_time_s(self, record: str) -> float | None:
         """Return the longest outage that a failover ends; None if users wait for the repair.
@@ -78,11 +82,15 @@ class FaultEffect:
 
     def lasts_until_repair(self, length_s: float) -> bool:
         """Return whether most outages last as long as the fault."""
-        down = [trial for trial in self.by_duration[self._nearest(length_s)] if trial.down_s > 0]
+        down = [
+            trial
+            for trial in self.by_duration[self._nearest_duration_s(length_s)]
+            if trial.down_s > 0
+        ]
         waiting = sum(trial.serving == "after repair" for trial in down)
         return waiting > len(down) / 2
 
-    def _nearest(self, length_s: float) -> float:
+    def _nearest_duration_s(self, length_s: float) -> float:
         return min(
             self.by_duration, key=lambda tried_s: abs(log(max(tried_s, 1e-9) / max(length_s, 1e-9)))
         )

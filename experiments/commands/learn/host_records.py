@@ -42,13 +42,13 @@ isolated.
 """
 
 
-def is_last(text: str) -> bool:
-    """Whether the text is the output of ``last``."""
+def is_last_output(text: str) -> bool:
+    """Return whether the text is the output of ``last``."""
     return _BEGINS.search(text) is not None and _BOOT.search(text) is not None
 
 
-def is_list_of_boots(text: str) -> bool:
-    """Whether the text is the output of ``journalctl --list-boots``."""
+def is_boot_list(text: str) -> bool:
+    """Return whether the text is the output of ``journalctl --list-boots``."""
     return _LISTED.search(text) is not None
 
 
@@ -86,14 +86,14 @@ def _parse_stamp(stamp: str, before: datetime) -> datetime:
     if stamp[:4].isdigit() or stamp[-4:].isdigit():
         return read_date(stamp)
     for year in range(before.year, before.year + 8):
-        found = read_date(f"{stamp[4:]} {year}") if _is_day(stamp, year) else datetime.min
-        if found >= before.replace(second=0):
-            return found
+        parsed = read_date(f"{stamp[4:]} {year}") if _matches_weekday(stamp, year) else datetime.min
+        if parsed >= before.replace(second=0):
+            return parsed
     return before
 
 
-def _is_day(stamp: str, year: int) -> bool:
-    """Whether the date falls on the stamp's weekday in this year."""
+def _matches_weekday(stamp: str, year: int) -> bool:
+    """Return whether the timestamp's date falls on its weekday in this year."""
     try:
         return read_date(f"{stamp[4:]} {year}").strftime("%a") == stamp[:3]
     except ValueError:
@@ -110,13 +110,16 @@ def read_boots(text: str, file: str, machine: str) -> Records:
     return _find_gaps(spans, file, machine)
 
 
-def is_json_of_boots(items: Sequence[Mapping[str, Any]]) -> bool:
-    """Whether the objects are the output of ``journalctl --list-boots -o json``."""
+def is_boot_list_json(items: Sequence[Mapping[str, Any]]) -> bool:
+    """Return whether the objects are the output of ``journalctl --list-boots -o json``."""
     return all({"boot_id", "first_entry", "last_entry"} <= item.keys() for item in items)
 
 
 def read_boots_json(items: Sequence[Mapping[str, Any]], file: str, machine: str) -> Records:
-    """Read a host's downtimes from that JSON, which has Unix times in microseconds."""
+    """Read a host's downtimes from ``journalctl --list-boots -o json``.
+
+    Its times are Unix times in microseconds.
+    """
     ends = ("first_entry", "last_entry")
     spans = [tuple(_from_unix_time(float(item[end]) / 1e6) for end in ends) for item in items]
     return _find_gaps([(first, last) for first, last in spans], file, machine)
@@ -145,7 +148,7 @@ def read_prometheus(response: Mapping[str, Any], file: str) -> Records:
     hosts = _group_samples(data["result"])
     if not hosts:
         raise SpecError(file, 0, 0, "the response contains no hosts; query Prometheus for up")
-    blind = _find_blind_times(hosts.values())
+    blind = _find_total_scrape_failures(hosts.values())
     outages = [
         outage
         for host in sorted(hosts)
@@ -186,7 +189,7 @@ def _group_samples(result: Sequence[Mapping[str, Any]]) -> dict[str, _Samples]:
     return samples
 
 
-def _find_blind_times(hosts: Collection[_Samples]) -> Floats:
+def _find_total_scrape_failures(hosts: Collection[_Samples]) -> Floats:
     """Return the times at which several hosts were scraped and none answered."""
     down = np.concatenate([samples.times_s[~samples.up] for samples in hosts])
     times_s, silent = np.unique(down, return_counts=True)

@@ -1,6 +1,6 @@
 """Infer the observation period of a list of outages, if the user has not given it.
 
-The observation did not end with the last outage. Most lists are kept by calendar year, so the years
+Observation does not end with the last outage. Most lists cover calendar years, so the years
 of the first and last outage count in full, unless that would create the longest gap of all.
 """
 

@@ -13,8 +13,7 @@ class Outage:
 
     Attributes:
         start, end: in UTC if the record has a time zone, otherwise as written. ``end`` is None if
-        it
-            was not recorded.
+            it was not recorded.
         what: the record's description of the failure.
         where: the host, zone or service, if the record names one.
         place: the file and line of the record.
@@ -48,7 +47,7 @@ class Records:
     Attributes:
         outages: outages of the service or, if the file is about hosts, of those hosts.
         machines: the observation period of each host; empty for service outages.
-        notes: what was not counted, and why.
+        notes: notes on the records that were not counted.
     """
 
     outages: tuple[Outage, ...]

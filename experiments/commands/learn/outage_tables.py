@@ -47,18 +47,18 @@ _UP: Final = frozenset({"up", "normal", "ok"})
 """The states that monitors such as UptimeRobot, Pingdom and Grafana log for each change."""
 
 _MAX_STATES: Final = 8
-"""A column with more distinct values than this is not a state column."""
+"""The maximum number of distinct values in a state column."""
 
 _MINOR: Final = re.compile(r"urgency|impact|priority|severity", re.IGNORECASE)
 _LOW: Final = frozenset({"low", "none", "p5", "maintenance", "info"})
 """The severities of incidents that users may not have noticed."""
 
-MARK: Final = re.compile(rf"\[((?:{'|'.join(sorted(_LOW))}) (?:{_MINOR.pattern}))\]")
+LOW_SEVERITY_MARK: Final = re.compile(rf"\[((?:{'|'.join(sorted(_LOW))}) (?:{_MINOR.pattern}))\]")
 """The suffix that marks the description of such an incident."""
 
 _DAY: Final = timedelta(days=1)
 _MIN_REGULAR_GAPS: Final = 5
-"""This many equal gaps between rows indicate samples rather than outages."""
+"""The number of equal gaps between rows that indicates samples rather than outages."""
 
 _EMPTY_VALUES: Final = frozenset(
     {"", "-", "n/a", "na", "none", "null", "nan", "?", "unknown", "ongoing", "open"}
@@ -108,7 +108,7 @@ def read_rows(items: Sequence[Mapping[str, Any]], file: str, options: ParseOptio
 
 
 def _score_separator(rows: Sequence[_Row]) -> tuple[int, int]:
-    """Return how many rows share the commonest width, and that width; the best separator wins."""
+    """Score a separator by the number of rows with the most common width, and that width."""
     widths = Counter(len(row.cells) for row in rows if len(row.cells) > 1)
     return max(((rows, width) for width, rows in widths.items()), default=(0, 0))
 
@@ -173,7 +173,7 @@ def _read_table(rows: Sequence[_Row], file: str, options: ParseOptions) -> Recor
     order = detect_date_order(cells, options.dates)
     reader = _RowReader(table, file, options, order)
     outages = tuple(map(reader.outage, rows))
-    _check_no_samples(outages, file)
+    _reject_time_series(outages, file)
     if recoveries and not any(outage.lasted_s for outage in outages):
         outages = _pair_recoveries(outages, [reader.outage(row) for row in recoveries])
     notes = [*_note_unread_end(table, order), *_note_minor(outages)]
@@ -203,7 +203,7 @@ def _note_minor(outages: Sequence[Outage]) -> Iterator[str]:
         )
 
 
-def _check_no_samples(outages: Sequence[Outage], file: str) -> None:
+def _reject_time_series(outages: Sequence[Outage], file: str) -> None:
     """Raise SpecError if the rows are a time series of samples rather than outages."""
     starts = sorted({outage.start for outage in outages})
     gaps = Counter(later - earlier for earlier, later in pairwise(starts))
@@ -272,7 +272,7 @@ def _pair_recoveries(outages: Sequence[Outage], recoveries: Sequence[Outage]) ->
 
 
 class _RowReader(NamedTuple):
-    """Reads the rows of a table whose columns are known."""
+    """A reader for the rows of a table whose columns are known."""
 
     table: _Table
     file: str

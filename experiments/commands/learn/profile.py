@@ -1,7 +1,7 @@
 """Estimate a profile from a team's records.
 
-Hosts record faults: a count over host-years. Users notice outages, and the design determines which
-faults cause one.
+Host records give fault rates directly, as counts per host-year. Service records list only the
+outages that users noticed, so the design determines the fault rates behind them.
 """
 
 from __future__ import annotations
@@ -13,7 +13,7 @@ from datetime import datetime
 from statistics import median
 from typing import Final
 
-from sengu.experiments.commands.learn.causes import NO_FAULT, CauseClassifier, quote_some
+from sengu.experiments.commands.learn.causes import NO_FAULT, CauseClassifier, quote_examples
 from sengu.experiments.commands.learn.fault_effects import FaultEffect
 from sengu.experiments.commands.learn.observation_period import (
     YEAR,
@@ -22,7 +22,7 @@ from sengu.experiments.commands.learn.observation_period import (
     merge_spans,
 )
 from sengu.experiments.commands.learn.outage import Outage, Records, Span
-from sengu.experiments.commands.learn.outage_tables import MARK
+from sengu.experiments.commands.learn.outage_tables import LOW_SEVERITY_MARK
 from sengu.experiments.commands.learn.rates import (
     Exposure,
     apportion_unclassified,
@@ -39,10 +39,10 @@ from sengu.experiments.spec.profile import FaultSpec, ProfileSpec
 from sengu.models.base.files.errors import SpecError
 
 _MIN_OUTAGE_S: Final = 30.0
-"""The shortest outage assumed to be recorded, unless the list has one under twice this length."""
+"""The minimum length of a recorded outage, or half the shortest recorded one if that is less."""
 
 _FAILED_FAILOVER_FACTOR: Final = 2.0
-"""An outage longer than this multiple of the failover time, plus a minute, is a failed failover."""
+"""A failover is taken to have failed if an outage exceeds this multiple of its time by a minute."""
 
 Effects = Callable[[Mapping[str, FaultSpec]], Mapping[str, FaultEffect]]
 InYears = Callable[[ProfileSpec, float], Mapping[str, FaultCount]]
@@ -92,11 +92,11 @@ class _ClassifiedOutages:
         known = (outage for outages in self.known.values() for outage in outages)
         return sorted([*known, *self.unclassified], key=lambda outage: outage.start)
 
-    def within(self, time: ObservationPeriod) -> _ClassifiedOutages:
+    def within(self, period: ObservationPeriod) -> _ClassifiedOutages:
         """Return only the outages in an observation period."""
 
         def select(outages: Iterable[Outage]) -> list[Outage]:
-            return [outage for outage in outages if time.since <= outage.start < time.until]
+            return [outage for outage in outages if period.since <= outage.start < period.until]
 
         known = {
             cause: selected
@@ -108,33 +108,35 @@ class _ClassifiedOutages:
         )
 
 
-def estimate_profile(records: Sequence[Records], known: LearningContext) -> ProfileSpec:
+def estimate_profile(records: Sequence[Records], context: LearningContext) -> ProfileSpec:
     """Estimate the profile from records; raise SpecError if they are ambiguous."""
-    causes = CauseClassifier(known.profile.faults, known.user_causes, known.others)
+    causes = CauseClassifier(context.profile.faults, context.user_causes, context.others)
     service_records = [file for file in records if not file.machines]
     summary = list[str]()
     estimates = dict[str, FaultSpec]()
     if service_records:
-        users = _classify(
+        service_outages = _classify(
             merge_overlapping(outage for file in service_records for outage in file.outages), causes
         )
-        lines, estimates = _estimate_from_outages(users, causes, known)
+        lines, estimates = _estimate_from_outages(service_outages, causes, context)
         summary += lines
     if len(service_records) < len(records):
         lines, host_estimates = _estimate_from_hosts(
-            [file for file in records if file.machines], causes, known
+            [file for file in records if file.machines], causes, context
         )
         summary += lines
         estimates |= host_estimates
     summary += [f"{capital(note)}." for file in records for note in file.notes]
     faults = {
         cause: estimates.get(cause)
-        or fault.model_copy(update={"source": f"not in your records; {known.base}: {fault.source}"})
+        or fault.model_copy(
+            update={"source": f"not in your records; {context.base}: {fault.source}"}
+        )
         for cause, fault in causes.faults.items()
     }
-    people = known.profile.people
+    people = context.profile.people
     if people is not None:
-        people = people.model_copy(update={"source": f"{known.base}: {people.source}"})
+        people = people.model_copy(update={"source": f"{context.base}: {people.source}"})
     return ProfileSpec.model_construct(
         title="Estimated from our own outage records",
         description="\n".join(summary),
@@ -177,92 +179,96 @@ def _classify(outages: Iterable[Outage], causes: CauseClassifier) -> _Classified
 
 
 def _estimate_from_outages(
-    users: _ClassifiedOutages, causes: CauseClassifier, known: LearningContext
+    recorded: _ClassifiedOutages, causes: CauseClassifier, context: LearningContext
 ) -> tuple[list[str], dict[str, FaultSpec]]:
     """Return a summary of the outages that users noticed, and the faults behind them."""
     try:
-        time = infer_period([outage.start for outage in users.counted], known.span, known.now)
+        period = infer_period(
+            [outage.start for outage in recorded.counted], context.span, context.now
+        )
     except ValueError as error:
         raise SpecError("records", 0, 0, str(error)) from None
-    users = users.within(time)
-    outages = users.counted
-    assumed = " (assumed: set since and until)" if time.assumed else ""
+    recorded = recorded.within(period)
+    outages = recorded.counted
+    assumed = " (assumed: set since and until)" if period.assumed else ""
     summary = [
-        f"{_format_count(len(outages), 'outage')} in {time.years:.3g} years, from {time}{assumed}."
+        f"{_format_count(len(outages), 'outage')} in {period.years:.3g} years, "
+        f"from {period}{assumed}."
     ]
-    summary += filter(None, [describe_last_year(outages, time)])
+    summary += filter(None, [describe_last_year(outages, period)])
     summary += filter(
-        None, (describe_trend(cause, group, time) for cause, group in users.known.items())
+        None, (describe_trend(cause, group, period) for cause, group in recorded.known.items())
     )
-    summary += _describe_unclassified(users)
-    if known.effects is None:
-        return summary, dict(_estimate_without_design(users, causes, known, time))
-    lines, estimates = _calibrate_to_design(users, causes, known, time)
+    summary += _describe_unclassified(recorded)
+    if context.effects is None:
+        return summary, dict(_estimate_without_design(recorded, causes, context, period))
+    lines, estimates = _calibrate_to_design(recorded, causes, context, period)
     return [*summary, *lines], estimates
 
 
-def _describe_unclassified(users: _ClassifiedOutages) -> Iterator[str]:
+def _describe_unclassified(recorded: _ClassifiedOutages) -> Iterator[str]:
     """Yield notes on outages that no fault caused, and on those with an unknown cause."""
-    if users.excluded:
-        examples = quote_some([outage.what for outage in users.excluded])
-        number = _format_count(len(users.excluded), "outage")
+    if recorded.excluded:
+        examples = quote_examples([outage.what for outage in recorded.excluded])
+        number = _format_count(len(recorded.excluded), "outage")
         yield f"{number} excluded, not caused by a host or network fault: {examples}."
     for mark, count in Counter(
-        mark for outage in users.counted for mark in MARK.findall(outage.what)
+        mark for outage in recorded.counted for mark in LOW_SEVERITY_MARK.findall(outage.what)
     ).items():
         yield (
             f"{_format_count(count, 'outage')} marked {mark!r}: if users did not notice them, add"
             f" --cause '{mark}={NO_FAULT}'."
         )
-    if users.unclassified:
+    if recorded.unclassified:
         examples = (
-            quote_some([outage.what for outage in users.unclassified if outage.what]) or "no words"
+            quote_examples([outage.what for outage in recorded.unclassified if outage.what])
+            or "no description"
         )
         yield (
-            f"{_format_count(len(users.unclassified), 'outage')} without a recognised cause "
+            f"{_format_count(len(recorded.unclassified), 'outage')} without a recognised cause "
             f"({examples}): spread over all faults that cause outages; use --cause to assign them."
         )
 
 
 def _describe_unexplained(
-    users: _ClassifiedOutages, expected: Mapping[str, float], design: str
+    recorded: _ClassifiedOutages, expected: Mapping[str, float], design: str
 ) -> Iterator[str]:
     """Yield a warning if recorded outages have causes that the design survives."""
-    unexplained = (group for cause, group in users.known.items() if cause not in expected)
+    unexplained = (group for cause, group in recorded.known.items() if cause not in expected)
     if descriptions := [outage.what for group in unexplained for outage in group]:
         yield (
-            f"In {design}, {quote_some(descriptions)} alone would cause no outage: "
+            f"In {design}, {quote_examples(descriptions)} alone would cause no outage: "
             "does the design match your system?"
         )
 
 
 def _calibrate_to_design(
-    users: _ClassifiedOutages,
+    recorded: _ClassifiedOutages,
     causes: CauseClassifier,
-    known: LearningContext,
-    time: ObservationPeriod,
+    context: LearningContext,
+    period: ObservationPeriod,
 ) -> tuple[list[str], dict[str, FaultSpec]]:
     """Choose fault rates with which the design has as many outages as were recorded."""
-    assert known.effects is not None
-    shortest_s = min(
-        (outage.lasted_s for outage in users.counted if outage.lasted_s), default=2 * _MIN_OUTAGE_S
-    )
-    least_s = min(_MIN_OUTAGE_S, shortest_s / 2)
-    effects = known.effects(causes.faults)
+    assert context.effects is not None
+    lengths_s = (outage.lasted_s for outage in recorded.counted if outage.lasted_s)
+    least_s = min(_MIN_OUTAGE_S, min(lengths_s, default=2 * _MIN_OUTAGE_S) / 2)
+    effects = context.effects(causes.faults)
     expected = {
         cause: number
         for cause, effect in effects.items()
-        if (number := _expect_per_year(causes.faults[cause], effect, least_s) * time.years) > 0
+        if (number := _outage_rate(causes.faults[cause], effect, least_s) * period.years) > 0
     }
-    base_rate = sum(expected.values()) / time.years
-    summary = [f"Outages of {known.design} with the rates of {known.base}: {base_rate:.2g} a year."]
-    observed = {cause: len(group) for cause, group in users.known.items()}
-    summary += _describe_unexplained(users, expected, known.design)
-    summary += _describe_missed_failovers(users, effects, known.design)
-    share = apportion_unclassified(observed, expected, len(users.unclassified))
+    base_rate = sum(expected.values()) / period.years
+    summary = [
+        f"Outages of {context.design} with the rates of {context.base}: {base_rate:.2g} a year."
+    ]
+    observed = {cause: len(group) for cause, group in recorded.known.items()}
+    summary += _describe_unexplained(recorded, expected, context.design)
+    summary += _describe_missed_failovers(recorded, effects, context.design)
+    share = apportion_unclassified(observed, expected, len(recorded.unclassified))
     lasts = {
         cause: estimate_duration(causes.faults[cause], outages, effects.get(cause))
-        for cause, outages in users.known.items()
+        for cause, outages in recorded.known.items()
     }
     initial = {
         cause: effects[cause].outages(lasts.get(cause) or causes.faults[cause].lasts, least_s)
@@ -275,32 +281,32 @@ def _calibrate_to_design(
         for cause in {**observed, **expected}:
             fault, effect = causes.faults[cause], effects.get(cause)
             exposure = _compute_exposure(
-                effect, outages_per_round.get(cause, 0.0), time, known.design
+                effect, outages_per_round.get(cause, 0.0), period, context.design
             )
             if cause in observed:
                 count = observed[cause]
                 yield cause, estimate_observed(fault, count, exposure, lasts[cause], share.known)
             else:
                 factor = share.never * initial[cause] / outages_per_round[cause]
-                count = len(users.unclassified)
-                yield cause, estimate_unobserved(fault, exposure, factor, count, known.base)
+                count = len(recorded.unclassified)
+                yield cause, estimate_unobserved(fault, exposure, factor, count, context.base)
 
-    profile = known.profile.model_copy(
+    profile = context.profile.model_copy(
         update={"faults": causes.faults | dict(estimate_rates(initial))}
     )
     in_years = {
         cause: count.share * effects[cause].targets
-        for cause, count in known.in_years(profile, least_s).items()
+        for cause, count in context.in_years(profile, least_s).items()
         if initial.get(cause) and count.differs_from(initial[cause] / effects[cause].targets)
     }
     return summary, dict(estimate_rates(initial | in_years))
 
 
 def _describe_missed_failovers(
-    users: _ClassifiedOutages, effects: Mapping[str, FaultEffect], design: str
+    recorded: _ClassifiedOutages, effects: Mapping[str, FaultEffect], design: str
 ) -> Iterator[str]:
     """Yield a note on outages that lasted far longer than the design's failover there."""
-    for cause, outages in users.known.items():
+    for cause, outages in recorded.known.items():
         effect = effects.get(cause)
         longer, expected_s = [], 0.0
         for outage in outages:
@@ -321,44 +327,44 @@ def _describe_missed_failovers(
 
 
 def _compute_exposure(
-    effect: FaultEffect | None, outages_per_round: float, time: ObservationPeriod, design: str
+    effect: FaultEffect | None, outages_per_round: float, period: ObservationPeriod, design: str
 ) -> Exposure:
     """Return the exposure of a fault, from its effect on the design's users."""
     if effect is None or not outages_per_round:
         description = f"in {design}, such a fault alone causes no outage"
-        return Exposure(time.years, effect.targets if effect else 1.0, description)
+        return Exposure(period.years, effect.targets if effect else 1.0, description)
     one_in = effect.targets / outages_per_round
     subject = f"one in {one_in:.2g} such faults" if one_in > 1.05 else "each such fault"
-    return Exposure(time.years, outages_per_round, f"{subject} is an outage in {design}")
+    return Exposure(period.years, outages_per_round, f"{subject} is an outage in {design}")
 
 
-def _expect_per_year(fault: FaultSpec, effect: FaultEffect, least_s: float) -> float:
+def _outage_rate(fault: FaultSpec, effect: FaultEffect, least_s: float) -> float:
     """Return the outages a year that the fault causes at the base profile's rate."""
     return mean_rate_per_year(fault) * effect.outages(fault.lasts, least_s)
 
 
 def _estimate_without_design(
-    users: _ClassifiedOutages,
+    recorded: _ClassifiedOutages,
     causes: CauseClassifier,
-    known: LearningContext,
-    time: ObservationPeriod,
+    context: LearningContext,
+    period: ObservationPeriod,
 ) -> Iterator[tuple[str, FaultSpec]]:
     """Estimate fault rates without a design: each fault is taken to be an outage."""
-    if users.unclassified:
-        outage = users.unclassified[0]
+    if recorded.unclassified:
+        outage = recorded.unclassified[0]
         raise SpecError(
             outage.place,
             0,
             0,
-            f"unknown cause of an outage ({quote_some([outage.what])}); "
+            f"unknown cause of an outage ({quote_examples([outage.what])}); "
             "add --design my-design.yaml to find which faults cause outages, "
             "or --cause 'WORDS=CAUSE'",
         )
-    for cause, outages in users.known.items():
+    for cause, outages in recorded.known.items():
         fault = causes.faults[cause]
-        targets = _count_targets(fault, outages, known)
+        targets = _count_targets(fault, outages, context)
         description = f"of {targets} {fault.on if isinstance(fault.on, str) else 'targets'}"
-        exposure = Exposure(time.years, targets, description)
+        exposure = Exposure(period.years, targets, description)
         yield (
             cause,
             estimate_observed(
@@ -367,11 +373,11 @@ def _estimate_without_design(
         )
 
 
-def _count_targets(fault: FaultSpec, outages: Sequence[Outage], known: LearningContext) -> int:
+def _count_targets(fault: FaultSpec, outages: Sequence[Outage], context: LearningContext) -> int:
     if not isinstance(fault.on, str):
         return len(fault.on)
-    sites = known.counts.get("sites", 0)
-    count = known.counts.get(fault.on) or (
+    sites = context.counts.get("sites", 0)
+    count = context.counts.get(fault.on) or (
         sites * (sites - 1) // 2 if fault.on == "site-paths" else 0
     )
     if not count:
@@ -380,24 +386,24 @@ def _count_targets(fault: FaultSpec, outages: Sequence[Outage], known: LearningC
             outages[0].place,
             0,
             0,
-            f"{quote_some([outages[0].what])} needs the number of your {group}; add "
+            f"{quote_examples([outages[0].what])} needs the number of your {group}; add "
             f"--design my-design.yaml, or --count {group}=3",
         )
     return count
 
 
 def _estimate_from_hosts(
-    records: Sequence[Records], causes: CauseClassifier, known: LearningContext
+    records: Sequence[Records], causes: CauseClassifier, context: LearningContext
 ) -> tuple[list[str], dict[str, FaultSpec]]:
     """Return a summary of the hosts' own records, and their crash rates."""
     machines = sorted({name for file in records for name in file.machines})
-    since, until = known.span.since or datetime.min, known.span.until or datetime.max
+    since, until = context.span.since or datetime.min, context.span.until or datetime.max
     down = (
         outage for name in machines for outage in merge_overlapping(_list_outages_of(name, records))
     )
     classified = _classify((outage for outage in down if since <= outage.start < until), causes)
     spans = [
-        (max(span.since or known.now, since), min(span.until or known.now, until))
+        (max(span.since or context.now, since), min(span.until or context.now, until))
         for name in machines
         for span in merge_spans([file.machines[name] for file in records if name in file.machines])
     ]

@@ -60,16 +60,16 @@ class RateFactors(NamedTuple):
 
 
 def apportion_unclassified(
-    known: Mapping[str, int], expected: Mapping[str, float], unclassified: int
+    observed: Mapping[str, int], expected: Mapping[str, float], unclassified: int
 ) -> RateFactors:
     """Apportion the outages without a cause among all causes, by their likelihood.
 
     ``known`` has the recorded outages of each cause, and ``expected`` the number that the base
     profile predicts for the same period.
     """
-    never = sum(number for cause, number in expected.items() if not known.get(cause))
-    part = ZERO_EVENTS_COUNT / (ZERO_EVENTS_COUNT + never)
-    total = sum(known.get(cause, 0) or number * part for cause, number in expected.items())
+    unobserved = sum(number for cause, number in expected.items() if not observed.get(cause))
+    part = ZERO_EVENTS_COUNT / (ZERO_EVENTS_COUNT + unobserved)
+    total = sum(observed.get(cause, 0) or number * part for cause, number in expected.items())
     factor = 1 + unclassified / total if total else 1.0
     return RateFactors(factor, part * factor)
 
@@ -88,7 +88,7 @@ def estimate_observed(
     )
     changes: dict[str, object] = {
         "every": counted,
-        "source": f"yours: {_describe_evidence(outages, exposure)}",
+        "source": f"your records: {_describe_evidence(outages, exposure)}",
     }
     if lasts is not None:
         changes["lasts"] = lasts
@@ -100,21 +100,21 @@ def estimate_unobserved(
 ) -> FaultSpec:
     """Return the fault at ``factor`` times the base rate, capped by the records' upper bound."""
     assert fault.every is not None
-    max_per_year = _bound_rate(unclassified, exposure.years)[1] / exposure.outages_per_round
+    max_per_year = _rate_interval(unclassified, exposure.years)[1] / exposure.outages_per_round
     evidence = _describe_evidence(0, exposure)
     if unclassified:
         evidence = f"its share of {unclassified} outages without a cause; {exposure.description}"
-    source = f"yours: {evidence}; {factor:.2g} times as often as in {base}: {fault.source}"
+    source = f"your records: {evidence}; {factor:.2g} times the rate in {base}: {fault.source}"
     every = _scale_rate(fault.every, factor, max_per_year)
     return fault.model_copy(update={"every": every, "source": source})
 
 
 def _scale_rate(every: Distribution, factor: float, max_per_year: float) -> Distribution:
-    """Multiply the rate of a distribution, and the uncertainty of its mean."""
+    """Multiply the rate of a distribution by ``factor``, scaling its uncertainty as well."""
     mean_s = every.mean_s / factor
     match every:
         case Counted():
-            low, high = _bound_rate(round(every.events), every.years)
+            low, high = _rate_interval(round(every.events), every.years)
         case Ranged():
             low, high = YEAR_S / every.high_s, YEAR_S / every.low_s
         case _:
@@ -130,20 +130,20 @@ def _scale_rate(every: Distribution, factor: float, max_per_year: float) -> Dist
 
 
 def _round_duration_s(seconds: float) -> float:
-    """Round to two digits of days or hours."""
+    """Round a duration to two significant digits, in days or hours."""
     unit_s = 86_400 if seconds > 10 * 86_400 else 3600
     return max(1.0, float(f"{seconds / unit_s:.2g}")) * unit_s
 
 
 def _describe_evidence(outages: int, exposure: Exposure) -> str:
-    low, high = _bound_rate(outages, exposure.years)
+    low, high = _rate_interval(outages, exposure.years)
     upper = _format_rate(high)
     between = f"between {_format_rate(low)} and {upper}" if outages else f"{upper} at most"
     observed = f"{outages or 'none'} in {exposure.years:.3g} years"
     return f"{observed}, so {between} (95 %); {exposure.description}"
 
 
-def _bound_rate(events: int, years: float) -> tuple[float, float]:
+def _rate_interval(events: int, years: float) -> tuple[float, float]:
     """Return the 95 % confidence interval of a Poisson rate, per year."""
     interval = poisson_rate(events, years)
     assert interval.low is not None

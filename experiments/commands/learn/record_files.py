@@ -9,9 +9,9 @@ from pathlib import Path
 from typing import Any, Final
 
 from sengu.experiments.commands.learn.host_records import (
-    is_json_of_boots,
-    is_last,
-    is_list_of_boots,
+    is_boot_list,
+    is_boot_list_json,
+    is_last_output,
     read_boots,
     read_boots_json,
     read_last,
@@ -23,8 +23,8 @@ from sengu.models.base.files.contents import read_bytes
 from sengu.models.base.files.errors import SpecError
 from sengu.sim.encoding import decode_text
 
-MOST_BYTES: Final = 100_000_000
-"""Enough for `up` of 40 hosts, every 5 min for a year."""
+_MAX_BYTES: Final = 100_000_000
+"""The maximum file size: enough for a year of `up` samples of 40 hosts, every 5 min."""
 
 _FENCE: Final = re.compile(r"^```.*\n?", re.MULTILINE)
 """A Markdown code fence, as around text copied from a chat."""
@@ -35,7 +35,7 @@ _TOOLS: Final = re.compile(r"[-_. ]*\b(last|(list-)?boots|reboots|journal(ctl)?|
 def read_records(path: Path, options: ParseOptions) -> Records:
     """Read the outages of a file; raise SpecError, with the line and value, if it is ambiguous."""
     file = str(path)
-    data = read_bytes(path, MOST_BYTES)
+    data = read_bytes(path, _MAX_BYTES)
     if data.startswith(b"PK"):
         raise SpecError(file, 0, 0, "is a spreadsheet; save the sheet with the outages as CSV")
     try:
@@ -50,9 +50,9 @@ def read_records(path: Path, options: ParseOptions) -> Records:
     machine = _TOOLS.sub("", path.stem) or path.stem
     if text.lstrip()[0] in "{[":
         return _read_json(text, file, machine, options)
-    if is_last(text):
+    if is_last_output(text):
         return read_last(text, file, machine)
-    if is_list_of_boots(text):
+    if is_boot_list(text):
         return read_boots(text, file, machine)
     return read_csv(text, file, options)
 
@@ -72,7 +72,7 @@ def _read_json(text: str, file: str, machine: str, options: ParseOptions) -> Rec
     ):
         return read_prometheus(document, file)
     items = _find_items(document)
-    if items and is_json_of_boots(items):
+    if items and is_boot_list_json(items):
         return read_boots_json(items, file, machine)
     if items and "friendly_name" in items[0]:
         items = _read_uptimerobot(items, file)
@@ -103,7 +103,7 @@ def _flatten(item: Mapping[str, Any]) -> Mapping[str, Any]:
 
 
 def _read_uptimerobot(monitors: list[Mapping[str, Any]], file: str) -> list[Mapping[str, Any]]:
-    """Read the outages of UptimeRobot's ``getMonitors``: ``logs`` of type 1, in s."""
+    """Read the outages (``logs`` of type 1) from a response of UptimeRobot's ``getMonitors``."""
     if not any("logs" in monitor for monitor in monitors):
         message = "lists monitors but no outages; call getMonitors with logs=1"
         raise SpecError(file, 0, 0, message)

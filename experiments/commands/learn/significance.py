@@ -19,10 +19,10 @@ from sengu.experiments.results.formatting import format_seconds
 from sengu.experiments.spec.phrases import pluralise
 
 _MIN_YEAR_FRACTION: Final = 0.25
-"""If less of the last year has passed, the year before it is tested instead."""
+"""The share of the last year that must have passed; otherwise the year before is tested."""
 
 _NORMAL_RETURN_PERIOD: Final = 4.0
-"""An outcome that occurs more often than once in this many years is normal."""
+"""The return period, in years, below which an outcome counts as normal."""
 
 _TREND_P_VALUE: Final = 0.1
 """The significance level for a trend."""

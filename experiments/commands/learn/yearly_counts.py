@@ -34,11 +34,11 @@ class FaultCount(NamedTuple):
 
     @property
     def share(self) -> float:
-        """The share of the faults that were an outage."""
+        """The share of the faults that caused an outage."""
         return self.outages / self.faults
 
     def differs_from(self, share: float) -> bool:
-        """Whether the share differs significantly (two standard errors) from that of the trials."""
+        """Return whether the outage share is more than two standard errors from ``share``."""
         expected = self.faults * share
         margin = 2 * math.sqrt(max(expected * (1 - share), 0.0))
         return self.outages >= _MIN_OUTAGES and abs(self.outages - expected) > margin

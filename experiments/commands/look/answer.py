@@ -12,7 +12,12 @@ from typing import TYPE_CHECKING, Final
 
 from sengu.experiments.api.answer import Answer
 from sengu.experiments.api.arguments import ArgumentError
-from sengu.experiments.api.configs import Findings, check_configs, check_design, require_use
+from sengu.experiments.api.configs import (
+    Findings,
+    check_configs,
+    check_design,
+    reject_unused_options,
+)
 from sengu.experiments.api.display import Verbatim
 from sengu.experiments.api.progress import emit, print_status
 from sengu.experiments.commands.check.answer import describe_deployment, describe_findings
@@ -56,7 +61,7 @@ def report_on(
     """Check the files, draft a design from them if need be, and simulate each design."""
     read = read_all(words)
     configs = read.configs
-    require_use(configs, sites, versions, clients, places)
+    reject_unused_options(configs, sites, versions, clients, places)
     if out is not None and not configs:
         raise ArgumentError("out", "applies to configuration files, not to a design")
     designs = {word: _check_design(word, everything=everything) for word in read.designs}

@@ -3,7 +3,7 @@
 question.py          `sengu.plan` and its command
 answer.py            the result, as a table and as JSON
 planning.py          builds a plan from the input
-host_folders.py      host directories, the Linux distribution and current masters, from copied files
+host_directories.py  host directories, the Linux distribution and current masters, from copied files
 rollout.py           simulates one rollout
 strategies.py        searches the rollout strategies
 second_failures.py   single points of failure during maintenance

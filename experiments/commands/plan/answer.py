@@ -39,7 +39,7 @@ def _format_worst(strategy: RolloutStrategy) -> str:
 
 
 class PlanNotes(NamedTuple):
-    """Context that the runbook shows beside its steps.
+    """The context that a runbook shows in addition to its steps.
 
     Attributes:
         title: the title of the runbook.
@@ -89,14 +89,20 @@ class Plan(Rows):
         names: CommandRewriter | None = None,
         beside: PlanNotes | None = None,
     ) -> None:
-        """Build the plan; ``found`` are the second failures, ``names`` rewrites the commands."""
+        """Build the plan.
+
+        ``found`` maps each host to its critical second failures, and ``names`` rewrites the
+        commands.
+        """
         names, beside = names or CommandRewriter(chosen, None), beside or PlanNotes(chosen.name)
         self.design, self.best, self.careless, self.beside = chosen, best, careless, beside
         self.note, self.dangers, self.left_out = beside.note, found, dict(beside.skipped_hosts)
         self.steps: tuple[RunbookStep, ...] = build_runbook(best, names)
         self.healthy_again = tuple(list_health_checks(chosen.spec, names, beside.assumed_hosts))
-        self._away = {line.what.split()[-1].rpartition("@")[2] for line in self.steps}
-        self._needs = [*names.needs]
+        self._hosts_under_maintenance = {
+            line.what.split()[-1].rpartition("@")[2] for line in self.steps
+        }
+        self._prerequisites = [*names.needs]
         self.writes_stop_s = round(longest_wait_s(best.middle.writes), 1)
         self.careless_s = round(longest_wait_s(careless.middle.writes), 1)
         self.two_masters_s = round(longest_wait_s(best.middle.two_masters), 1)
@@ -143,13 +149,15 @@ class Plan(Rows):
     @property
     def masters(self) -> list[str]:
         """The masters' hosts at the start, such as ``shop on db1``."""
-        masters = sorted(find_initial_masters(self.design.spec, self._away).items())
+        masters = sorted(
+            find_initial_masters(self.design.spec, self._hosts_under_maintenance).items()
+        )
         return [f"{store} on {host}" for store, host in masters]
 
     @property
     def first(self) -> list[str]:
         """Prerequisites and checks before the first step."""
-        items = [*self._describe_saving(), *self._needs]
+        items = [*self._describe_saving(), *self._prerequisites]
         if self.beside.faults:
             errors = "; ".join(self.beside.faults)
             items.append(f"Fix the errors that `sengu check` reports: {errors}.")
@@ -165,8 +173,12 @@ class Plan(Rows):
             items.append(f"Check the masters: {', '.join(self.masters)}. {replan}.")
         for address in self.design.spec.keepalived.values():
             host = max(address.priority, key=lambda name: (address.priority[name], name))
-            if address.nopreempt and {*address.hosts} <= self._away and not self.masters:
-                swap = "If it is on the other host, do that host last"
+            if (
+                address.nopreempt
+                and {*address.hosts} <= self._hosts_under_maintenance
+                and not self.masters
+            ):
+                swap = "If it is on the other host, work on that host last"
                 items.append(f"Check that the virtual IP is on {host}. {swap}.")
         if host := self.beside.leader:
             replan = "If not, plan again with `--master consul=HOST`"
@@ -269,10 +281,10 @@ class Plan(Rows):
 
     @property
     def impact_phrase(self) -> str:
-        """The user impact as a verb phrase; without a data store nobody writes."""
+        """The user impact as a verb phrase: "cannot write", or "are not served" without a store."""
         return "cannot write" if self.design.spec.stores else "are not served"
 
-    foretold, suffer = prediction, impact_phrase  # their names in 0.5.0
+    foretold, suffer = prediction, impact_phrase  # Aliases for compatibility with 0.5.0.
 
     def _summarise(self) -> Iterable[str]:
         yield self.prediction

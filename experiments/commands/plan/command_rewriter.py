@@ -38,14 +38,14 @@ from sengu.models.sentinel.config import SENTINEL_FILES
 _LOOP: Final = re.compile(r"for h in ([^;]+); do (.*); done(   # .*)?")
 _SSH: Final = re.compile(r"ssh (?:-t )?(\S+)")
 _REDIS_CLI: Final = re.compile(r"redis-cli (?:-h (\S+)( -p \S+)?|--cluster call (\S+):6379)")
-_PACKAGED: Final = ("/usr/bin", "/usr/sbin", "/bin", "/sbin", ".")
+_PACKAGE_BIN_DIRS: Final = ("/usr/bin", "/usr/sbin", "/bin", "/sbin", ".")
 _PACKAGES: Final = {"etcd-server": "etcd"}
-_WAITS_FOR_STANDBY: Final = (
+_SYNC_STANDBY_WARNING: Final = (
     "Commits block while no synchronous standby runs, which this prediction omits. For the "
     "maintenance, run on each host: `ALTER SYSTEM SET synchronous_standby_names = ''; "
     "SELECT pg_reload_conf()`. Restore it afterwards."
 )
-_RPMS: Final = {
+_RPM_NAMES: Final = {
     "etcd-server": "etcd",
     "redis-server": "redis",
     "valkey-server": "valkey",
@@ -61,7 +61,7 @@ _POD_PREREQUISITES: Final = (
 
 
 class CommandRewriter:
-    """Rewrites commands for a default Debian installation to match the user's files.
+    """A rewriter that adapts commands for a default Debian installation to the user's files.
 
     ``needs`` collects the prerequisites of the commands that were rewritten so far.
     """
@@ -79,7 +79,7 @@ class CommandRewriter:
         self._logins = dict(self._find_logins())
 
     def _find_logins(self) -> Iterator[tuple[str, str]]:
-        """Yield the address, or else the real name, of each host that the design respells."""
+        """Yield the SSH address or real name of each host that has another name in the design."""
         files = (aliases for config in self.deployment.configs for aliases in own_aliases(config))
         words = {word for aliases in files for word in aliases.names}
         for word in sorted(words | {folder.name for folder in self.deployment.copies}):
@@ -118,28 +118,32 @@ class CommandRewriter:
 
     def _rewrite_loop(self, hosts: list[str], body: str, store: str) -> str:
         """Keep a loop if its body is the same on all hosts; otherwise unroll it."""
-        each = {host: self._rewrite(body.replace("$h", host), store) for host in hosts}
-        alike = {
+        by_host = {host: self._rewrite(body.replace("$h", host), store) for host in hosts}
+        templates = {
             re.sub(rf"(?<= ){re.escape(host)}(?= )", "$h", command)
-            for host, command in each.items()
+            for host, command in by_host.items()
         }
-        if len(alike) > 1:
-            return "; ".join(each.values())
-        return f"for h in {' '.join(hosts)}; do {alike.pop()}; done"
+        if len(templates) > 1:
+            return "; ".join(by_host.values())
+        return f"for h in {' '.join(hosts)}; do {templates.pop()}; done"
 
     # Files by host ------------------------------------------------------------------------------
 
     def host(self, *words: str) -> str:
         """Return the host of the first known name or address, or "" if none is known."""
-        alike = (alias for word in words for alias in (word, *self.deployment.machines.words(word)))
-        return next((self.hosts[alias] for alias in alike if alias in self.hosts), "")
+        aliases = (
+            alias for word in words for alias in (word, *self.deployment.machines.words(word))
+        )
+        return next((self.hosts[alias] for alias in aliases if alias in self.hosts), "")
 
     def has_host(self, folder: PurePath) -> bool:
         """Return whether a directory is a host of the design, by its name or by a file in it."""
-        inside = (
+        configs = (
             config for config in self.deployment.configs if folder in PurePath(config.name).parents
         )
-        return bool(self.host(folder.name, as_name(folder.name)) or any(map(self._host_of, inside)))
+        return bool(
+            self.host(folder.name, as_name(folder.name)) or any(map(self._host_of, configs))
+        )
 
     def _host_of(self, config: Config) -> str:
         own_names = (
@@ -179,7 +183,10 @@ class CommandRewriter:
         install = re.search(r"apt-get update && apt-get install --only-upgrade ([\w-]+)", command)
         program = _PACKAGES.get(install[1], install[1]) if install else ""
         unit = self._find_unit(program, host)
-        if unit and str((file := PurePath(_parse_exec_start(unit)[0])).parent) not in _PACKAGED:
+        if (
+            unit
+            and str((file := PurePath(_parse_exec_start(unit)[0])).parent) not in _PACKAGE_BIN_DIRS
+        ):
             if program == "patroni":  # "Upgrading" in its manual
                 pip = "pip3" if str(file.parent) == "/usr/local/bin" else file.parent / "pip"
                 return f"ssh {host} {remote_word(str(pip))} install --upgrade patroni"
@@ -187,9 +194,9 @@ class CommandRewriter:
             then = "" if program == "consul" else f" && systemctl restart {program}"
             command = f"ssh {host} 'INSTALL{then}'"
 
-        def rename_unit(at: re.Match[str]) -> str:
-            own = self._find_unit(at[2], host)
-            return at[1] + ((own and _unit_name(own)) or at[2])
+        def rename_unit(match: re.Match[str]) -> str:
+            own_unit = self._find_unit(match[2], host)
+            return match[1] + ((own_unit and _unit_name(own_unit)) or match[2])
 
         return re.sub(r"(systemctl \w+ (?:--now )?)([\w-]+)(?![\w@-])", rename_unit, command)
 
@@ -208,7 +215,7 @@ class CommandRewriter:
                 )
         if (scope := _read_option(files[0].root, "scope")) and "patronictl" in command:
             order = rf"( (?:list|switchover|--wait) ){re.escape(as_name(scope))}(?!\S)"
-            command = re.sub(order, lambda at: at[1] + remote_word(scope), command)
+            command = re.sub(order, lambda match: match[1] + remote_word(scope), command)
         started = _parse_exec_start(unit) if unit else ["patroni"]
         named = [word for word in started[1:] if word.startswith("/") and "%" not in word]
         file = next(iter(named), self._path_on_host(files[0].name))
@@ -216,11 +223,15 @@ class CommandRewriter:
             file = CONFIG_FILE
             self.needs[f"Check that Patroni's configuration file is {file} on all hosts."] = None
         if re.fullmatch(r"/etc/patroni/\d+-.+\.yml", file) and not named:
-            own = remote_word(f"patroni@{PurePath(file).stem}")
-            command = re.sub(r"(systemctl \w+ )patroni\b", lambda at: at[1] + own, command)
+            instance_unit = remote_word(f"patroni@{PurePath(file).stem}")
+            command = re.sub(
+                r"(systemctl \w+ )patroni\b", lambda match: match[1] + instance_unit, command
+            )
         folder = PurePath(started[0]).parent
         tool = (
-            "patronictl" if str(folder) in (*_PACKAGED, "/usr/local/bin") else folder / "patronictl"
+            "patronictl"
+            if str(folder) in (*_PACKAGE_BIN_DIRS, "/usr/local/bin")
+            else folder / "patronictl"
         )
         return command.replace(PATRONICTL, f"{remote_word(str(tool))} -c {remote_word(file)}")
 
@@ -231,13 +242,13 @@ class CommandRewriter:
         ]
         if not files or self.design.patroni:
             return command
-        known = primary_conninfo(files[0])
+        current_conninfo = primary_conninfo(files[0])
         if any(
             _read_option(root, "synchronous_standby_names")
             for root in self._list_roots(POSTGRESQL_FILES)
         ):
-            self.needs[_WAITS_FOR_STANDBY] = None
-        if (port := known.get("port", "")).isdecimal() and port != "5432":
+            self.needs[_SYNC_STANDBY_WARNING] = None
+        if (port := current_conninfo.get("port", "")).isdecimal() and port != "5432":
             command = command.replace("postgres psql", f"postgres -- psql -p {port}")
         if "pg_promote" in command:
             others = (config.root for config in files if self._host_of(config) != host)
@@ -247,14 +258,16 @@ class CommandRewriter:
                 create_slot.format(slot) for slot in slots if re.fullmatch(r"\w+", slot)
             )
             command = command.replace("SELECT pg_promote", f"{create_slots}SELECT pg_promote")
-        conninfo = {key: known.get(key, "") for key in ("port", "user", "passfile", "sslmode")}
+        conninfo = {
+            key: current_conninfo.get(key, "") for key in ("port", "user", "passfile", "sslmode")
+        }
         words = [
             f"{key}={value}" for key, value in conninfo.items() if re.fullmatch(r"[\w./-]+", value)
         ]
         words += ["user=USER"] * (not conninfo["user"]) + ["password=PASSWORD"] * (
-            "password" in known
+            "password" in current_conninfo
         )
-        words += [f"application_name={host}"] * ("application_name" in known)
+        words += [f"application_name={host}"] * ("application_name" in current_conninfo)
         command = command.replace("user=USER password=PASSWORD", " ".join(words))
         paths = " ".join(config.name for config in self.deployment.of(POSTGRESQL_FILES))
         if match := re.search(r"/postgresql/(\d+/[\w-]+)/", paths):
@@ -270,7 +283,7 @@ class CommandRewriter:
     def _rewrite_for_rpm(self, command: str) -> str:
         """Translate apt to dnf, and add the restart that only Debian's packages are known to do."""
         command = command.replace("/etc/mysql/mysql.conf.d/", "/etc/my.cnf.d/")
-        for debian, rpm in _RPMS.items():
+        for debian, rpm in _RPM_NAMES.items():
             command = re.sub(rf"(?<=[ ']){re.escape(debian)}(?![\w-])", rpm, command)
         if "apt-get" not in command:
             return command
@@ -298,24 +311,24 @@ class CommandRewriter:
     def _rewrite_etcd(self, command: str, host: str) -> str:
         """Add endpoint and TLS options: by default etcdctl uses 127.0.0.1:2379 without TLS."""
 
-        def add_options(at: re.Match[str]) -> str:
-            own = self._find_own_configs(ETCD_FILES, at[1])
-            root = next((config.root for config in self._find_configs(ETCD_FILES, at[1])), None)
+        def add_options(match: re.Match[str]) -> str:
+            own = self._find_own_configs(ETCD_FILES, match[1])
+            root = next((config.root for config in self._find_configs(ETCD_FILES, match[1])), None)
             urls = (
                 [listener for listener in root.values("listen-client-urls") if "://" in listener]
                 if root
                 else []
             )
-            if root is None or not urls or any(map(_is_usual, urls)):
-                return at[0]
+            if root is None or not urls or any(map(_is_default_etcd_url, urls)):
+                return match[0]
             scheme, port = urls[0].partition(":")[0], urls[0].rpartition(":")[2].strip("/")
             reached = (*root.values("advertise-client-urls"), *urls) if own else ()
             url = next((candidate for candidate in reached if not is_placeholder(candidate)), "")
-            words = ["--endpoints", url or f"{scheme}://{at[1]}:{port}"]
+            words = ["--endpoints", url or f"{scheme}://{match[1]}:{port}"]
             keys = {"--cacert": "trusted-ca-file", "--cert": "cert-file", "--key": "key-file"}
             for option, key in keys.items() if scheme == "https" else ():
                 words += [option, *root.values(key)[:1]] if root.values(key) else []
-            return f"{at[0]} {' '.join(map(remote_word, words))}"
+            return f"{match[0]} {' '.join(map(remote_word, words))}"
 
         return re.sub(r"ssh (\S+) etcdctl", add_options, command)
 
@@ -328,10 +341,12 @@ class CommandRewriter:
             next(filter(None, (_read_option(root, *keys) for root in roots)), "")
             for keys in (("client_addr",), ("ports", "http"))
         )
-        usual = any(map(is_generic_host, address.split() or [""]))
-        if not usual or port not in ("", "8500", "-1"):
-            where = f"{'127.0.0.1' if usual else host}:{port or 8500}"
-            command = command.replace("consul info", f"consul info -http-addr={remote_word(where)}")
+        is_local = any(map(is_generic_host, address.split() or [""]))
+        if not is_local or port not in ("", "8500", "-1"):
+            endpoint = f"{'127.0.0.1' if is_local else host}:{port or 8500}"
+            command = command.replace(
+                "consul info", f"consul info -http-addr={remote_word(endpoint)}"
+            )
         if any(is_enabled(root.at("acl", "enabled")) for root in roots):
             self.needs["Consul needs a token: enter it with `read -rs TOKEN`."] = None
             command = command.replace("consul info", "consul info -token=$TOKEN")
@@ -339,17 +354,21 @@ class CommandRewriter:
 
     def _rewrite_proxy(self, command: str, host: str) -> str:
         """Rewrite HAProxy's socket and server names, and keepalived's virtual IP."""
-        if moving := [
+        if virtual_ips := [
             address
-            for at in instances_of_first_address(self.deployment)[:1]
-            for address in at.addresses
+            for instance in instances_of_first_address(self.deployment)[:1]
+            for address in instance.addresses
         ]:
-            every = sorted(
-                {address for at in instances(self.deployment) for address in at.addresses}
+            all_ips = sorted(
+                {
+                    address
+                    for instance in instances(self.deployment)
+                    for address in instance.addresses
+                }
             )
-            command = command.replace("has the moving address", f"has {min(moving)}")
+            command = command.replace("has the moving address", f"has {min(virtual_ips)}")
             command = command.replace(
-                "the moving address", " and ".join(every) + " each" * (len(every) > 1)
+                "the moving address", " and ".join(all_ips) + " each" * (len(all_ips) > 1)
             )
         files = self._find_configs(HAPROXY_FILES, host)
         if "show stat" not in command or not files:
@@ -366,10 +385,10 @@ class CommandRewriter:
             line = "stats socket /run/haproxy/admin.sock mode 660 level admin"
             self.needs[f"HAProxy has no socket: add `{line}` to `global` and reload."] = None
             return command
-        place = socket.rpartition("@")[2].replace("*:", ":")
-        if not place.startswith("/"):
-            place = f"TCP:{'127.0.0.1' if place.startswith(':') else ''}{place}"
-        return command.replace("/run/haproxy/admin.sock", remote_word(place))
+        address = socket.rpartition("@")[2].replace("*:", ":")
+        if not address.startswith("/"):
+            address = f"TCP:{'127.0.0.1' if address.startswith(':') else ''}{address}"
+        return command.replace("/run/haproxy/admin.sock", remote_word(address))
 
     def _rewrite_mysql(self, command: str) -> str:
         def port_on(host: str) -> str:
@@ -381,12 +400,14 @@ class CommandRewriter:
             ports = [line.value for line in lines if line.words[:1] == ("port",)]
             return next((port for port in ports if port.isdecimal() and port != "3306"), "")
 
-        def add_client_port(at: re.Match[str]) -> str:
+        def add_client_port(match: re.Match[str]) -> str:
             self.needs["`mysql` needs an administrator's account in your ~/.my.cnf."] = None
-            return f"{at[0]} -P {port}" if (port := port_on(at[1])) else at[0]
+            return f"{match[0]} -P {port}" if (port := port_on(match[1])) else match[0]
 
-        def add_source_port(at: re.Match[str]) -> str:
-            return f"{at[0]}, {at[1]}_PORT={port}" if (port := port_on(at[2])) else at[0]
+        def add_source_port(match: re.Match[str]) -> str:
+            return (
+                f"{match[0]}, {match[1]}_PORT={port}" if (port := port_on(match[2])) else match[0]
+            )
 
         lines = [line for root in self._list_roots(MYSQL_FILES) for line in root.everywhere()]
         if any(
@@ -411,12 +432,14 @@ class CommandRewriter:
 
     def _rewrite_redis(self, command: str, store: str) -> str:
         """Rewrite ports, passwords, TLS, renamed commands and Valkey's program names."""
-        command = _REDIS_CLI.sub(lambda at: self._rewrite_redis_cli(at, store), command)
+        command = _REDIS_CLI.sub(
+            lambda cli_match: self._rewrite_redis_cli(cli_match, store), command
+        )
         if "-p PORT" not in command:
             command = command.partition("   # PORT")[0]
         for host, port in self._find_redis_ports(store).items():
-            at = rf"((?:OF {re.escape(host)}|ahostsv4 {re.escape(host)} [^)]*\)) )6379"
-            command = re.sub(at, rf"\g<1>{port}", command)
+            pattern = rf"((?:OF {re.escape(host)}|ahostsv4 {re.escape(host)} [^)]*\)) )6379"
+            command = re.sub(pattern, rf"\g<1>{port}", command)
         files = self.deployment.of(REDIS_FILES)
         for line in (
             directive for file in files[:1] for directive in file.root.each("rename-command")
@@ -448,21 +471,21 @@ class CommandRewriter:
             return re.sub(r"\bredis-(cli|server|sentinel)\b", r"valkey-\1", command)
         return command
 
-    def _rewrite_redis_cli(self, at: re.Match[str], store: str) -> str:
-        host, is_sentinel = at[1] or at[3], at[2] == " -p 26379"
-        usual = "26379" if is_sentinel else "6379"
+    def _rewrite_redis_cli(self, match: re.Match[str], store: str) -> str:
+        host, is_sentinel = match[1] or match[3], match[2] == " -p 26379"
+        default_port = "26379" if is_sentinel else "6379"
         roots = [
             config.root
             for config in self._find_configs(SENTINEL_FILES if is_sentinel else REDIS_FILES, host)
         ]
         port = _port_of(roots[0]) if is_sentinel and roots else ""
         port = port or ("" if is_sentinel else self._find_redis_ports(store).get(host, ""))
-        if at[3]:
-            words = f"redis-cli --cluster call {host}:{port or usual}"
-        elif port and (port != usual or at[2]):
+        if match[3]:
+            words = f"redis-cli --cluster call {host}:{port or default_port}"
+        elif port and (port != default_port or match[2]):
             words = f"redis-cli -h {host} -p {port}"
         else:
-            words = at[0]
+            words = match[0]
         root = next(
             (candidate for candidate in roots if _port_of(candidate) == port),
             next(iter(roots), None),
@@ -475,12 +498,12 @@ class CommandRewriter:
                 "--cert": "tls-cert-file",
                 "--key": "tls-key-file",
             }
-            more = (
+            tls_options = (
                 f" {name} {local_word(file)}"
                 for name, key in keys.items()
                 if (file := _read_option(root, key))
             )
-            words = words.replace("redis-cli", f"redis-cli --tls{''.join(more)}")
+            words = words.replace("redis-cli", f"redis-cli --tls{''.join(tls_options)}")
             self.needs["redis-cli needs the TLS files: adjust their paths."] = None
         if root.last("requirepass") or any(
             word[0] in ">#" for user in root.each("user", "default") for word in user.words if word
@@ -540,7 +563,7 @@ def _port_of(root: Directive) -> str:
     return port if port.isdecimal() else "26379" if root.last("sentinel") else "6379"
 
 
-def _is_usual(url: str) -> bool:
+def _is_default_etcd_url(url: str) -> bool:
     return url.startswith("http:") and is_generic_host(host_of(url)) and ":2379" in url
 
 
@@ -549,7 +572,9 @@ def _parse_exec_start(unit: Config) -> list[str]:
     line = unit.root.at("service", "execstart")
     words = (line.value if line else "").lstrip("-@+!").split()
     program = program_started(unit.root)
-    return next((words[at:] for at, word in enumerate(words) if word.endswith(program)), words)
+    return next(
+        (words[index:] for index, word in enumerate(words) if word.endswith(program)), words
+    )
 
 
 def _unit_name(unit: Config) -> str:

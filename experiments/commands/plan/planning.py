@@ -15,14 +15,14 @@ from sengu.experiments.api.designs import Design
 from sengu.experiments.api.progress import show_progress
 from sengu.experiments.commands.plan.answer import Plan, PlanNotes
 from sengu.experiments.commands.plan.command_rewriter import CommandRewriter
-from sengu.experiments.commands.plan.host_folders import (
+from sengu.experiments.commands.plan.host_directories import (
     is_red_hat,
     place_master,
     read_reported_masters,
 )
 from sengu.experiments.commands.plan.preparation import find_best_saving
 from sengu.experiments.commands.plan.second_failures import find_second_failures
-from sengu.experiments.commands.plan.strategies import WITH_CARE, search_strategies
+from sengu.experiments.commands.plan.strategies import CANDIDATE_POLICIES, search_strategies
 from sengu.experiments.simulation.world.patch_days import maintenance_for
 from sengu.experiments.simulation.world.planned_rounds import Work
 from sengu.experiments.spec.phrases import join_first
@@ -34,7 +34,7 @@ from sengu.models.keepalived.config import KEEPALIVED_FILES
 from sengu.sim.distributions import Distribution, Fixed
 
 _RESTART: Final[Distribution] = Fixed(1.0)
-"""Assumed downtime of a program that restarts after its new files were unpacked."""
+"""The assumed downtime of a program that restarts after an upgrade."""
 _MAX_LISTED_FILES: Final = 20
 
 
@@ -53,28 +53,28 @@ def build_plan(
     """
     current, deployment = design_input.design, design_input.deployment
     copies = deployment.copies if deployment is not None else ()
-    names = CommandRewriter(current, deployment, red_hat=is_red_hat(paths))
-    current, leader, notes = _place_current_masters(current, names, paths, as_list(masters))
+    rewriter = CommandRewriter(current, deployment, red_hat=is_red_hat(paths))
+    current, leader, notes = _place_current_masters(current, rewriter, paths, as_list(masters))
     design, managed = current.spec, _find_managed_hosts(current.spec)
-    assumed = design.assumed_hosts
-    own = [host for host in design.hosts if host not in managed]
+    assumed, unmanaged = design.assumed_hosts, design.hosts.keys() - managed.keys()
     named = [
-        read_choice("hosts", names.host(host) or host, [*design.hosts]) for host in as_list(hosts)
+        read_choice("hosts", rewriter.host(host) or host, [*design.hosts])
+        for host in as_list(hosts)
     ]
     for host in named:
         if host in managed:
             raise ArgumentError("hosts", f"{host} is managed by its provider, {managed[host]}")
-    real = ({*own} - assumed) | ({*own} & {folder.name for folder in copies}) or {*own}
+    real = (unmanaged - assumed) | (unmanaged & {folder.name for folder in copies}) or unmanaged
     targets = named or sorted(real)
     if not targets:
         raise ArgumentError("", "all hosts of this design are managed by their providers")
     work = _define_work(design, upgrade, targets)
     work = work._replace(leader=_assume_consul_leader(design, work, leader))
-    number, first = read_integer("trials", trials, 1, 10_000), read_integer("seed", seed)
+    trials, seed = read_integer("trials", trials, 1, 10_000), read_integer("seed", seed)
     with show_progress(0) as progress:
-        counter = progress.make_counter(number * (1 + len(WITH_CARE)))
-        naive, best = search_strategies(design, work, trials=number, seed=first, finished=counter)
-    away = dict.fromkeys(target.partition("@")[2] or target for target in work.targets)
+        counter = progress.make_counter(trials * (1 + len(CANDIDATE_POLICIES)))
+        naive, best = search_strategies(design, work, trials=trials, seed=seed, finished=counter)
+    target_hosts = dict.fromkeys(target.partition("@")[2] or target for target in work.targets)
     plan_notes = PlanNotes(
         title=paths[0].resolve().name if len(paths) == 1 and paths[0].is_dir() else current.name,
         leader=work.leader,
@@ -84,11 +84,11 @@ def build_plan(
             if not named and host not in targets
         },
         unknown_hosts=tuple(
-            folder.name for folder in copies if not (named or names.has_host(folder))
+            folder.name for folder in copies if not (named or rewriter.has_host(folder))
         ),
-        assumed_hosts=frozenset({*own} - real - {*named}),
+        assumed_hosts=frozenset(unmanaged - real - {*named}),
         note=_find_system(design, upgrade).upgrade_note if upgrade else "",
-        saving=find_best_saving(current, work, best, seed=first),
+        saving=find_best_saving(current, work, best, seed=seed),
         faults=tuple(_list_config_errors(deployment, paths)) if deployment is not None else (),
         doubts=(
             *notes,
@@ -96,13 +96,14 @@ def build_plan(
             *(design.provenance.doubts if design.provenance else ()),
         ),
     )
-    return Plan(current, naive, best, dict(find_second_failures(design, away)), names, plan_notes)
+    second_failures = dict(find_second_failures(design, target_hosts))
+    return Plan(current, naive, best, second_failures, rewriter, plan_notes)
 
 
 def _place_current_masters(
-    design: Design, names: CommandRewriter, paths: Sequence[Path], masters: Sequence[str]
+    design: Design, rewriter: CommandRewriter, paths: Sequence[Path], masters: Sequence[str]
 ) -> tuple[Design, str, list[str]]:
-    """Place the masters as saved command output, and then ``--master``, report them.
+    """Move the masters to the hosts that saved command output, or ``--master``, names.
 
     Also return the host of Consul's leader, if known, and a note for each file that was used.
     """
@@ -111,13 +112,13 @@ def _place_current_masters(
         report for folder in paths for report in read_reported_masters(folder)
     ):
         with suppress(ArgumentError):
-            host = names.host(*words)
+            host = rewriter.host(*words)
             leader = host if program else leader
             design = design if program else Design.of(design, place_master(design.spec, host))
             notes[file] = f"{file} reports {host or words[0]} as the leader"
     for word in masters:
         store, _, host = word.rpartition("=")
-        host = read_choice("masters", names.host(host) or host, [*design.spec.hosts])
+        host = read_choice("masters", rewriter.host(host) or host, [*design.spec.hosts])
         if store == "consul" or not design.spec.stores:
             leader = read_choice("masters", host, _list_consul_servers(design.spec))
         else:
@@ -142,7 +143,7 @@ def _assume_consul_leader(design: DesignSpec, work: Work, reported: str) -> str:
 
 
 def _list_config_errors(deployment: Deployment, paths: Sequence[Path]) -> Iterator[str]:
-    """Yield the errors that `sengu check` finds: during maintenance everything fails over once."""
+    """Yield the errors that `sengu check` finds; maintenance triggers every kind of failover."""
     errors = (
         finding for finding in check_configs(deployment.configs) if finding.rule.level == "error"
     )
@@ -152,7 +153,7 @@ def _list_config_errors(deployment: Deployment, paths: Sequence[Path]) -> Iterat
 
 
 def _list_unread(deployment: Deployment, notes: Sequence[str]) -> Iterator[str]:
-    """Yield one line for the many irrelevant files of /etc."""
+    """Yield one line that lists the files without any simulated setting."""
     unread = (re.match(r"left out: (.+?) \(", note) for note in deployment.unread)
     lines = (
         line for config in deployment.of(KEEPALIVED_FILES) for line in config.root.everywhere()

@@ -16,7 +16,7 @@ from sengu.sim.clock import NS_PER_S
 
 _MIN_SAVING_S: Final = 3.0
 _MIN_SAVING_SHARE: Final = 0.2
-"""Chosen: a change is proposed only if it saves at least both."""
+"""Chosen: the minimum saving, in seconds and as a share, for a change to be proposed."""
 
 
 class Saving(NamedTuple):
@@ -29,15 +29,15 @@ class Saving(NamedTuple):
 def find_best_saving(
     design: Design, work: Work, best: RolloutStrategy, *, seed: int
 ) -> Saving | None:
-    """Return the change that saves most, if any is worthwhile.
+    """Return the configuration change that reduces the impact most, if any is worthwhile.
 
-    Each is screened with one trial; the best is confirmed with all.
+    Each change is screened with one trial, and the best is confirmed with all trials.
     """
-    stuck, harm_s = best.cost
+    is_unfinished, impact_s = best.cost
     threshold = (
         (False, float("inf"))
-        if stuck
-        else (False, min(harm_s - _MIN_SAVING_S, harm_s * (1 - _MIN_SAVING_SHARE)))
+        if is_unfinished
+        else (False, min(impact_s - _MIN_SAVING_S, impact_s * (1 - _MIN_SAVING_SHARE)))
     )
     if threshold[1] < 0:
         return None

@@ -47,9 +47,9 @@ def plan(
             copies from several hosts: ``hosts/db1/etc/patroni/config.yml``.
         upgrade: upgrade this program, such as ``patroni``, host by host. Default: reboot all hosts.
         hosts: work only on these hosts.
-        masters: the current master, if the files name another. For a host with several data stores:
-            ``orders=db2``; for Consul's leader: ``consul=n1``.
-        trials: trials of each strategy, each at another phase of all timers.
+        masters: the current master, if it differs from the files. For a host with several data
+            stores: ``orders=db2``; for Consul's leader: ``consul=n1``.
+        trials: the number of trials per strategy, each with different timer phases.
         seed: the same seed gives the same numbers.
         settings: overrides of the design, each as ``path=value``.
         versions, clients, places: as for :func:`check`.
@@ -58,11 +58,11 @@ def plan(
     invalid argument.
     """
     from sengu.experiments.api.design_input import DesignInput
-    from sengu.experiments.commands.plan.host_folders import find_host_folders, list_paths
+    from sengu.experiments.commands.plan.host_directories import find_host_directories, list_paths
     from sengu.experiments.commands.plan.planning import build_plan
 
     paths = list_paths(files)
     design_input = DesignInput.of(
-        files, None, versions, settings, clients, find_host_folders(paths), places
+        files, None, versions, settings, clients, find_host_directories(paths), places
     )
     return build_plan(design_input, paths, upgrade, hosts, masters, trials, seed)

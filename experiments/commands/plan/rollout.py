@@ -38,7 +38,7 @@ _RECOVERY_NS: Final = 300 * NS_PER_S
 """Chosen: how long clients have, after the last step, to find the master by themselves."""
 _MAX_DURATION_NS: Final = 24 * 3600 * NS_PER_S
 _REDRAW_STRIDE: Final = 10_000
-"""Leaders are random. A world with the wrong one is redrawn this many replications later."""
+"""The replication step for rebuilding a world whose random Consul leader is on the wrong host."""
 
 
 Intervals = Sequence[tuple[float, int, int]]
@@ -46,7 +46,7 @@ Intervals = Sequence[tuple[float, int, int]]
 
 
 class Gap(NamedTuple):
-    """An interval in which a share of an application's requests failed, s since the start.
+    """A period, in seconds since the start, in which a share of an application's requests failed.
 
     For a split brain, ``application`` is the data store with two masters.
     """
@@ -57,12 +57,12 @@ class Gap(NamedTuple):
     end_s: float
 
     def within(self, start_s: float, end_s: float) -> float:
-        """Return the mean wait of a client between two times, s."""
+        """Return the mean wait of a client between two times, in seconds."""
         return self.share * max(0.0, min(self.end_s, end_s) - max(self.start_s, start_s))
 
 
 class RolloutResult(NamedTuple):
-    """The outcome of one simulated rollout. Times are s since its start.
+    """The outcome of one simulated rollout. Times are seconds since its start.
 
     ``served`` is whether all clients can write at the end. ``lost`` counts the lost acknowledged
     writes, and ``lost_s`` expresses them in seconds of traffic. ``two_masters`` lists the
@@ -167,16 +167,16 @@ class _ServiceMeters:
         active = [
             instance for instance in self.world.applications[application] if instance.is_in_rotation
         ]
-        return sum(map(self._served, active)) / len(active) if active else 0.0
+        return sum(map(self._served_share, active)) / len(active) if active else 0.0
 
-    def _served(self, instance: Application) -> float:
+    def _served_share(self, instance: Application) -> float:
         """Return the share of an instance's requests that its stores and callees serve."""
         if not (instance.process.running and all(map(self.serves, instance.pools))):
             return 0.0
         served = min(
             (call.success_share_for((instance.path,)) for call in instance.calls), default=1.0
         )
-        return round(served, 9)  # three thirds are a little less than 1
+        return round(served, 9)  # Three thirds can sum to slightly less than 1.
 
 
 def _serves_writes(pool: Pool) -> bool:
@@ -184,7 +184,7 @@ def _serves_writes(pool: Pool) -> bool:
 
 
 def _serves_reads(pool: Pool) -> bool:
-    """Return whether reads are served; most pools keep a server that refuses writes."""
+    """Return whether reads are served; most pools stay connected to a read-only server."""
     if pool.reads is not None:
         return pool.reads.serves
     server = pool.reached_server

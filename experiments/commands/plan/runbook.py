@@ -17,7 +17,7 @@ from sengu.models.assembly.systems import SYSTEMS
 
 
 class RunbookStep(NamedTuple):
-    """One step of a runbook. Times are in s, from the median trial.
+    """One step of a runbook. Times are in seconds, from the median trial.
 
     ``at_worst_s`` is how long users cannot write in the worst trial. ``back`` undoes an upgrade, a
     pause, or an incomplete switchover.
@@ -60,7 +60,7 @@ def build_runbook(
 
 
 def _measure_write_stop_s(trial: RolloutResult, step: Step) -> float:
-    """Return how long users could not write in the same step of another trial, s."""
+    """Return the seconds for which users could not write in the same step of another trial."""
     ends_s = (*trial.starts_s[1:], float("inf"))
     return sum(
         longest_wait_s(trial.writes, start_s, end_s)
@@ -82,13 +82,13 @@ def _describe_step(step: Step) -> str:
     return f"{'reboot' if step.kind == 'reboot' else 'upgrade'} {step.target}"
 
 
-def find_initial_masters(design: DesignSpec, away: Iterable[str]) -> dict[str, str]:
+def find_initial_masters(design: DesignSpec, hosts: Iterable[str]) -> dict[str, str]:
     """Return the replication source of each data store that has a server on the given hosts."""
     copies = [program for program in design.programs() if program.copies]
     return {
         replica.group: replica.copies
         for replica in copies
-        if {replica.host, replica.copies} & {*away}
+        if {replica.host, replica.copies} & {*hosts}
     }
 
 

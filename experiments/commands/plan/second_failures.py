@@ -11,14 +11,14 @@ from sengu.models.assembly.design.design import DesignSpec
 from sengu.sim.clock import NS_PER_S
 
 _TRIALS: Final = 4
-"""Chosen: several trials, since the result depends on which replica is promoted."""
+"""Chosen: the number of trials; the result depends on which replica is promoted."""
 
 _UNTIL_NS: Final = 900 * NS_PER_S
-"""Ten minutes after the second failure; a longer outage lasts until the repair."""
+"""The end of a trial, ten minutes after the second failure; a longer outage needs a repair."""
 
 
 def find_second_failures(
-    design: DesignSpec, away: Iterable[str]
+    design: DesignSpec, maintained_hosts: Iterable[str]
 ) -> Iterator[tuple[str, tuple[str, ...]]]:
     """Yield each host under maintenance with the hosts whose failure would then cause an outage.
 
@@ -29,17 +29,19 @@ def find_second_failures(
         for number in range(_TRIALS)
     ]
 
-    def ends_service(*faults: str) -> bool:
+    def causes_outage(*faults: str) -> bool:
         script = parse_script(design, faults)
         return any(runner.run(script, _UNTIL_NS).world.service.failing for runner in runners)
 
     hosts = sorted(design.hosts)
-    always = {host for host in hosts if ends_service(f"down {host} at 300s")}
-    for host in away:
+    single_points_of_failure = {host for host in hosts if causes_outage(f"down {host} at 300s")}
+    for host in maintained_hosts:
         first = f"shutdown {host} at 60s"
-        if host in always or ends_service(first):
+        if host in single_points_of_failure or causes_outage(first):
             continue
-        others = [other for other in hosts if other != host and other not in always]
-        critical = [other for other in others if ends_service(first, f"down {other} at 300s")]
+        others = [
+            other for other in hosts if other != host and other not in single_points_of_failure
+        ]
+        critical = [other for other in others if causes_outage(first, f"down {other} at 300s")]
         if critical:
             yield host, tuple(critical)

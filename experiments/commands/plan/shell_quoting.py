@@ -21,7 +21,7 @@ def local_word(text: str) -> str:
 
 
 def remote_word(text: str) -> str:
-    """Mark a text that must stay one word for the operator's shell and the one behind ssh."""
+    """Mark a text that must stay one word for both the local and the remote shell of ssh."""
     return local_word(shlex.quote(text))
 
 

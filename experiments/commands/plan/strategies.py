@@ -11,15 +11,18 @@ from sengu.experiments.simulation.world.planned_rounds import CAREFUL, CARELESS,
 from sengu.models.assembly.design.design import DesignSpec
 
 _IN_PLACE: Final = RolloutPolicy(masters_first=False, hands_over="no", waits="served")
-WITH_CARE: Final = (
+CANDIDATE_POLICIES: Final = (
     CAREFUL,
     _IN_PLACE,
     RolloutPolicy(masters_first=False, hands_over="plain", waits="served"),
 )
-"""In order of preference at equal cost: a switchover can be aborted, a failover cannot."""
+"""The candidate policies, in order of preference at equal cost.
+
+A switchover is preferred because it can be aborted, unlike a failover.
+"""
 
 _MIN_SAVING_S: Final = 0.5
-"""Chosen: a smaller saving does not justify more commands."""
+"""Chosen: the minimum saving that justifies a strategy with more commands."""
 
 
 class RolloutStrategy(NamedTuple):
@@ -35,7 +38,7 @@ class RolloutStrategy(NamedTuple):
 
     @property
     def cost(self) -> tuple[bool, float]:
-        """Whether the median trial is unfinished, and the mean harm of all trials, s.
+        """Whether the median trial is unfinished, and the mean impact of all trials in seconds.
 
         The mean varies less than the median.
         """
@@ -44,9 +47,10 @@ class RolloutStrategy(NamedTuple):
 
 
 def compute_cost(trial: RolloutResult) -> tuple[bool, float]:
-    """Return whether a trial is unfinished, and its harm, s.
+    """Return whether a trial is unfinished, and its impact in seconds.
 
-    Harm is the time without writes, plus that of lost writes, plus that of split brain.
+    The impact is the sum of the time without writes, lost writes in seconds of traffic, and the
+    time in split brain.
     """
     unfinished = trial.given_up or not trial.served
     return unfinished, longest_wait_s(trial.writes) + trial.lost_s + longest_wait_s(
@@ -55,7 +59,7 @@ def compute_cost(trial: RolloutResult) -> tuple[bool, float]:
 
 
 def longest_wait_s(gaps: Iterable[Gap], start_s: float = 0.0, end_s: float = float("inf")) -> float:
-    """Return the total wait of the most affected application or store, s."""
+    """Return the total wait of the most affected application or store, in seconds."""
     waits: dict[str, float] = {}
     for gap in gaps:
         waits[gap.application] = waits.get(gap.application, 0.0) + gap.within(start_s, end_s)
@@ -71,7 +75,7 @@ def simulate_strategy(
     seed: int,
     finished: Callable[[int], object] = lambda number: None,
 ) -> RolloutStrategy:
-    """Simulate a strategy ``trials`` times, each at another phase of all timers."""
+    """Simulate a strategy ``trials`` times, each with different timer phases."""
     results = []
     for number in range(trials):
         results.append(simulate_rollout(design, work, policy, seed=seed, replication=number))
@@ -93,9 +97,9 @@ def search_strategies(
     def simulate(policy: RolloutPolicy, part: Work = work) -> RolloutStrategy:
         return simulate_strategy(design, part, policy, trials=trials, seed=seed)
 
-    careless, *candidates = [
-        simulate_strategy(design, work, manner, trials=trials, seed=seed, finished=finished)
-        for manner in (CARELESS, *WITH_CARE)
+    naive, *candidates = [
+        simulate_strategy(design, work, policy, trials=trials, seed=seed, finished=finished)
+        for policy in (CARELESS, *CANDIDATE_POLICIES)
     ]
     if any(design.hosts[target.rpartition("@")[2]].hands_over for target in work.targets):
         # A drain would switch over by itself, but operators prefer to control and watch it.
@@ -105,7 +109,9 @@ def search_strategies(
         own = tuple(
             (
                 store,
-                choose_cheapest([simulate(manner, part) for manner in WITH_CARE]).manner.hands_over,
+                choose_cheapest(
+                    [simulate(policy, part) for policy in CANDIDATE_POLICIES]
+                ).manner.hands_over,
             )
             for store, part in parts.items()
         )
@@ -122,10 +128,10 @@ def search_strategies(
                 *(simulate(strategy.manner._replace(waits="in-step")) for strategy in candidates),
             ]
         )
-    if choose_cheapest([best, careless]) is careless:
+    if choose_cheapest([best, naive]) is naive:
         # The naive order may be better, but a runbook still waits between the steps.
         best = choose_cheapest([best, simulate(CARELESS._replace(waits=best.manner.waits))])
-    return careless, best
+    return naive, best
 
 
 def _split_by_store(design: DesignSpec, work: Work) -> dict[str, Work]:
@@ -145,7 +151,9 @@ def choose_cheapest(strategies: Sequence[RolloutStrategy]) -> RolloutStrategy:
     """Return the cheapest strategy; a later one must save enough to justify its commands."""
     best = strategies[0]
     for strategy in strategies[1:]:
-        (stuck, cost_s), (best_stuck, best_s) = strategy.cost, best.cost
-        if stuck < best_stuck or (stuck == best_stuck and cost_s < best_s - _MIN_SAVING_S):
+        (is_unfinished, cost_s), (is_best_unfinished, best_s) = strategy.cost, best.cost
+        if is_unfinished < is_best_unfinished or (
+            is_unfinished == is_best_unfinished and cost_s < best_s - _MIN_SAVING_S
+        ):
             best = strategy
     return best

@@ -58,7 +58,7 @@ if TYPE_CHECKING:
 
 ONE_AT_A_TIME: Final = "one-at-a-time"
 METHODS: Final = (ONE_AT_A_TIME, "morris", "sobol")
-MOST_SAMPLES: Final = 4096
+MAX_SAMPLES: Final = 4096
 
 
 class Sensitivity(Answer):
@@ -159,7 +159,7 @@ def _sample_cube(method: Method, ranges: Sequence[Range], samples: int, seed: in
         if not span.kind:
             message = f"'{span.path}': Morris and Sobol need two numbers or two durations"
             raise ArgumentError("vary", message)
-    read_integer("samples", samples, MIN_BLOCKS, MOST_SAMPLES)
+    read_integer("samples", samples, MIN_BLOCKS, MAX_SAMPLES)
     if method == "sobol" and samples & (samples - 1):
         raise ArgumentError("samples", f"Sobol's sequence needs a power of two, not {samples}")
     try:
@@ -191,7 +191,7 @@ ORDER_BY: Final = ("ST", "mu_star")
 
 
 def effects_table(estimates: Sequence[Effect], metric: str) -> Table:
-    """Format the effects of `one_at_a_time` for 100 columns."""
+    """Return a table of one-at-a-time effects that fits in 100 columns."""
     number = MEASURES[metric].format
     table = number_table(
         f"{metric} a year, one value at a time",
@@ -210,7 +210,7 @@ def effects_table(estimates: Sequence[Effect], metric: str) -> Table:
 
 
 def indices_table(table: pd.DataFrame, title: str) -> Table:
-    """Format the rows of `Indices` for 100 columns."""
+    """Return a table of Morris or Sobol indices that fits in 100 columns."""
     by = next(name for name in ORDER_BY if name in table)
     columns = [name for name in table.columns if name not in ("parameter", "low", "high")]
     shown = number_table(title, columns)

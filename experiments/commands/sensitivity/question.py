@@ -1,4 +1,4 @@
-"""`sengu.sensitivity` and ``sengu sensitivity``: which value matters most."""
+"""`sengu.sensitivity` and ``sengu sensitivity``: rank settings by their effect."""
 
 from __future__ import annotations
 
@@ -44,9 +44,9 @@ def sensitivity(
     settings: Sequence[str] = (),
     fresh_start: bool = False,
 ) -> Sensitivity:
-    """Find out which value matters most.
+    """Find out which setting affects the result most.
 
-    Give each value its plausible range. Each is set to both ends of its range while the others are
+    Give each setting a plausible range. Each is set to both ends of its range while the others are
     fixed. Save the result with ``--out`` to draw it with ``sengu plot tornado``.
 
     Args:
@@ -54,10 +54,10 @@ def sensitivity(
         profile: the failure rates and repair times.
         vary: a setting and the two ends of its range: ``sentinel.foo.quorum=1,3``. Settings of the
             profile begin with ``profile.``
-        metric: downtime, split-brain, writes-lost, false-failovers, missed-failovers,
-            needless-failovers or pages.
-        method: one-at-a-time or, to vary all values together, morris (few runs) or sobol (shares of
-            the variance).
+        metric: the metric to analyse: downtime, split-brain, writes-lost, false-failovers,
+            missed-failovers, needless-failovers or pages.
+        method: the method: one-at-a-time or, to vary all settings together, morris (few runs) or
+            sobol (shares of the variance).
         samples: the number of samples for morris and sobol; a power of two for sobol.
         years: see :func:`run` for this and the remaining arguments, and for the errors.
     """

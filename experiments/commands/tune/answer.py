@@ -28,17 +28,17 @@ from sengu.experiments.commands.tune.choices import (
     TODAY,
     Silences,
     estimate_silences,
-    measure_rivals,
+    remeasure_close_candidates,
     select_choices,
 )
-from sengu.experiments.commands.tune.measuring import Bench, Measured
+from sengu.experiments.commands.tune.measuring import CandidateEvaluator, Measured
 from sengu.experiments.commands.tune.patch import (
     Patch,
     commands,
     edits_for,
     edits_of,
-    for_people,
     patch_of,
+    wrap_long_command,
 )
 from sengu.experiments.commands.tune.search import Goal, extreme_settings, search_timeouts
 from sengu.experiments.commands.tune.timeouts import (
@@ -52,7 +52,7 @@ from sengu.experiments.commands.tune.wording import (
     choice_table,
     describe_baseline,
     describe_result,
-    leader_of,
+    master_term,
 )
 from sengu.experiments.study.analysis.assumed_rates import describe_rates
 from sengu.experiments.study.analysis.sweep import read_variation
@@ -78,7 +78,7 @@ _INTERVAL_COLUMNS: Final = {
 """The yearly metrics that get a confidence interval, by their column."""
 
 BOUNDS: Final = {"needless-failovers": "needless_failovers", "writes-lost": "writes_lost"}
-"""The metrics that ``at_most`` can bound, by their name on the command line."""
+"""The metrics that ``at_most`` can limit, by their name on the command line."""
 
 
 _BOUND: Final = re.compile(r"([0-9]+(?:\.[0-9]*)?|\.[0-9]+)(?:/(year|y|month))?")
@@ -93,24 +93,30 @@ def tune_timeouts(
     seed: int,
     workers: int,
 ) -> Tuning:
-    """Search the timeouts; the current ones are printed as soon as they are measured."""
+    """Search for the best timeouts; the result for the current ones is printed first."""
     design = design_input.design
     timeouts = _select_timeouts(design_input, as_list(vary), as_list(keep))
     bounds = dict(_parse_bounds(at_most))
-    today = tuple(timeout.today for timeout in timeouts)
+    current_values = tuple(timeout.today for timeout in timeouts)
     builder, first_seed = _DesignBuilder(design, timeouts), read_integer("seed", seed)
     with show_progress(0) as progress, worker_map(read_workers(workers)) as map_over:
-        bench = Bench(
-            design.spec, builder, profile.spec, today, first_seed, map_over, progress.make_counter
+        evaluator = CandidateEvaluator(
+            design.spec,
+            builder,
+            profile.spec,
+            current_values,
+            first_seed,
+            map_over,
+            progress.make_counter,
         )
-        bench.find_sensitive(extreme_settings(bench, timeouts))
-        (baseline,) = bench.measured([today])
-        emit(describe_baseline(baseline, leader_of(design.spec)))
+        evaluator.find_sensitive(extreme_settings(evaluator, timeouts))
+        (baseline,) = evaluator.measure([current_values])
+        emit(describe_baseline(baseline, master_term(design.spec)))
         goal = Goal(baseline, bounds)
-        best, candidates = search_timeouts(bench, timeouts, goal)
-        tried = measure_rivals(bench, best, candidates)
-        choices = select_choices(bench, best, tried)
-        silences = estimate_silences(design.spec, bench, choices, goal)
+        best, candidates = search_timeouts(evaluator, timeouts, goal)
+        tried = remeasure_close_candidates(evaluator, best, candidates)
+        choices = select_choices(evaluator, best, tried)
+        silences = estimate_silences(design.spec, evaluator, choices, goal)
     causes = [silences.cause] if silences else []
     rates = [*describe_rates(design.spec, profile.name, profile.spec, causes)]
     within_bounds = not goal.excess(best)
@@ -130,7 +136,7 @@ def _parse_bounds(at_most: Bounds | None) -> Iterator[tuple[str, float]]:
 
 
 class _DesignBuilder:
-    """Builds the design with other values, unless they are invalid.
+    """A factory for copies of a design with other timeout values.
 
     Values are invalid if a program rejects or adjusts them, or if they add a finding of `sengu
     check`.
@@ -218,7 +224,7 @@ class Tuning(Rows):
         design: the design that was tuned.
         time_outs: the timeouts that were varied.
         choices: the reported candidates, by name: today, best, fastest and calmest.
-        silences: how often a master goes silent, and the rate at which other values win.
+        silences: how often a master is briefly unreachable, and the rate at which other values win.
         keeps_bounds: whether the best values meet the requested bounds.
         rates: notes on the assumed kinds of sites and links, and on the decisive fault rate.
     """
@@ -247,7 +253,7 @@ class Tuning(Rows):
 
     @property
     def _summary(self) -> list[str]:
-        leader = leader_of(self.design.spec)
+        leader = master_term(self.design.spec)
         return describe_result(self.time_outs, self.choices, self.silences, leader)
 
     @property
@@ -317,17 +323,17 @@ class Tuning(Rows):
         return {"set": self.settings, **typed, "choices": self.rows}
 
     def next_steps(self, written: Mapping[str, Path]) -> Iterator[str]:
-        others = {option: place for option, place in written.items() if option != "patch"}
+        others = {option: path for option, path in written.items() if option != "patch"}
         yield from super().next_steps(others)
         if "patch" in written and self.patch is not None:
-            yield from _describe_file(self.patch, written["patch"])
+            yield from _describe_patch_file(self.patch, written["patch"])
 
     def figure(
         self, *, ax: Axes | None = None, size: str | tuple[float, float] = "slide"
     ) -> Picture:
-        """Plot the outage after a master's death against needless failovers.
+        """Plot the outage after a master's host fails against needless failovers.
 
-        ``ax`` and ``size`` are those of :meth:`sengu.Results.figure`.
+        ``ax`` and ``size`` are as in :meth:`sengu.Results.figure`.
         """
         from sengu.experiments.commands.tune.figure import plot_choices
         from sengu.experiments.figures.picture import picture_on, place_of
@@ -349,18 +355,18 @@ class Tuning(Rows):
             if self.patch.by_hand:
                 yield "\n".join(["By hand:", *(f"  {line}" for line in self.patch.by_hand)])
             if self.steps:
-                typed = (f"  {for_people(step)}" for step in self.steps)
+                typed = (f"  {wrap_long_command(step)}" for step in self.steps)
                 yield "\n".join(["On a running system:", *typed])
 
     def __repr__(self) -> str:
         return f"<timeouts of {self.design.name}: {', '.join(self.settings) or 'as today'}>"
 
 
-def _describe_file(patch: Patch, place: Path) -> Iterator[str]:
+def _describe_patch_file(patch: Patch, path: Path) -> Iterator[str]:
     if not patch.text:
-        yield f"{place}: empty, because there is nothing to change"
+        yield f"{path}: empty, because there is nothing to change"
         return
-    where = "" if patch.folder == Path() else f" -d {quote(str(patch.folder))}"
-    yield f"apply it with: patch -p0{where} < {quote(str(place))}"
+    directory_option = "" if patch.folder == Path() else f" -d {quote(str(patch.folder))}"
+    yield f"apply it with: patch -p0{directory_option} < {quote(str(path))}"
     if patch.shows_secrets:
-        yield f"{place}: a changed line contains a password; do not share the patch"
+        yield f"{path}: a changed line contains a password; do not share the patch"

@@ -5,10 +5,10 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from typing import Final, NamedTuple
 
-from sengu.experiments.commands.tune.measuring import Bench, Measured
+from sengu.experiments.commands.tune.measuring import CandidateEvaluator, Measured
 from sengu.experiments.commands.tune.search import MIN_GAIN_S, Goal
 from sengu.experiments.commands.tune.timeouts import STEPS
-from sengu.experiments.commands.tune.waits import masters_of
+from sengu.experiments.commands.tune.waits import master_hosts
 from sengu.experiments.simulation.recording.failovers import SHORT_NS
 from sengu.models.assembly.design.design import DesignSpec
 from sengu.sim.clock import to_seconds
@@ -16,22 +16,22 @@ from sengu.sim.clock import to_seconds
 TODAY, BEST, FASTEST, CALMEST = "today", "best", "fastest", "calmest"
 
 _CALMER_SHARE: Final = 0.3
-"""Chosen: a calmer choice has less than this share of the needless failovers."""
+"""Chosen: the largest share of the best choice's needless failovers that "calmest" may have."""
 
 
 _MIN_RATE_PER_YEAR: Final = 0.01
-"""Chosen: events that occur less than once a century are not reported."""
+"""Chosen: the lowest rate that is reported, once a century."""
 
 
 _FASTER_SHARE: Final = 0.9
-"""Chosen: a faster choice has less than this share of the wait."""
+"""Chosen: the largest share of the best choice's outage that "fastest" may have."""
 
 
 class Silences(NamedTuple):
-    """The rate at which a master goes silent, which determines the best timeouts.
+    """The rate at which a master is briefly unreachable, which determines the best timeouts.
 
     Attributes:
-        longer_s: only longer silences count, since they may trigger a failover.
+        longer_s: only longer episodes count, since they may trigger a failover.
         a_year: their number per master and year, according to the profile.
         most_a_year: the rate from which another choice is better; None if there is no such rate.
         cause: the fault of the profile that causes most of them.
@@ -43,24 +43,28 @@ class Silences(NamedTuple):
     cause: str = ""
 
 
-def measure_rivals(bench: Bench, best: Measured, tried: Sequence[Measured]) -> list[Measured]:
-    """Return the candidates, with a precise measurement of those that seem to match the best."""
+def remeasure_close_candidates(
+    evaluator: CandidateEvaluator, best: Measured, tried: Sequence[Measured]
+) -> list[Measured]:
+    """Return the candidates, measuring precisely those that seem as good as the best."""
 
     def is_rival(candidate: Measured) -> bool:
         fewer = candidate.mean_of("needless_failovers") <= best.mean_of("needless_failovers")
         return fewer and candidate.wait_s <= best.wait_s
 
     return [
-        bench.measured([candidate.values])[0] if is_rival(candidate) else candidate
+        evaluator.measure([candidate.values])[0] if is_rival(candidate) else candidate
         for candidate in tried
     ]
 
 
-def select_choices(bench: Bench, best: Measured, tried: Sequence[Measured]) -> dict[str, Measured]:
-    """Return the current, best and fastest candidates, and that with the fewest failovers."""
+def select_choices(
+    evaluator: CandidateEvaluator, best: Measured, tried: Sequence[Measured]
+) -> dict[str, Measured]:
+    """Return the current, best and fastest candidates, and one with few needless failovers."""
 
     def order(candidate: Measured) -> tuple[float, ...]:
-        changes = sum(a != b for a, b in zip(candidate.values, bench.today, strict=True))
+        changes = sum(a != b for a, b in zip(candidate.values, evaluator.today, strict=True))
         return round(candidate.wait_s), changes, candidate.mean_of("trouble_s")
 
     fastest = min(tried, key=order)
@@ -71,35 +75,35 @@ def select_choices(bench: Bench, best: Measured, tried: Sequence[Measured]) -> d
         <= _CALMER_SHARE * best.mean_of("needless_failovers")
     ]
     calmest = min(calm, key=order, default=best)
-    chosen = {TODAY: bench.today, BEST: best.values}
+    chosen = {TODAY: evaluator.today, BEST: best.values}
     if fastest.wait_s < _FASTER_SHARE * best.wait_s:
         chosen[FASTEST] = fastest.values
     chosen[CALMEST] = calmest.values
     choices: dict[str, Measured] = {}
     for name, values in chosen.items():
         if all(candidate.values != values for candidate in choices.values()):
-            (choices[name],) = bench.measured([values])
+            (choices[name],) = evaluator.measure([values])
     return choices
 
 
 def estimate_silences(
-    design: DesignSpec, bench: Bench, choices: Mapping[str, Measured], goal: Goal
+    design: DesignSpec, evaluator: CandidateEvaluator, choices: Mapping[str, Measured], goal: Goal
 ) -> Silences | None:
-    """Estimate how often masters go silent; return None if that is negligible."""
+    """Estimate how often masters are briefly unreachable; return None if that is negligible."""
     best = choices.get(BEST, choices[TODAY])
     short_s = min(*best.waits_s, to_seconds(SHORT_NS))
     longer_s = max((step for step in STEPS if step <= short_s), default=STEPS[0])
-    masters = masters_of(design)
+    masters = master_hosts(design)
     by_cause: dict[str, float] = {}
-    for source in bench.sensitive:
-        # A site or a link may have a master behind it; another host has none.
+    for source in evaluator.sensitive:
+        # A fault of a site or link may affect a master; one of another host cannot.
         affects_master = source.target not in design.hosts or source.target in masters
         duration = source.duration
         if affects_master and source.is_transient and duration is not None:
             longer = source.per_year * (1 - duration.cdf(longer_s))
             by_cause[source.cause] = by_cause.get(source.cause, 0.0) + longer
-    a_year = sum(by_cause.values()) / len(masters)
-    if a_year < _MIN_RATE_PER_YEAR:
+    per_year = sum(by_cause.values()) / len(masters)
+    if per_year < _MIN_RATE_PER_YEAR:
         return None
     if goal.at_most:
         means = {limit: best.mean_of(metric) for metric, limit in goal.at_most.items()}
@@ -108,10 +112,10 @@ def estimate_silences(
         factors = [_break_even_factor(best, other) for other in choices.values()]
     factor = min((value for value in factors if value > 1), default=None)
     main_cause = max(by_cause, key=lambda cause: by_cause[cause])
-    return Silences(longer_s, a_year, factor and factor * a_year, main_cause)
+    return Silences(longer_s, per_year, factor and factor * per_year, main_cause)
 
 
 def _break_even_factor(best: Measured, other: Measured) -> float:
-    """Return the factor on the silence rate at which ``other`` wins, or 0 if it never does."""
+    """Return the factor on transient faults at which ``other`` wins, or 0 if it never does."""
     without, more = (other.trouble_s(times) - best.trouble_s(times) for times in (0.0, 1.0))
     return (without + MIN_GAIN_S) / (without - more) if more < without else 0.0

@@ -17,13 +17,13 @@ if TYPE_CHECKING:
 
 _COLOURS: Final = {TODAY: INK, BEST: DESIGNS[0]}
 _MARGIN: Final = 0.12
-"""Between the outermost points and the edge, as a share of the axis."""
+"""The space between the outermost points and the edge, as a share of the axis."""
 
 
 def plot_choices(
     choices: Mapping[str, Measured], tried: Sequence[Measured], ax: Axes, *, title: str
 ) -> Axes:
-    """Plot the outage after a master's death against needless failovers; return the axes.
+    """Plot the outage after a master's host fails against needless failovers; return the axes.
 
     Args:
         choices: the named candidates, including the current values.

@@ -1,7 +1,7 @@
 """Evaluate each candidate setting on the same incidents.
 
-Most faults do the same harm whatever the timeouts are. The shortest and longest candidates show
-which ones do not; the others are simulated only with the current values.
+Most faults have the same impact whatever the timeouts are. The shortest and longest candidates
+show which faults do not; the others are simulated only with the current values.
 """
 
 from __future__ import annotations
@@ -24,14 +24,14 @@ from sengu.experiments.spec.profile import ProfileSpec
 from sengu.models.assembly.design.design import DesignSpec
 from sengu.sim.distributions import Exponential
 
-_NOTABLE: Final = 0.02
-"""Chosen: a fault matters if it has this share of what the timeouts change."""
+_MIN_SENSITIVITY_SHARE: Final = 0.02
+"""Chosen: the share of the timeouts' total effect above which a fault is sensitive to them."""
 
-_HARMS: Final = ("down_s", "split_brain_s", "writes_lost", "needless_failovers")
+_IMPACT_METRICS: Final = ("down_s", "split_brain_s", "writes_lost", "needless_failovers")
 
 _ROUGH_TRIALS: Final = 8
 _TRIALS: Final = 32
-"""Chosen: the number of trials in which a master's host dies."""
+"""Chosen: the number of trials in which a master's host fails, for screening and in full."""
 
 
 @dataclass(frozen=True, eq=False)
@@ -40,7 +40,7 @@ class Measured(YearlyTotal):
 
     Attributes:
         values: the timeouts.
-        waits_s: how long users wait when the host of a master dies, trial by trial.
+        waits_s: the outage in each trial in which a master's host fails.
     """
 
     values: Values
@@ -57,7 +57,7 @@ class Measured(YearlyTotal):
         return quantiles(self.waits_s, n=10, method="inclusive")[-1]
 
     def trouble_s(self, factor: float = 1.0) -> float:
-        """Return the seconds a year down or split, at ``factor`` times the transient faults."""
+        """Return annual downtime plus split brain, with transient faults scaled by ``factor``."""
         transient_s = sum(fault.trouble_s for fault in self.faults if fault.source.is_transient)
         return self.mean_of("trouble_s") + (factor - 1) * transient_s
 
@@ -65,11 +65,11 @@ class Measured(YearlyTotal):
 MapOver = Callable[[Callable[[Any], Any], Iterable[Any]], Iterable[Any]]
 
 
-class Bench:
-    """Measures candidates, each at most once; the result depends only on the seed.
+class CandidateEvaluator:
+    """An evaluator of candidate timeouts, with a cache; results depend only on the seed.
 
-    ``design`` has the ``today`` values. ``build`` returns it with other values, or None if the
-    programs would reject or change them. ``make_counter`` receives the expected number of
+    ``design`` has the current values, ``today``. ``build`` returns it with other values, or None if
+    the programs would reject or change them. ``make_counter`` receives the expected number of
     measurements, and returns a progress callback.
     """
 
@@ -92,8 +92,8 @@ class Bench:
         self._results: dict[tuple[Values, bool], Measured] = {}
         self._make_counter, self._on_finished = make_counter, make_counter(0)
 
-    def takes(self, values: Values) -> bool:
-        """Return whether the programs accept these values unchanged; the current ones may fail."""
+    def accepts(self, values: Values) -> bool:
+        """Return whether the programs accept these values unchanged; even the current may fail."""
         if values not in self._designs:
             self._designs[values] = self._build(values)
         return self._designs[values] is not None
@@ -103,20 +103,20 @@ class Bench:
         self._on_finished = self._make_counter(len(self._results) + measurements)
 
     def find_sensitive(self, ends: Sequence[Values]) -> None:
-        """Restrict later measurements to the faults whose harm depends on the values."""
+        """Restrict later measurements to the faults whose impact depends on the timeouts."""
         self.expect(len(ends) + 2)
         self._simulate([(self.today, False), *((values, True) for values in (self.today, *ends))])
-        years = self.measured([self.today, *ends], roughly=True)
+        years = self.measure([self.today, *ends], roughly=True)
         by_name = [{fault.name: fault for fault in year.faults} for year in years]
-        spreads = np.zeros((len(self.sources), len(_HARMS)))
+        spreads = np.zeros((len(self.sources), len(_IMPACT_METRICS)))
         for row, source in enumerate(self.sources):
-            means = [[*map(faults[source.name].mean_of, _HARMS)] for faults in by_name]
+            means = [[*map(faults[source.name].mean_of, _IMPACT_METRICS)] for faults in by_name]
             spreads[row] = np.ptp(means, axis=0)
-        matters = (spreads > _NOTABLE * spreads.sum(axis=0)).any(axis=1)
+        matters = (spreads > _MIN_SENSITIVITY_SHARE * spreads.sum(axis=0)).any(axis=1)
         self.sensitive = [*compress(self.sources, matters)]
 
-    def measured(self, choices: Sequence[Values], *, roughly: bool = False) -> list[Measured]:
-        """Measure candidates; ``roughly``: with a small sample, to screen out the bad ones."""
+    def measure(self, choices: Sequence[Values], *, roughly: bool = False) -> list[Measured]:
+        """Measure candidates; with ``roughly``, use a small sample for screening."""
         self._simulate([(values, roughly) for values in choices])
         return [self._results[values, roughly] for values in choices]
 
@@ -126,9 +126,9 @@ class Bench:
             (self._design if values == self.today else self._designs[values], values, rough)
             for values, rough in new
         ]
-        measure = partial(_measure, self._profile, self.sensitive, self._seed)
+        measure_task = partial(_measure_candidate, self._profile, self.sensitive, self._seed)
         constant = {source.name for source in self.sources if source not in self.sensitive}
-        for task, result in zip(new, self._map_over(measure, work), strict=True):
+        for task, result in zip(new, self._map_over(measure_task, work), strict=True):
             baseline = self._results.get((self.today, task[1]), result)
             copied = (fault for fault in baseline.faults if fault.name in constant)
             own = (fault for fault in result.faults if fault.name not in constant)
@@ -139,7 +139,7 @@ class Bench:
 def _with_random_arrivals(profile: ProfileSpec) -> ProfileSpec:
     """Return the profile with exponential times between faults, and without planned work.
 
-    Whole years would be too imprecise to rank timeouts, so the fallback to them is avoided.
+    Otherwise the estimate would fall back on whole years, which are too noisy to rank timeouts.
     """
     faults = {
         cause: fault
@@ -150,7 +150,7 @@ def _with_random_arrivals(profile: ProfileSpec) -> ProfileSpec:
     return profile.model_copy(update={"faults": faults, "planned": {}})
 
 
-def _measure(
+def _measure_candidate(
     profile: ProfileSpec,
     sources: list[IncidentSource],
     seed: int,

@@ -75,12 +75,12 @@ def edited(content: bytes, edits: Sequence[Edit]) -> tuple[bytes, list[Edit]]:
     ends = _LINE_END.findall(text)
     lines, rejected = _LINE_END.split(text), []
     for edit in edits:
-        place = edit.mark.line - 1
-        changed = edit.change(lines[place]) if place < len(lines) else None
+        index = edit.mark.line - 1
+        changed = edit.change(lines[index]) if index < len(lines) else None
         if changed is None:
             rejected.append(edit)
         else:
-            lines[place] = changed
+            lines[index] = changed
     line_end = ends[0] if ends else "\n"
     lines = [line.replace("\n", line_end) for line in lines]
     return "".join(map("".join, zip(lines, [*ends, ""], strict=True))).encode(
@@ -93,8 +93,8 @@ def _patch_directory(files: Sequence[Path]) -> Path:
 
     ``patch`` rejects paths outside its directory.
     """
-    here = Path.cwd()
-    if all(file.resolve().is_relative_to(here) for file in files):
+    working_directory = Path.cwd()
+    if all(file.resolve().is_relative_to(working_directory) for file in files):
         return Path()
     return Path(os.path.commonpath([file.resolve().parent for file in files]))
 
@@ -103,7 +103,7 @@ def _make_diff(name: str, before: str, after: str) -> bytes:
     """Return a unified diff, with less context where that would reveal a password."""
     diff: list[str] = []
     for context in (3, 2, 1, 0):
-        diff = [*unified_diff(_lines(before), _lines(after), name, name, n=context)]
+        diff = [*unified_diff(_split_lines(before), _split_lines(after), name, name, n=context)]
         if not any(line[0] == " " and without_secrets(line) != line for line in diff):
             break
     terminated = (
@@ -112,7 +112,7 @@ def _make_diff(name: str, before: str, after: str) -> bytes:
     return "".join(terminated).encode(_BYTE_ENCODING, "replace")
 
 
-def _lines(text: str) -> list[str]:
+def _split_lines(text: str) -> list[str]:
     """Split the text into lines as ``patch`` does."""
     return re.findall(r"[^\n]*\n|[^\n]+", text)
 
@@ -133,7 +133,7 @@ def edits_of(deployment: Deployment, path: Sequence[str], value: str) -> list[Ed
         edits = [*program.edits(deployment, path, value)]
     except ValueError:
         return []
-    # Instances share files, and a line of my.cnf cannot go into a Compose file.
+    # Containers may share a file, and a line of my.cnf cannot go into a Compose file.
     instances = (config.instance for config in deployment.configs if config.program.images)
     declaring = {instance.mark.source for instance in instances if instance}
     unique = {(edit.mark, edit.wanted): edit for edit in edits}.values()
@@ -171,6 +171,6 @@ def commands(
         yield from program.commands(values, deployment)
 
 
-def for_people(command: str) -> str:
+def wrap_long_command(command: str) -> str:
     """Wrap a long command, which a narrow terminal would otherwise split into two."""
     return command.replace(" sentinel set ", " \\\n    sentinel set ")

@@ -65,10 +65,10 @@ def tune(
         files: configuration files, or a design.
         profile: the faults and their rates. None selects the profile that matches the design's
             sites and links.
-        vary: tune only this: a timeout such as ``ttl``, or any design value with its candidates,
-            such as ``sentinel.shop.quorum=2,3``.
+        vary: tune only this value: a timeout such as ``ttl``, or any design value with its
+            candidates, such as ``sentinel.shop.quorum=2,3``.
         keep: leave this timeout unchanged.
-        at_most: find the shortest outage within this bound: ``needless-failovers=1/year``,
+        at_most: find the shortest outage within a limit such as ``needless-failovers=1/year`` or
             ``writes-lost=0``.
         sites, versions, clients, places: as for :func:`check`.
         seed: the same seed gives the same numbers.

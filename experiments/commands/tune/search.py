@@ -14,11 +14,11 @@ from math import sqrt
 from statistics import fmean, stdev
 from typing import Final
 
-from sengu.experiments.commands.tune.measuring import Bench, Measured
+from sengu.experiments.commands.tune.measuring import CandidateEvaluator, Measured
 from sengu.experiments.commands.tune.timeouts import TimeOut, Values, distance
 
 MIN_GAIN_S: Final = 2.0
-"""Chosen: a smaller gain, per outage or per year, is not worth a change."""
+"""Chosen: the smallest gain, per outage or per year, that is worth a change."""
 
 MAX_ROUNDS: Final = 4
 
@@ -38,7 +38,7 @@ _SIGNIFICANCE_Z: Final = 2.5
 
 @dataclass(frozen=True)
 class Goal:
-    """The objective: least yearly harm, or the shortest outage within some bounds.
+    """The objective: the least annual impact, or the shortest outage within some bounds.
 
     A candidate that loses more acknowledged writes than the current values is never accepted.
     ``at_most`` holds the maximum yearly mean of each bounded metric.
@@ -54,9 +54,9 @@ class Goal:
         )
         if "writes_lost" in self.at_most:
             return excess
-        surely_more = -(candidate.reduction("writes_lost", self.today).high or 0.0)
+        significant_increase = -(candidate.reduction("writes_lost", self.today).high or 0.0)
         tolerated = (_LOST_WRITES_TOLERANCE - 1) * self.today.mean_of("writes_lost") + 1
-        return excess + max(0.0, surely_more - tolerated)
+        return excess + max(0.0, significant_increase - tolerated)
 
     def order(self, candidate: Measured) -> tuple[float, float]:
         """Return a sort key that is smaller for the better candidate."""
@@ -78,43 +78,47 @@ class Goal:
 
 
 def search_timeouts(
-    bench: Bench, timeouts: Sequence[TimeOut], goal: Goal
+    evaluator: CandidateEvaluator, timeouts: Sequence[TimeOut], goal: Goal
 ) -> tuple[Measured, list[Measured]]:
-    """Return the best candidate, and rough results of all that were tried, the current first."""
-    bench.expect(sum(len(timeout.tried) + 1 for timeout in timeouts))
-    ends = bench.measured([bench.today, *extreme_settings(bench, timeouts)], roughly=True)
+    """Return the best candidate, and the screening results of all, starting with the current."""
+    evaluator.expect(sum(len(timeout.tried) + 1 for timeout in timeouts))
+    ends = evaluator.measure(
+        [evaluator.today, *extreme_settings(evaluator, timeouts)], roughly=True
+    )
     screened = {result.values: result for result in ends}
     best = goal.today
-    if not bench.takes(bench.today) and (
-        nearest := _nearest_valid(bench, timeouts, bench.today, None)
+    if not evaluator.accepts(evaluator.today) and (
+        nearest := _nearest_valid(evaluator, timeouts, evaluator.today, None)
     ):
-        (best,) = bench.measured([nearest])
-        screened |= {result.values: result for result in bench.measured([nearest], roughly=True)}
+        (best,) = evaluator.measure([nearest])
+        screened |= {result.values: result for result in evaluator.measure([nearest], roughly=True)}
     start = best
     for number in range(MAX_ROUNDS):
         before = best
-        for place, timeout in enumerate(timeouts):
-            wanted = _neighbours(timeout, best.values[place]) if number else _spread_values(timeout)
-            moves = [*_moves(bench, timeouts, best.values, place, wanted)]
-            tried = bench.measured(moves, roughly=True)
+        for index, timeout in enumerate(timeouts):
+            wanted = _neighbours(timeout, best.values[index]) if number else _spread_values(timeout)
+            moves = [*_valid_moves(evaluator, timeouts, best.values, index, wanted)]
+            tried = evaluator.measure(moves, roughly=True)
             screened |= {result.values: result for result in tried}
             leader = min([screened[best.values], *tried], key=goal.order)
             if leader.values != best.values:
-                (leader,) = bench.measured([leader.values])
+                (leader,) = evaluator.measure([leader.values])
                 best = leader if goal.is_better(leader, best) else best
         if number and best is before:
             break
-    return _simplify(bench, goal, start, best), [*screened.values()]
+    return _revert_minor_changes(evaluator, goal, start, best), [*screened.values()]
 
 
-def _simplify(bench: Bench, goal: Goal, start: Measured, best: Measured) -> Measured:
+def _revert_minor_changes(
+    evaluator: CandidateEvaluator, goal: Goal, start: Measured, best: Measured
+) -> Measured:
     """Revert the changes that contribute little to the gain."""
     gain_s = goal.order(start)[1] - goal.order(best)[1]
     enough_s = max(MIN_GAIN_S, _MIN_GAIN_SHARE * gain_s)
-    for place, value in enumerate(start.values):
-        plain = (*best.values[:place], value, *best.values[place + 1 :])
-        if plain != best.values and bench.takes(plain):
-            (reverted,) = bench.measured([plain])
+    for index, value in enumerate(start.values):
+        reverted_values = (*best.values[:index], value, *best.values[index + 1 :])
+        if reverted_values != best.values and evaluator.accepts(reverted_values):
+            (reverted,) = evaluator.measure([reverted_values])
             worse = [a - b for a, b in zip(goal.order(reverted), goal.order(best), strict=True)]
             best = reverted if worse[0] <= 0 and worse[1] < enough_s else best
     return best
@@ -132,21 +136,25 @@ def _neighbours(timeout: TimeOut, value: str) -> Sequence[str]:
     return sorted(others, key=lambda other: distance(other, value))[:2]
 
 
-def _moves(
-    bench: Bench, timeouts: Sequence[TimeOut], values: Values, place: int, wanted: Sequence[str]
+def _valid_moves(
+    evaluator: CandidateEvaluator,
+    timeouts: Sequence[TimeOut],
+    values: Values,
+    index: int,
+    wanted: Sequence[str],
 ) -> Iterator[Values]:
     """Yield the valid settings that give one timeout each of the wanted values."""
     for value in wanted:
-        if value != values[place]:
+        if value != values[index]:
             moved = _nearest_valid(
-                bench, timeouts, (*values[:place], value, *values[place + 1 :]), place
+                evaluator, timeouts, (*values[:index], value, *values[index + 1 :]), index
             )
             if moved is not None:
                 yield moved
 
 
 def _nearest_valid(
-    bench: Bench, timeouts: Sequence[TimeOut], values: Values, fixed: int | None
+    evaluator: CandidateEvaluator, timeouts: Sequence[TimeOut], values: Values, fixed: int | None
 ) -> Values | None:
     """Return the nearest valid setting that keeps the timeout at index ``fixed``."""
     system = None if fixed is None else timeouts[fixed].system
@@ -155,22 +163,24 @@ def _nearest_valid(
         for index, (timeout, value) in enumerate(zip(timeouts, values, strict=True))
     ]
     near = sorted(product(*options), key=lambda setting: (_distance(setting, values), setting))
-    return next((setting for setting in near if bench.takes(setting)), None)
+    return next((setting for setting in near if evaluator.accepts(setting)), None)
 
 
 def _distance(values: Values, other: Values) -> float:
     return sum(distance(a, b) for a, b in zip(values, other, strict=True))
 
 
-def extreme_settings(bench: Bench, timeouts: Sequence[TimeOut]) -> list[Values]:
+def extreme_settings(evaluator: CandidateEvaluator, timeouts: Sequence[TimeOut]) -> list[Values]:
     """Return the valid settings with the shortest and with the longest timeouts."""
-    return [_end(bench, timeouts, last) for last in (0, -1)]
+    return [_extreme_setting(evaluator, timeouts, last) for last in (0, -1)]
 
 
-def _end(bench: Bench, timeouts: Sequence[TimeOut], last: int) -> Values:
+def _extreme_setting(
+    evaluator: CandidateEvaluator, timeouts: Sequence[TimeOut], last: int
+) -> Values:
     values = tuple(timeout.tried[last] for timeout in timeouts)
-    for place in (*range(len(timeouts)), None):
-        taken = _nearest_valid(bench, timeouts, values, place)
+    for index in (*range(len(timeouts)), None):
+        taken = _nearest_valid(evaluator, timeouts, values, index)
         if taken is not None:
             return taken
-    return bench.today
+    return evaluator.today

@@ -52,14 +52,14 @@ def list_timeouts(design: DesignSpec) -> list[TimeOut]:
     occurrences: dict[tuple[str, str], list[tuple[tuple[str, ...], str]]] = {}
     tried: dict[tuple[str, str], tuple[str, ...]] = {}
     for path, block in blocks_in(design):
-        own = type(block).tunable.items()
-        choices = [((*path, file_key(name)), getattr(block, name), ends) for name, ends in own]
+        tunable = type(block).tunable.items()
+        choices = [((*path, file_key(name)), getattr(block, name), ends) for name, ends in tunable]
         if hasattr(block, "worth_choosing_beside"):
             choices += block.worth_choosing_beside(design, path[-1])
         for option_path, value, ends in choices:
-            place = option_path[0], option_path[-1]
-            occurrences.setdefault(place, []).append((option_path, _text(value, ends)))
-            tried[place] = block.tunable_values.get(option_path[-1]) or steps_between(*ends)
+            option_key = option_path[0], option_path[-1]
+            occurrences.setdefault(option_key, []).append((option_path, _format_value(value, ends)))
+            tried[option_key] = block.tunable_values.get(option_path[-1]) or steps_between(*ends)
     return [
         TimeOut(
             system,
@@ -91,7 +91,7 @@ def settings_of(timeouts: Sequence[TimeOut], values: Values) -> list[str]:
     ]
 
 
-def _text(value: int, ends: tuple[str, str]) -> str:
+def _format_value(value: int, ends: tuple[str, str]) -> str:
     return str(value) if ends[0].isdecimal() else format_duration(value)
 
 
@@ -125,11 +125,11 @@ def _format_scalar(value: object) -> str:
 
 def distance(value: str, other: str) -> float:
     """Return the distance between two values of one timeout, on a log scale."""
-    sizes = _size(value), _size(other)
+    sizes = _magnitude(value), _magnitude(other)
     return abs(log(sizes[0] / sizes[1])) if all(sizes) else float(value != other)
 
 
-def _size(value: str) -> float:
+def _magnitude(value: str) -> float:
     """Return the magnitude of a value, or 0 if it is neither a number nor a duration."""
     first = value.partition(",")[0]
     with suppress(ValueError):

@@ -1,4 +1,4 @@
-"""Measure the outage after the death of a master's host."""
+"""Measure the outage after a master's host fails."""
 
 from __future__ import annotations
 
@@ -20,11 +20,11 @@ from sengu.models.assembly.design.design import DesignSpec
 from sengu.sim.clock import from_seconds
 from sengu.sim.streams import Streams
 
-DEAD_S: Final = 1800.0
-"""The duration of the failure; mysqlfailover notices a silent host after 15 to 22 min."""
+FAILURE_DURATION_S: Final = 1800.0
+"""The duration of the failure; mysqlfailover detects an unresponsive host after 15 to 22 min."""
 
 
-def masters_of(design: DesignSpec) -> list[str]:
+def master_hosts(design: DesignSpec) -> list[str]:
     """Return the hosts whose failure makes a replica take over; all hosts if there is none."""
     return sorted(
         {program.copies for program in design.programs() if program.copies} or design.hosts
@@ -32,22 +32,24 @@ def masters_of(design: DesignSpec) -> list[str]:
 
 
 def measure_wait_s(design: DesignSpec, profile: ProfileSpec, seed: int, trial: int) -> float:
-    """Return the outage after the death of a master's host, as the mean over all masters."""
-    hosts = masters_of(design)
+    """Return the outage after a master's host fails, averaged over all masters."""
+    hosts = master_hosts(design)
     order = RunOrder("", design, "", profile, seed, trial)
     start = Resettable(partial(build_run, order, driven=True), once=len(hosts) == 1)
     streams = Streams(seed, trial)
     return fmean(
-        _outage_s(start.reset(), host, streams.stream("tuning", "death", host).between(0, REST_NS))
+        _measure_outage_s(
+            start.reset(), host, streams.stream("tuning", "death", host).between(0, REST_NS)
+        )
         for host in hosts
     )
 
 
-def _outage_s(run: DrivenWorld, host: str, at_ns: int) -> float:
+def _measure_outage_s(run: DrivenWorld, host: str, at_ns: int) -> float:
     world, recorder = run
     world.kernel.run_until(at_ns)
-    death = parse_fault(f"down {host} at 0s", world.targets.names)
-    replace(death, at_ns=at_ns).schedule(world.board, world.targets)
-    world.kernel.run_until(at_ns + from_seconds(DEAD_S))
+    failure = parse_fault(f"down {host} at 0s", world.targets.names)
+    replace(failure, at_ns=at_ns).schedule(world.board, world.targets)
+    world.kernel.run_until(at_ns + from_seconds(FAILURE_DURATION_S))
     recorder.close()
     return recorder.seconds("down")

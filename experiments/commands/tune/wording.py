@@ -8,7 +8,7 @@ from typing import TYPE_CHECKING, Final
 from sengu.experiments.commands.tune.choices import BEST, TODAY, Silences
 from sengu.experiments.commands.tune.measuring import Measured
 from sengu.experiments.commands.tune.timeouts import TimeOut
-from sengu.experiments.commands.tune.waits import DEAD_S
+from sengu.experiments.commands.tune.waits import FAILURE_DURATION_S
 from sengu.experiments.fmea.annual.table import format_estimate, format_mean
 from sengu.experiments.fmea.clauses import hosts_of_masters
 from sengu.experiments.results.formatting import format_rate, format_seconds
@@ -20,8 +20,8 @@ if TYPE_CHECKING:
 
     from sengu.models.assembly.design.design import DesignSpec
 
-_UNTIL_REPAIR_S: Final = 0.95 * DEAD_S
-"""A longer outage is taken to last until the end of the trial."""
+_UNTIL_REPAIR_S: Final = 0.95 * FAILURE_DURATION_S
+"""The length above which an outage is taken to last until the repair."""
 
 _NOTE: Final = (
     "Needless: the master would have recovered within 2 min. In brackets: 95 % confidence\n"
@@ -31,7 +31,7 @@ _NOTE: Final = (
 
 
 def format_wait(seconds: float) -> str:
-    """Format the outage after a master's death, which may last until the repair."""
+    """Format the outage after a master's host fails, which may last until the repair."""
     return "until it is back" if seconds > _UNTIL_REPAIR_S else format_seconds(seconds)
 
 
@@ -43,10 +43,10 @@ def _describe_waits(result: Measured, when: str = "") -> str:
     return f"{usual}{when}, {'up to' if max(result.waits_s) <= _UNTIL_REPAIR_S else 'or'} {worst}"
 
 
-def leader_of(design: DesignSpec) -> str:
+def master_term(design: DesignSpec) -> str:
     """Return the data stores' term for a master, or "master" if their terms differ."""
-    called = {*hosts_of_masters(design).values()}
-    return called.pop() if len(called) == 1 else "master"
+    terms = {*hosts_of_masters(design).values()}
+    return terms.pop() if len(terms) == 1 else "master"
 
 
 def describe_baseline(today: Measured, leader: str = "master") -> str:
@@ -63,10 +63,12 @@ def describe_result(
     """Describe the recommended values, their effect, and the fault rates for which they hold."""
     today, best = choices[TODAY], choices.get(BEST, choices[TODAY])
     wait = f"When the {leader}'s host dies, users wait {_describe_waits(best)}"
-    two = best.mean_of("split_brain_s") >= 1 or today.mean_of("split_brain_s") >= 1
-    of_two = f", {format_mean(best, 'split_brain_s')} with two masters" if two else ""
+    has_split_brain = best.mean_of("split_brain_s") >= 1 or today.mean_of("split_brain_s") >= 1
+    split_brain_clause = (
+        f", {format_mean(best, 'split_brain_s')} with two masters" if has_split_brain else ""
+    )
     year = (
-        f"A year has {format_mean(best, 'down_s')} of downtime{of_two} and "
+        f"A year has {format_mean(best, 'down_s')} of downtime{split_brain_clause} and "
         f"{format_mean(best, 'needless_failovers')} needless failovers"
     )
     if best is today:
@@ -76,13 +78,13 @@ def describe_result(
     return [
         f"Set {_describe_values(timeouts, best, today)}.",
         f"{wait}, as today." if wait.endswith(f" {before}") else f"{wait}; today {before}.",
-        f"{year}; today {join_words(_format_yearly(today, two=two))}.",
+        f"{year}; today {join_words(_format_yearly(today, has_split_brain=has_split_brain))}.",
         *_describe_validity(silences),
     ]
 
 
-def _format_yearly(result: Measured, *, two: bool) -> list[str]:
-    harms = ("down_s", *(["split_brain_s"] * two), "needless_failovers")
+def _format_yearly(result: Measured, *, has_split_brain: bool) -> list[str]:
+    harms = ("down_s", *(["split_brain_s"] * has_split_brain), "needless_failovers")
     return [format_mean(result, harm) for harm in harms]
 
 
@@ -105,8 +107,8 @@ def _describe_validity(silences: Silences | None) -> Iterator[str]:
     if silences is None:
         return
     yield (
-        f"Assumed: {format_rate(silences.a_year)} the master goes silent for over "
-        f"{silences.longer_s:g} s."
+        f"Assumed: the master is unreachable for over {silences.longer_s:g} s "
+        f"{format_rate(silences.a_year)}."
     )
     if silences.most_a_year is None:
         yield "A higher rate gives the same answer."
@@ -117,9 +119,9 @@ def _describe_validity(silences: Silences | None) -> Iterator[str]:
 def choice_table(timeouts: Sequence[TimeOut], choices: Mapping[str, Measured]) -> Table:
     """Build a table with one column per choice: its values, then its results."""
     table = number_table("", choices, _NOTE)
-    for place, timeout in enumerate(timeouts):
-        last = place == len(timeouts) - 1
-        values = (result.values[place] for result in choices.values())
+    for index, timeout in enumerate(timeouts):
+        last = index == len(timeouts) - 1
+        values = (result.values[index] for result in choices.values())
         table.add_row(f"{timeout.system} {timeout.key}", *values, end_section=last)
     rows = {
         "outage after the death of the master's host": lambda result: format_wait(result.wait_s),

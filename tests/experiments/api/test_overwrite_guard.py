@@ -56,7 +56,7 @@ def _snapshot() -> dict[Path, bytes]:
         ("review shop.yaml --profile ours.yaml --out base.yaml", "is also an input"),
         ("faults shop.yaml --profile ours.yaml --csv repairs.csv", "is also an input"),
         ("explain logs --out logs/a/syslog", "is also an input"),
-        ("explain logs --out both --csv both", "is named for two outputs"),
+        ("explain logs --out both --csv both", "is used for two outputs"),
         (f"inject shop.yaml --fault '{FAULT}' --csv shop.yaml", "is also an input"),
         (f"inject shop.yaml --fault '{FAULT}' --logs logs", "contains a/syslog"),
     ],

@@ -22,7 +22,7 @@ CASES = [
     (["plot", "ccdf", "x", "--profile", "a", "--profile", "b"], "plot --profile: is given 2 times"),
     (
         ["run", *STUDY, "--set", f"{QUORUM}=1", "--set", f"{QUORUM}=2"],
-        f"--set {QUORUM}: is given twice, with 1 and with 2; leave one out",
+        f"--set {QUORUM}: is given twice (1 and 2); remove one",
     ),
     (
         ["show", "deck-redis", "--set", f"{QUORUM}=1", "--set", f"{QUORUM} =2"],
@@ -34,7 +34,7 @@ CASES = [
     ),
     (
         ["sweep", *STUDY, "--vary", f"{QUORUM}=1,2", "--vary", f"{QUORUM}=1,3"],
-        f"--vary {QUORUM}: is given twice, with 1,2 and with 1,3",
+        f"--vary {QUORUM}: is given twice (1,2 and 1,3)",
     ),
     (
         ["sweep", *STUDY, "--vary", f"{QUORUM}=1,2", "--set", f"{QUORUM}=1"],

@@ -8,7 +8,7 @@ import pytest
 
 from sengu.experiments.api.arguments import LONGEST_NS
 from sengu.experiments.cli import main
-from sengu.experiments.commands.sensitivity.answer import MOST_SAMPLES
+from sengu.experiments.commands.sensitivity.answer import MAX_SAMPLES
 from sengu.experiments.spec import yaml_document
 from sengu.experiments.spec.load import parse_spec
 from sengu.experiments.study.analysis.sweep import MAX_POINTS
@@ -38,7 +38,7 @@ PAGE = (ROOT / "docs/reference/limits.md").read_text()
         f"| {mapping._MAX_TRACE_BYTES / 1e6:.0f} MB: a million",
         f"| {LONGEST_NS // YEAR_NS} years |",
         f"| {MAX_POINTS:,} |",
-        f"| {MOST_SAMPLES:,} |",
+        f"| {MAX_SAMPLES:,} |",
     ],
 )
 def test_documented_limits_match_the_source(row: str) -> None:

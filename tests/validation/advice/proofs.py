@@ -10,7 +10,7 @@ from contextlib import ExitStack, contextmanager
 from pathlib import Path
 from typing import Final
 
-from sengu.experiments.commands.tune.patch import commands, for_people
+from sengu.experiments.commands.tune.patch import commands, wrap_long_command
 from sengu.models.patroni.system import CONFIG_FILE
 from tests.validation.advice.advertisements import keeps_one_address
 from tests.validation.advice.haproxy_trials import LEADER
@@ -74,7 +74,9 @@ def _reconfigures_sentinel(directory: Path) -> None:
 def _run_tune_commands(program: str, values: Mapping[str, str]) -> str:
     """Run the commands that ``sengu tune`` prints for new values, and return their output."""
     printed = commands({(program, "shop", key): value for key, value in values.items()})
-    lines = "\n".join(map(for_people, printed)).replace(CONFIG_FILE, '"$PATRONICTL_CONFIG_FILE"')
+    lines = "\n".join(map(wrap_long_command, printed)).replace(
+        CONFIG_FILE, '"$PATRONICTL_CONFIG_FILE"'
+    )
     return run("sh", "-c", lines, typed="y\n")
 
 

@@ -209,7 +209,7 @@ def test_an_incident_without_harm_is_not_shrunk(study: Path) -> None:
     """Every set of faults, even the empty one, would count as causing it."""
     table = read_tables(study).incidents
     harmless = table[(table[["downtime_s", "split_brain_s", "writes_lost"]] == 0).all(axis=1)]
-    with pytest.raises(IncidentError, match="did no harm"):
+    with pytest.raises(IncidentError, match="caused no downtime"):
         shrink(study, str(harmless["id"].iloc[0]))
 
 

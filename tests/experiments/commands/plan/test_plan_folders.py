@@ -13,7 +13,7 @@ import sengu
 from sengu.experiments.api.design_input import DesignInput
 from sengu.experiments.commands.plan.answer import Plan
 from sengu.experiments.commands.plan.command_rewriter import CommandRewriter
-from sengu.experiments.commands.plan.host_folders import find_host_folders, is_red_hat
+from sengu.experiments.commands.plan.host_directories import find_host_directories, is_red_hat
 from tests.support.paths import TESTS
 
 OWN_NAMES = TESTS / "fidelity/data/run-sheets/own-names"
@@ -32,7 +32,7 @@ def folder(top: Path, files: Mapping[str, str]) -> Path:
 
 def names_of(top: Path) -> CommandRewriter:
     """Return the command rewriter for the files in a directory."""
-    design_input = DesignInput.of([top], copies=find_host_folders([top]))
+    design_input = DesignInput.of([top], copies=find_host_directories([top]))
     return CommandRewriter(design_input.design, design_input.deployment, red_hat=is_red_hat([top]))
 
 

@@ -127,7 +127,7 @@ def test_any_other_value_can_be_varied() -> None:
 
 def test_several_designs_are_refused() -> None:
     """One of them would be silently ignored."""
-    with pytest.raises(ValueError, match="name one design"):
+    with pytest.raises(ValueError, match="either one design"):
         DesignInput.of(["deck-redis", "deck-mysql"], {}, {})
     with pytest.raises(SpecError, match="did you mean 'deck-redis'"):
         DesignInput.of(["deck-redys"], {}, {})

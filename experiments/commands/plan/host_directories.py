@@ -1,4 +1,4 @@
-"""Facts from copies of hosts' files: host directories, Linux distribution, current masters."""
+"""Infer host directories, the Linux distribution and current masters from copied files."""
 
 from __future__ import annotations
 
@@ -16,12 +16,12 @@ from sengu.models.base.files.hosts import is_site_name
 from sengu.sim.encoding import decode_text
 
 _MAX_BYTES: Final = 100_000
-"""Larger files are not command output."""
+"""The maximum size of a file that may be saved command output."""
 
 _NUMBERED: Final = re.compile(r"[a-zA-Z][\w.-]*\d[\w.-]*")
 
 _MASTER_PATTERNS: Final = (
-    # patronictl list: member, host, role. Before 2.0 the cluster stands first.
+    # patronictl list: member, host, role. Before 2.0 the cluster name comes first.
     ("", re.compile(r"(?m)^\|.*?([^\s|]+) +\| +([^\s|:]+)\S* +\| +Leader +\|")),
     # INFO replication of a replica of Redis; SHOW REPLICA STATUS\G of MySQL.
     ("", re.compile(r"(?m)^ *(?:master_host:|(?:Master|Source)_Host: )(\S+)")),
@@ -36,15 +36,15 @@ def list_paths(files: Sequence[object]) -> list[Path]:
     return [Path(word) for word in words if word not in shipped("design") and os.path.exists(word)]
 
 
-def find_host_folders(paths: Sequence[Path]) -> list[Path]:
+def find_host_directories(paths: Sequence[Path]) -> list[Path]:
     """Return the directories that each hold a copy of one host's files.
 
     They contain an ``etc``, or are siblings with numbered names or with a file that every host
     has. A single directory is not treated as a host, since its name may be arbitrary.
     """
     paths = [path for path in paths if path.is_dir()]
-    above = {etc.parent for folder in paths for etc in folder.rglob("etc") if etc.parent.name}
-    hosts = [root for root in above if not {*root.parents} & above]
+    etc_parents = {etc.parent for folder in paths for etc in folder.rglob("etc") if etc.parent.name}
+    hosts = [root for root in etc_parents if not {*root.parents} & etc_parents]
     siblings = [*paths] if len(paths) > 1 else [child for top in paths for child in top.iterdir()]
     hosts = hosts or [
         child
