@@ -62,8 +62,9 @@ class DesignInput:
 
 def _expand_directory(source: DesignLike) -> Sequence[DesignLike]:
     """Return the files of a directory, or any other source unchanged."""
-    is_word = isinstance(source, str) and "\n" not in source
-    return files_of(source) if is_word or isinstance(source, Path) else [source]  # type: ignore[arg-type]
+    if isinstance(source, Path) or (isinstance(source, str) and "\n" not in source):
+        return files_of(source)
+    return [source]
 
 
 def is_design(files: Sequence[DesignLike]) -> bool:

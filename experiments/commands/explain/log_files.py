@@ -8,12 +8,15 @@ import io
 import lzma
 import re
 import zlib
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from datetime import UTC, datetime
 from pathlib import Path
-from typing import IO, Final
+from typing import TYPE_CHECKING, Final
 
 from sengu.experiments.commands.explain.line_parser import parse_line
+
+if TYPE_CHECKING:
+    from _typeshed import WriteableBuffer
 
 CHUNK_BYTES: Final = 1 << 20
 """The size of one read. A line that spans two chunks can double the memory needed."""
@@ -28,10 +31,10 @@ HEAD_LINES: Final = 50
 _MIN_TIMESTAMPS: Final = 3
 """Chosen: a file that starts with a timestamp and contains this many is a log."""
 
-_COMPRESSED: Final = (
-    (b"\x1f\x8b", gzip.open),
-    (b"\xfd7zXZ\0", lzma.open),
-    (b"BZh", bz2.open),
+_COMPRESSED: Final[tuple[tuple[bytes, Callable[[Path], io.BufferedIOBase]], ...]] = (
+    (b"\x1f\x8b", gzip.GzipFile),
+    (b"\xfd7zXZ\0", lzma.LZMAFile),
+    (b"BZh", bz2.BZ2File),
 )
 _LOG_NAME: Final = re.compile(
     r"(?:\.log|^(?:[bw]tmp|lastlog|faillog|dmesg))(?:[.-][\d-]+)?(?:\.[gx]z)?$"
@@ -43,7 +46,7 @@ class UnreadableLog(Exception):
     """Raised for a file that is not a text log; the message says what to do."""
 
 
-def open_log(path: Path) -> IO[bytes]:
+def open_log(path: Path) -> io.BufferedIOBase:
     """Open a log as uncompressed bytes; raises OSError and UnreadableLog."""
     with path.open("rb") as file:
         head = file.read(8)
@@ -53,7 +56,7 @@ def open_log(path: Path) -> IO[bytes]:
         raise UnreadableLog("compressed with zstd; unpack it first")
     for magic, opener in _COMPRESSED:
         if head.startswith(magic):
-            return opener(path, "rb")  # type: ignore[return-value]
+            return opener(path)
     return path.open("rb")
 
 
@@ -76,7 +79,7 @@ def is_log(path: Path) -> bool:
     return sum(timed) > len(lines) / 3 or (timed[:1] == [True] and sum(timed) >= _MIN_TIMESTAMPS)
 
 
-def read_chunks(file: IO[bytes]) -> Iterator[bytes]:
+def read_chunks(file: io.BufferedIOBase) -> Iterator[bytes]:
     """Yield whole lines, about a megabyte at a time; stop where an archive is damaged."""
     start = _read(file, CHUNK_BYTES)
     if start.lstrip().startswith(_JOURNAL_EXPORT_PREFIXES):
@@ -99,11 +102,11 @@ def read_chunks(file: IO[bytes]) -> Iterator[bytes]:
         yield rest
 
 
-def _read(file: IO[bytes], size: int) -> bytes:
+def _read(file: io.BufferedIOBase, size: int) -> bytes:
     """Read ``size`` bytes, or as many as a truncated archive has left."""
     parts, missing = [], size
     try:
-        while missing > 0 and (part := file.read1(missing)):  # type: ignore[attr-defined]
+        while missing > 0 and (part := file.read1(missing)):
             parts.append(part)
             missing -= len(part)
     except (EOFError, OSError, lzma.LZMAError, zlib.error):
@@ -111,7 +114,7 @@ def _read(file: IO[bytes], size: int) -> bytes:
     return b"".join(parts)
 
 
-def _convert_journal_export(start: bytes, file: IO[bytes]) -> Iterator[bytes]:
+def _convert_journal_export(start: bytes, file: io.BufferedIOBase) -> Iterator[bytes]:
     """Convert each entry of `journalctl -o export` to one line of syslog.
 
     The format is https://systemd.io/JOURNAL_EXPORT_FORMATS/; a binary value follows its length.
@@ -141,16 +144,17 @@ def _convert_journal_export(start: bytes, file: IO[bytes]) -> Iterator[bytes]:
 class _PrefixedStream(io.RawIOBase):
     """A stream of bytes that were already read, followed by the rest of the file."""
 
-    def __init__(self, start: bytes, file: IO[bytes]) -> None:
+    def __init__(self, start: bytes, file: io.BufferedIOBase) -> None:
         self._start, self._file = start, file
 
     def readable(self) -> bool:
         return True
 
-    def readinto(self, buffer: memoryview) -> int:  # type: ignore[override]
-        data = self._start[: len(buffer)] or _read(self._file, len(buffer))
-        self._start = self._start[len(buffer) :]
-        buffer[: len(data)] = data
+    def readinto(self, buffer: WriteableBuffer) -> int:
+        view = memoryview(buffer)
+        data = self._start[: len(view)] or _read(self._file, len(view))
+        self._start = self._start[len(view) :]
+        view[: len(data)] = data
         return len(data)
 
 

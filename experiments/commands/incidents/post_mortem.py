@@ -12,7 +12,7 @@ from sengu.experiments.results.formatting import format_clock, format_elapsed, s
 from sengu.experiments.simulation.timeline.lanes import CLASS_LANE
 from sengu.experiments.spec.phrases import pluralise
 from sengu.models.assembly.systems import SYSTEMS
-from sengu.models.base.stores.stages import STAGES
+from sengu.models.base.stores.stages import STAGES, Stage
 from sengu.sim.clock import to_seconds
 
 if TYPE_CHECKING:
@@ -32,7 +32,7 @@ def post_mortem(
     incident: Mapping[str, Any],
     start_ns: int,
     faults: Sequence[RecordedFault],
-    stages: Mapping[str, float],
+    stages: Mapping[Stage, float],
     timeline: Timeline,
     *,
     difference: str = "",
@@ -101,7 +101,7 @@ def _format_impact(row: Mapping[str, Any]) -> str:
 
 
 def _format_causes(
-    faults: Sequence[RecordedFault], start_ns: int, stages: Mapping[str, float], split_s: float
+    faults: Sequence[RecordedFault], start_ns: int, stages: Mapping[Stage, float], split_s: float
 ) -> str:
     rows = [
         (
@@ -113,9 +113,8 @@ def _format_causes(
         for fault in faults
     ]
     fault_table = table(("began", "fault", "cause", "lasted"), rows)
-    stage_rows = [
-        (stage, format_elapsed(seconds), STAGES[stage])  # type: ignore[index]
-        for stage, seconds in stages.items()
+    stage_rows: list[tuple[str, str, str]] = [
+        (stage, format_elapsed(seconds), STAGES[stage]) for stage, seconds in stages.items()
     ]
     if split_s:
         stage_rows.append(

@@ -19,7 +19,7 @@ from sengu.experiments.simulation.recording.driven_world import RunOrder
 from sengu.experiments.simulation.recording.rows import Point, stage_rows
 from sengu.experiments.simulation.timeline.timeline import Timeline, build_timeline
 from sengu.experiments.simulation.trials.event_log import as_events
-from sengu.models.base.stores.stages import StageSeconds
+from sengu.models.base.stores.stages import Stage, StageSeconds
 from sengu.models.script.blocks import option_for_scripts
 from sengu.sim.recorded_faults import RecordedFault
 from sengu.sim.trace import Record
@@ -58,7 +58,7 @@ class Replay(Answer):
 
     incident: dict[str, Any]
     order: RunOrder
-    stages: dict[str, float]
+    stages: dict[Stage, float]
     faults: tuple[RecordedFault, ...]
     records: tuple[Record, ...]
     timeline: Timeline

@@ -84,7 +84,7 @@ def detect_unit(name: str) -> str:
     )
 
 
-def detect_roles(headers: Sequence[str], user_columns: Mapping[str, str]) -> dict[Role, int]:
+def detect_roles(headers: Sequence[str], user_columns: Mapping[Role, str]) -> dict[Role, int]:
     """Return the column index of each role in a header.
 
     ``user_columns`` has the column names that the user gave, by role. Raises AmbiguousColumnError
@@ -100,7 +100,7 @@ def detect_roles(headers: Sequence[str], user_columns: Mapping[str, str]) -> dic
                 f"there is no column {format_value(column)}; "
                 f"the columns are {', '.join(available[:12])}"
             )
-        roles[role] = names.index(normalise_name(column))  # type: ignore[index]
+        roles[role] = names.index(normalise_name(column))
     ambiguity: AmbiguousColumnError | None = None
     for role, known_names in _NAMES.items():
         try:

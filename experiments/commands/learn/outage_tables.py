@@ -71,7 +71,7 @@ class ParseOptions:
 
     dates: Order | None = None
     unit: str = ""
-    columns: Mapping[str, str] = field(default_factory=dict)
+    columns: Mapping[Role, str] = field(default_factory=dict)
 
 
 class _Row(NamedTuple):
