@@ -57,7 +57,8 @@ _HELP: Final = "\n\n".join(
         "WHAT is one of:",
         *(f"* `{name}`: {description}" for name, description in NAMES.items()),
         "*sample* marks a difference within the sampling error of the measurements (99 %). *MISS* "
-        "marks a larger one, and sets the exit code to 1.",
+        "marks a larger one, and sets the exit code to 1. *known* marks a documented difference, "
+        "which does not.",
         "Example: `sengu validate mysqlfailover --trials 400`",
     )
 )

@@ -10,6 +10,7 @@ from rich.console import Console, Group, RenderableType
 from rich.markup import escape
 from rich.table import Table
 
+from sengu.experiments.spec.phrases import pluralise
 from tests.validation.comparison import (
     MEDIAN_WITHIN_S,
     P90_WITHIN_S,
@@ -24,10 +25,21 @@ WIDTH = 140
 
 
 class Fact(NamedTuple):
-    """A pass/fail check and its description."""
+    """A pass/fail check and its description.
+
+    A known difference does not hold, but is documented, so it does not fail the validation.
+    """
 
     text: str
     holds: bool
+    is_known_difference: bool = False
+
+    @property
+    def verdict(self) -> str:
+        """The label of the check: ``ok``, ``known`` or ``MISS``."""
+        if self.holds:
+            return "ok"
+        return "known" if self.is_known_difference else "MISS"
 
 
 @dataclass(frozen=True)
@@ -41,14 +53,14 @@ class Report:
 
     @property
     def missed(self) -> list[str]:
-        """Descriptions of the failures, excluding misses within sampling error."""
+        """Descriptions of the failures, excluding sampling error and known differences."""
         rows = [
             comparison.sampling_error()
             for comparison in self.comparisons
             if comparison.verdict == "MISS"
         ]
         rows += [figure.sentence() for figure in self.figures if figure.verdict == "MISS"]
-        return rows + [fact.text for fact in self.facts if not fact.holds]
+        return rows + [fact.text for fact in self.facts if fact.verdict == "MISS"]
 
     def render(self) -> RenderableType:
         """Return the report as tables and lines."""
@@ -57,9 +69,7 @@ class Report:
             parts.append(_table(self.comparisons))
         if self.figures:
             parts.append(figure_table(self.figures))
-        parts += [
-            f"  {'ok  ' if fact.holds else 'MISS'}  {escape(fact.text)}" for fact in self.facts
-        ]
+        parts += [f"  {fact.verdict:5} {escape(fact.text)}" for fact in self.facts]
         deviating = [
             comparison
             for comparison in self.comparisons
@@ -143,7 +153,10 @@ def _summary(reports: Sequence[Report]) -> str:
         parts.append(f"{len(figures)} figures judged: {_count_verdicts(figures)}")
     facts = [fact for report in reports for fact in report.facts]
     if facts:
-        parts.append(f"{sum(fact.holds for fact in facts)} of {len(facts)} checks pass")
+        verdicts = [fact.verdict for fact in facts]
+        known = verdicts.count("known")
+        note = f", {pluralise(known, 'known difference')}" if known else ""
+        parts.append(f"{verdicts.count('ok')} of {len(facts)} checks pass{note}")
     return "; ".join(parts) + "."
 
 

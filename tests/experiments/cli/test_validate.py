@@ -3,11 +3,13 @@
 from __future__ import annotations
 
 import sys
+from types import SimpleNamespace
 
 import pytest
 
 from sengu.experiments.cli import main
 from sengu.experiments.cli.validate import NAMES
+from tests.validation.real_programs import consul
 from tests.validation.registry import VALIDATIONS
 
 
@@ -28,3 +30,32 @@ def test_without_a_checkout_it_says_what_is_needed(
     )
     assert main(["validate", "no-such"]) == 2
     assert "choose from redis-sentinel, mysqlfailover" in capsys.readouterr().err
+
+
+@pytest.mark.parametrize(
+    ("misses", "summary", "exit_code"),
+    [
+        ((), "3 of 3 checks pass.", 0),
+        (("listed",), "2 of 3 checks pass, 1 known difference.", 0),
+        (("listed", "other"), "1 of 3 checks pass, 1 known difference.", 1),
+    ],
+)
+def test_known_differences_are_counted_separately(
+    monkeypatch: pytest.MonkeyPatch,
+    capsys: pytest.CaptureFixture[str],
+    misses: tuple[str, ...],
+    summary: str,
+    exit_code: int,
+) -> None:
+    """If this fails, a known difference from real Consul counts as agreement, or as a failure."""
+    quantities = [
+        SimpleNamespace(name=name, simulated=[1.0], measured=[1.0], is_hit=name not in misses)
+        for name in ("listed", "other", "third")
+    ]
+    monkeypatch.setattr(consul, "SCENARIOS", {"failover": {}})
+    monkeypatch.setattr(consul, "KNOWN_MISSES", {("failover", "listed")})
+    monkeypatch.setattr(consul, "compare", lambda name, trials: quantities)
+    assert main(["validate", "consul"]) == exit_code
+    lines = capsys.readouterr().out.splitlines()
+    assert summary in lines
+    assert any(line.startswith("  known listed:") for line in lines) == ("listed" in misses)

@@ -157,13 +157,12 @@ def compare(name: str, trials: int = TRIALS) -> list[Quantity]:
 
 
 def validate_consul(trials: int = TRIALS) -> list[Report]:
-    """Return a report for each scenario. Known misses are marked, and do not fail it."""
+    """Return a report for each scenario. Known misses are counted apart, and do not fail it."""
     reports = []
     for name in SCENARIOS:
         facts = []
         for quantity in compare(name, trials):
             text = f"{quantity.name}: {describe(quantity.simulated, quantity.measured)}"
-            is_known = not quantity.is_hit and (name, quantity.name) in KNOWN_MISSES
-            facts.append(Fact(text + " (known miss)" * is_known, is_known or quantity.is_hit))
+            facts.append(Fact(text, quantity.is_hit, (name, quantity.name) in KNOWN_MISSES))
         reports.append(Report(name, facts=facts))
     return reports
