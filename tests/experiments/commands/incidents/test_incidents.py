@@ -178,11 +178,11 @@ def test_the_worst_incidents_shrink_to_what_they_need(study: Path) -> None:
 @pytest.mark.slow
 def test_every_remaining_fault_is_needed(study: Path) -> None:
     """Irrelevant faults would be reported as causes."""
-    from sengu.experiments.commands.incidents.shrinking import _Trials
+    from sengu.experiments.commands.incidents.shrinking import _SubsetRunner
 
     (identity,) = worst_ids(study, "split-brain", 1)
     shrunk = shrink(study, identity, keep="split-brain", least_share=0.9)
-    trials = _Trials(replay(study, identity), "split-brain", 0.9)
+    trials = _SubsetRunner(replay(study, identity), "split-brain", 0.9)
     assert trials.still_causes(shrunk.faults)
     for left_out in shrunk.faults:
         assert not trials.still_causes([fault for fault in shrunk.faults if fault != left_out])
