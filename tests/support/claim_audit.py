@@ -1,4 +1,4 @@
-"""An audit of the claims in sengu's findings, on random designs.
+"""An audit of the claims of `faults`, `faults --find` and `improve`, on random designs.
 
 Each claim is checked by new simulations through the public interface, not by the code that made it.
 """
@@ -10,7 +10,7 @@ import json
 import re
 import shlex
 import warnings
-from collections.abc import Iterator
+from collections.abc import Callable, Iterable, Iterator
 from contextlib import redirect_stderr, redirect_stdout
 from pathlib import Path
 from random import Random
@@ -18,6 +18,8 @@ from typing import Any, Final, NamedTuple
 
 import sengu
 from sengu.experiments.cli import main
+from sengu.experiments.fmea.annual.estimate import YearlyTotal
+from sengu.experiments.fmea.clauses import describe_fault
 from sengu.experiments.fmea.findings import SHOWN, Finding
 from sengu.experiments.fmea.survey import FaultOutcome
 from sengu.experiments.fmea.table import finding_command
@@ -27,6 +29,9 @@ from tests.support.random_designs import random_design
 
 TRIALS: Final = 3
 MAX_HOSTS: Final = 5
+SEARCH_BUDGET: Final = 150
+GOALS: Final = {"split-brain": "split brain", "lost-writes": "lost writes"}
+OTHER_SEED: Final = 1000
 LASTING: Final = ("after repair", "by a person")
 
 OTHER_VALUES: Final = ("0", "1", "2", "yes", "no", "1s", "4s", "20s", "infinite")
@@ -86,17 +91,18 @@ def _ordinary_design(random: Random) -> dict[str, Any]:
 
 
 class Audit:
-    """Checks the findings that `sengu.faults` prints for one random design."""
+    """Checks the claims that sengu prints for one random design."""
 
     def __init__(self, seed: int, directory: Path) -> None:
         self.seed, self.path = seed, directory / f"design-{seed}.yaml"
+        self._tables: dict[tuple[str, ...], sengu.Faults] = {}
 
-    def run(self) -> list[Claim]:
-        """Return every claim that was checked. An internal error is a false claim, too."""
+    def run(self, check: Callable[[Audit], Iterator[Claim]]) -> list[Claim]:
+        """Return every claim of one check. An internal error is a false claim, too."""
         with warnings.catch_warnings(action="ignore"):
             self.path.write_text(json.dumps(small_design(self.seed)))
             try:
-                claims = [*self._check_findings()]
+                claims = [*check(self)]
             except Exception as error:
                 return [Claim("no internal error", False, repr(error))]
         return [*claims, Claim("no internal error", True, "")]
@@ -109,32 +115,115 @@ class Audit:
         """Return some overrides, followed by those that put the master where a finding has it."""
         return *changes, *finding.placement.settings(sengu.Design.of(self.path, changes).spec)
 
-    def _table(self, *settings: str) -> sengu.Faults:
-        return sengu.faults(self.path, trials=TRIALS, workers=1, settings=settings)
+    def _table(self, settings: tuple[str, ...] = ()) -> sengu.Faults:
+        if settings not in self._tables:
+            table = sengu.faults(self.path, trials=TRIALS, workers=1, settings=settings)
+            self._tables[settings] = table
+        return self._tables[settings]
 
-    def _check_findings(self) -> Iterator[Claim]:
-        tables = {(): self._table()}
+    def _outcomes(self, settings: tuple[str, ...] = ()) -> dict[str, FaultOutcome]:
+        """Return the outcome of each fault. A site of one host is lost with that host."""
+        table = self._table(settings)
+        outcomes = {outcome.fault: outcome.balanced for outcome in table.found}
+        for name, host in table.design.spec.hosts.items():
+            if f"down {name}" in outcomes:
+                outcomes.setdefault(f"down {host.site}", outcomes[f"down {name}"])
+        return outcomes
 
-        def outcomes(settings: tuple[str, ...]) -> dict[str, FaultOutcome]:
-            if settings not in tables:
-                tables[settings] = self._table(*settings)
-            return {outcome.fault: outcome.balanced for outcome in tables[settings].found}
-
-        for finding in self.findings(tables[()]):
+    def check_findings(self) -> Iterator[Claim]:
+        """Check the findings of `sengu.faults`."""
+        for finding in self.findings(self._table()):
             placed, fault = self.settings(finding), finding.outcome.fault
             is_model = bool(re.search(r"web on \w+ hangs", finding.cause))
             yield Claim(
                 "no simplification", not is_model or self._has_one_instance(), finding.title
             )
-            yield Claim("replay", self._replay_shows_harm(finding), finding.title)
-            for path in self._named_settings(finding):
-                yield Claim("setting matters", self._matters(finding, path), finding.cause)
+            stated = max(trial.amount_of(finding.harm) for trial in finding.outcome.trials)
+            command = self.command(finding)
+            yield from self._check_cause(command, finding.harm, stated, finding.cause)
             if remedy := finding.remedy:
                 changed, text = remedy.change.settings, f"{finding.title} {remedy.text}"
-                before, after = outcomes(placed), outcomes(self.settings(finding, *changed))
+                before, after = map(self._outcomes, (placed, self.settings(finding, *changed)))
                 yield Claim("version", self._has_options(changed), text)
                 yield Claim("effect", _has_effect(finding, before[fault], after[fault]), text)
-                yield from _check_costs(finding, before, after, tables[()].design.spec.hosts)
+                # The fix states its effect on the finding's own fault, not as a cost.
+                others = {name: other for name, other in after.items() if other is not after[fault]}
+                yield from self._check_costs(before, others, stated_costs(finding), text)
+
+    def check_chains(self) -> Iterator[Claim]:
+        """Check the chains of `sengu.faults` with ``find``; the seed selects the harm."""
+        goal, harm = [*GOALS.items()][self.seed // 5 % len(GOALS)]
+        result = sengu.faults(self.path, find=goal, budget=SEARCH_BUDGET, workers=1)
+        for chain in result.chains:
+            command, remedy = chain["command"], chain["remedy"]
+            yield from self._check_cause(command, harm, chain["harm"], chain["cause"])
+            if remedy:
+                changed, text = tuple(remedy["settings"]), f"{command}: {remedy}"
+                harms, limit = _replay(command, *changed), result.json()["threshold"]
+                is_fixed = harms is not None and harms[harm] <= max(limit, 1.01 * remedy["harm"])
+                yield Claim("version", self._has_options(changed), text)
+                yield Claim("effect", is_fixed, text)
+                after = self._outcomes(changed)
+                stated = self._faults_named_in(remedy["costs"], changed)
+                yield from self._check_costs(self._outcomes(), after, stated, text)
+
+    def check_improvements(self) -> Iterator[Claim]:
+        """Check the changes of `sengu.improve`; their benefit is estimated with another seed."""
+        result = sengu.improve(self.path, workers=1)
+
+        def estimate(settings: tuple[str, ...]) -> YearlyTotal:
+            options = {"profile": result.profile, "seed": OTHER_SEED, "settings": settings}
+            return sengu.faults(self.path, **options).year
+
+        baseline = estimate(())
+        for variant in result.found.helpful[:SHOWN]:
+            year, changed = estimate(variant.settings), variant.settings
+            yield Claim("version", self._has_options(changed), variant.text)
+            for harm in variant.helped(result.found.baseline):
+                is_less = year.mean_of(harm) < baseline.mean_of(harm)
+                yield Claim("effect", is_less, f"{variant.text}: {harm}")
+            stated = {regression.fault for regression in variant.regressions}
+            after = self._outcomes(changed)
+            yield from self._check_costs(self._outcomes(), after, stated, variant.text)
+
+    def _check_cause(self, command: str, harm: str, stated: float, cause: str) -> Iterator[Claim]:
+        """Check that a replay shows the stated harm, and that each named setting matters."""
+        harms = _replay(command)
+        yield Claim("replay", harms is not None and harms[harm] >= 0.9 * stated, command)
+        for path in self._named_settings(cause):
+            yield Claim("setting matters", _matters(command, harm, path), cause)
+
+    def _check_costs(
+        self,
+        before: dict[str, FaultOutcome],
+        after: dict[str, FaultOutcome],
+        stated: set[str],
+        text: str,
+    ) -> Iterator[Claim]:
+        """Check that a fix states each fault that it makes much worse, and keeps redundancy."""
+        worse = {
+            fault
+            for fault in before.keys() & after.keys()
+            if (after[fault].service in LASTING and before[fault].service not in LASTING)
+            or after[fault].writes_lost > 2 * before[fault].writes_lost + 1000
+        }
+        unstated = {after[fault].fault for fault in worse} - stated
+        yield Claim("no unstated cost", not unstated, f"{text} {sorted(unstated)}")
+        lost = {
+            fault
+            for fault in worse & {f"down {host}" for host in self._table().design.spec.hosts}
+            if any(trial.serving in LASTING for trial in after[fault].trials)
+        }
+        yield Claim("keeps redundancy", not lost, f"{text} {sorted(lost)}")
+
+    def _faults_named_in(self, costs: Iterable[str], settings: tuple[str, ...]) -> set[str]:
+        """Return the faults of a changed design that some cost is about."""
+        design = self._table(settings).design.spec
+        return {
+            outcome.fault
+            for outcome in self._outcomes(settings).values()
+            if any(cost.startswith(f"when {describe_fault(outcome, design)}, ") for cost in costs)
+        }
 
     def _has_one_instance(self) -> bool:
         applications = sengu.design(self.path).spec.applications.values()
@@ -153,32 +242,11 @@ class Audit:
         """Return the replay command of a finding."""
         return finding_command(finding, [str(self.path)])
 
-    def _replay(self, finding: Finding, *settings: str) -> dict[str, float] | None:
-        """Run a finding's replay command, and return its harms; None if it is refused."""
-        words = [word for word in shlex.split(self.command(finding))[1:] if word != "fault.png"]
-        words = [word for word in words if word != "--timeline"]
-        overrides = [word for setting in settings for word in ("--set", setting)]
-        with redirect_stdout(io.StringIO()) as out, redirect_stderr(io.StringIO()):
-            if main([*words, *overrides, "--json"]):
-                return None
-        result = json.loads(out.getvalue())
-        stores = result["stores"].values()
-        return {
-            "outage": result.get("unserved_s", result["seconds"].get("down", 0.0)),
-            "split brain": max(store["two_masters_s"] for store in stores),
-            "lost writes": sum(store["lost_in_the_end"] for store in stores),
-        }
-
-    def _replay_shows_harm(self, finding: Finding) -> bool:
-        stated = max(trial.amount_of(finding.harm) for trial in finding.outcome.trials)
-        harms = self._replay(finding)
-        return harms is not None and harms[finding.harm] >= 0.9 * stated
-
-    def _named_settings(self, finding: Finding) -> Iterator[str]:
+    def _named_settings(self, cause: str) -> Iterator[str]:
         """Yield the path of each setting that a cause names in parentheses."""
         words = {
             word.replace("_", "-")
-            for hint in re.findall(r"\((.*?)\)", finding.cause)
+            for hint in re.findall(r"\((.*?)\)", cause)
             for word in re.findall(r"[\w-]+", hint)
         }
         for path, block in blocks_in(sengu.design(self.path).spec):
@@ -187,18 +255,32 @@ class Audit:
                     words.discard(key)
                     yield ".".join((*path, key))
 
-    def _matters(self, finding: Finding, path: str) -> bool:
-        """Return whether some other value of a setting changes the harm by a tenth."""
-        before = self._replay(finding)
-        assert before is not None
-        for value in STRUCTURED_VALUES.get(path.rpartition(".")[2], OTHER_VALUES):
-            after = self._replay(finding, f"{path}={value}")
-            if (
-                after
-                and abs(after[finding.harm] - before[finding.harm]) > before[finding.harm] / 10
-            ):
-                return True
-        return False
+
+def _replay(command: str, *settings: str) -> dict[str, float] | None:
+    """Run a replay command with some overrides, and return its harms; None if it is refused."""
+    words = [word for word in shlex.split(command)[1:] if word not in ("--timeline", "fault.png")]
+    overrides = [word for setting in settings for word in ("--set", setting)]
+    with redirect_stdout(io.StringIO()) as out, redirect_stderr(io.StringIO()):
+        if main([*words, *overrides, "--json"]):
+            return None
+    result = json.loads(out.getvalue())
+    stores = result["stores"].values()
+    return {
+        "outage": result.get("unserved_s", result["seconds"].get("down", 0.0)),
+        "split brain": max(store["two_masters_s"] for store in stores),
+        "lost writes": sum(store["lost_in_the_end"] for store in stores),
+    }
+
+
+def _matters(command: str, harm: str, path: str) -> bool:
+    """Return whether some other value of a setting changes the harm of a replay by a tenth."""
+    before = _replay(command)
+    assert before is not None
+    for value in STRUCTURED_VALUES.get(path.rpartition(".")[2], OTHER_VALUES):
+        after = _replay(command, f"{path}={value}")
+        if after and abs(after[harm] - before[harm]) > before[harm] / 10:
+            return True
+    return False
 
 
 def _has_effect(finding: Finding, before: FaultOutcome, after: FaultOutcome) -> bool:
@@ -220,30 +302,6 @@ def _has_effect(finding: Finding, before: FaultOutcome, after: FaultOutcome) -> 
 
 def _user_downtime_s(outcome: FaultOutcome) -> float:
     return max(trial.unserved_s * trial.unserved.share for trial in outcome.trials)
-
-
-def _check_costs(
-    finding: Finding,
-    before: dict[str, FaultOutcome],
-    after: dict[str, FaultOutcome],
-    hosts: dict[str, Any],
-) -> Iterator[Claim]:
-    """Check that a fix states each fault that it makes much worse, and keeps redundancy."""
-    assert finding.remedy is not None
-    worse = {
-        fault
-        for fault in before.keys() & after.keys() - {finding.outcome.fault}
-        if (after[fault].service in LASTING and before[fault].service not in LASTING)
-        or after[fault].writes_lost > 2 * before[fault].writes_lost + 1000
-    }
-    unstated = worse - stated_costs(finding)
-    yield Claim("no unstated cost", not unstated, f"{finding.remedy.text} {sorted(unstated)}")
-    lost = {
-        fault
-        for fault in worse & {f"down {host}" for host in hosts}
-        if any(trial.serving in LASTING for trial in after[fault].trials)
-    }
-    yield Claim("keeps redundancy", not lost, f"{finding.remedy.text} {sorted(lost)}")
 
 
 def stated_costs(finding: Finding) -> set[str]:

@@ -1,4 +1,4 @@
-"""Every cause, fix and cost in the findings of a random design is true."""
+"""Every cause, fix and cost that sengu prints for a random design is true."""
 
 from __future__ import annotations
 
@@ -19,5 +19,21 @@ DESIGNS = 100
 @pytest.mark.usefixtures("few_trials")
 def test_no_claim_is_false(seed: int, tmp_path: Path) -> None:
     """Users would apply a fix that does not work, or that has a cost which nobody told them."""
-    claims = Audit(seed, tmp_path).run()
+    claims = Audit(seed, tmp_path).run(Audit.check_findings)
+    assert [claim for claim in claims if not claim.is_true] == []
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("seed", range(0, DESIGNS, 5))
+def test_no_claim_about_a_chain_is_false(seed: int, tmp_path: Path) -> None:
+    """`faults --find` would print a chain that does not replay, or a fix that does not stop it."""
+    claims = Audit(seed, tmp_path).run(Audit.check_chains)
+    assert [claim for claim in claims if not claim.is_true] == []
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("seed", range(1, DESIGNS, 13))
+def test_no_claim_about_an_improvement_is_false(seed: int, tmp_path: Path) -> None:
+    """`improve` would recommend a change whose benefit was chance, or whose cost it omits."""
+    claims = Audit(seed, tmp_path).run(Audit.check_improvements)
     assert [claim for claim in claims if not claim.is_true] == []
