@@ -37,6 +37,7 @@ from sengu.experiments.results.summary import DesignSummary, summarise_stored
 from sengu.experiments.results.summary_table import render_summary, to_json
 from sengu.experiments.results.tables import Tables
 from sengu.experiments.study.analysis.assumed_rates import describe_study_rates, read_points
+from sengu.experiments.study.analysis.first_year import describe_first_years
 from sengu.experiments.study.analysis.loads import read_balances, render_balances
 from sengu.experiments.study.analysis.periods import (
     CHANCE_COLUMNS,
@@ -394,6 +395,7 @@ class Results(Answer):
             *format_paragraph([*(verdict.text for verdict in self.promised), *self._site_losses]),
             *format_paragraph(self.decisions),
             *headline(summaries, describe_study_rates(self._stored), self._stores),
+            *describe_first_years(self._stored),
             *stuck_clients(self.directory, summaries, points),
             *render_balances(read_balances(self.directory, summaries), points),
             *format_notes(self.notes),

@@ -7,7 +7,6 @@ from typing import TYPE_CHECKING, Final
 
 from sengu.experiments.api.display import Verbatim
 from sengu.experiments.fmea.annual.estimate import HARM_OF, YearlyFault, YearlyTotal
-from sengu.experiments.fmea.annual.harm import NEGLIGIBLE
 from sengu.experiments.results.formatting import (
     Formatter,
     format_percent,
@@ -19,6 +18,7 @@ from sengu.experiments.results.number_table import number_table
 from sengu.experiments.results.wording import is_informative
 from sengu.experiments.simulation.recording.driven_world import SERVICE_LIFE_YEARS
 from sengu.experiments.spec.phrases import join_words
+from sengu.experiments.study.analysis.first_year import differs_materially
 from sengu.experiments.study.analysis.recommendation import Recommendation, recommend
 
 if TYPE_CHECKING:
@@ -36,9 +36,6 @@ HEADLINE: Final = {
 
 _MAX_ROWS: Final = 8
 """Chosen: the table lists this many faults, and the others in one row."""
-
-_FIRST_YEAR_RATIO: Final = 1.25
-"""Chosen: a first year that differs from the mean by a smaller factor is not mentioned."""
 
 _ROW_KEYS: Final = {
     "down_s": "class_down_s",
@@ -91,16 +88,14 @@ def describe_method(year: YearlyTotal) -> str:
 def describe_first_year(year: YearlyTotal) -> str:
     """Return a sentence if the first year differs materially from the mean, else empty text."""
     first_s, mean_s = year.first_year_down_s, year.mean_of("down_s")
-    if first_s is None or abs(first_s - mean_s) < 5 * NEGLIGIBLE["down_s"]:
-        return ""
-    if max(first_s, mean_s) < _FIRST_YEAR_RATIO * min(first_s, mean_s):
+    if first_s is None or not differs_materially(first_s, mean_s):
         return ""
     sentence = f"The first year has {format_seconds(first_s)} of downtime"
     initial, *others = year.placements
     likeliest = max(others, key=year.placements.__getitem__, default=initial)
     moved = sorted({*likeliest} - {*initial})
     if not moved or year.placements[initial] > 0.9:
-        return f"{sentence}; later years meet what earlier faults have left behind."
+        return f"{sentence}. Later years start from the state that earlier faults left."
     share = format_percent(round(year.placements[likeliest], 2))
     return f"{sentence}. Failovers then leave {join_words(moved)} as master {share} of the time."
 

@@ -14,6 +14,7 @@ ranges.py              ranges of numbers or durations
 one_at_a_time.py       one-at-a-time sensitivity, as shown in a tornado chart
 global_sensitivity.py  all values varied at once: Morris and Sobol
 assumed_rates.py       the kind of sites and links in a design, and the dominant failure rate
+first_year.py          a first year that differs from the later years of a service life
 periods.py             months, weeks and days, and how likely a bad one is
 promise.py             how often a month misses an SLO
 verdict.py             two designs compared by one metric, in the sentences that all commands use

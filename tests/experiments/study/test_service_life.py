@@ -40,6 +40,17 @@ def test_a_moved_master_stays_moved_until_the_service_life_ends() -> None:
     pd.testing.assert_series_equal(fresh.iloc[10], runs.iloc[10])
 
 
+def test_a_first_year_that_differs_is_reported() -> None:
+    """Users would expect the mean of a service life in a year that has much less downtime."""
+    faults = {
+        host: {**CRASH, "on": [host], "every": {"law": "exponential", "mean": mtbf}}
+        for host, mtbf in {"a": "3y", "b": "60d"}.items()
+    }
+    results = sengu.run(ONE_WAY, {"faults": faults}, years=60, workers=1)
+    assert "The first year of design has" in str(results)
+    assert "The first year" not in str(run(years=20))
+
+
 def test_the_years_of_a_life_add_up_to_one_long_run() -> None:
     """A counter would start a year with the totals of the years before it."""
     years, whole = run(years=10).tables.runs, run(years=1, horizon="10y").tables.runs
