@@ -280,7 +280,7 @@ class Integration:
         An incident counts with its own harm, and with the ``shifts`` of the total harm that follow
         from the state that it leaves.
         """
-        state, size = solution.number_of(cell.state), len(cell.points)
+        state = solution.number_of(cell.state)
         share, probe = solution.occupancy[state], cell.probe
         targets = [solution.number_of(point.outcome.state) for point in cell.points]
         values = share * cell.harms[:, : len(_PRIORITIES)] + shifts[state, targets]
@@ -289,8 +289,7 @@ class Integration:
             probed = share * probe.outcome.harm[: len(_PRIORITIES)]
             probed += shifts[state, solution.number_of(probe.outcome.state)]
             variance += (cell.weights[-1] * (probed - values[-1]) / 2) ** 2
-        hidden_s = min(_UNSEEN_S, _UNSEEN_FACTOR * cell.weights @ cell.harms[:, 0])
-        variance[0] += (share * hidden_s / size) ** 2 * min(size, 16)
+        variance[0] += _unseen_variance(cell, solution, shifts[state, :, 0])
         return variance * float(self._rates[cell.number]) ** 2
 
     # Results --------------------------------------------------------------------------------------
@@ -330,3 +329,18 @@ class Integration:
         for number, source in enumerate(self._sources):
             mean = np.maximum(means[number], 0.0)
             yield YearlyFault(source, self._stores, mean, errors[:, number], np.zeros_like(mean))
+
+
+def _unseen_variance(cell: Cell, solution: _Solution, shifts_s: Floats) -> float:
+    """Return the variance of the downtime that a small sample may hide, for one fault a year.
+
+    It may have missed a rare long outage, or that a failover can promote another replica.
+    ``shifts_s`` is the change of the annual downtime if the fault leads to each state.
+    """
+    state, size = solution.number_of(cell.state), len(cell.points)
+    outage_s = min(_UNSEEN_S, _UNSEEN_FACTOR * cell.weights @ cell.harms[:, 0])
+    moves = [solution.number_of(point.outcome.state) != state for point in cell.points]
+    spread_s = np.ptp(np.delete(shifts_s, state)) if any(moves) else 0.0
+    squares = (solution.occupancy[state] * outage_s) ** 2
+    squares += (cell.weights @ moves * spread_s / 2) ** 2
+    return float(squares / size**2 * min(size, 16))
