@@ -69,6 +69,8 @@ class YearlyFault(NamedTuple):
         mean: the mean harm vector a year.
         errors: the deviations of the mean, shape (`REPLICATES`, harms).
         unseen: how much one more rare incident could add to the mean; widens the upper bound.
+        unseen_variance_s2: the variance of the downtime that a small sample may hide. Like
+            ``unseen``, it widens the interval of a mean, but not that of a paired difference.
     """
 
     source: IncidentSource
@@ -76,6 +78,7 @@ class YearlyFault(NamedTuple):
     mean: Floats
     errors: Floats
     unseen: Floats
+    unseen_variance_s2: float = 0.0
 
     @property
     def name(self) -> str:
@@ -94,7 +97,10 @@ class YearlyFault(NamedTuple):
     def scaled(self, factor: float) -> YearlyFault:
         """Return the same incidents at ``factor`` times the rate."""
         return self._replace(
-            mean=factor * self.mean, errors=factor * self.errors, unseen=factor * self.unseen
+            mean=factor * self.mean,
+            errors=factor * self.errors,
+            unseen=factor * self.unseen,
+            unseen_variance_s2=factor**2 * self.unseen_variance_s2,
         )
 
 
@@ -155,7 +161,7 @@ class YearlyTotal:
             return Interval(0.0, 0.0, None, "never seen", self.sample_size, 0, period=period)
         unseen = max(fault.unseen @ coefficients_of(harm, fault.stores) for fault in self.faults)
         # A harm that was the same in every incident has no sampling error.
-        squares = np.array(max(variance, (1e-6 * mean) ** 2))
+        squares = np.array(max(variance + self._unseen_variance(harm), (1e-6 * mean) ** 2))
         low, high = compound_bounds(np.array(mean), squares, np.array(max(unseen, 0.0)), 0.95)
         is_rough = variance > (_ROUGH_SHARE * mean) ** 2
         method = "gamma bounds, multiplier bootstrap"
@@ -221,6 +227,13 @@ class YearlyTotal:
             for source in [rates.get(fault.name, fault.source)]
         )
         return replace(self, faults=rank_by_harm(faults), first_year_down_s=None)
+
+    def _unseen_variance(self, harm: str) -> float:
+        return sum(
+            fault.unseen_variance_s2
+            for fault in self.faults
+            if coefficients_of(harm, fault.stores)[0] and fault.mean_of(harm)
+        )
 
     def _errors(self, harm: str) -> Floats:
         errors = (fault.errors @ coefficients_of(harm, fault.stores) for fault in self.faults)

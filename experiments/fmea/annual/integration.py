@@ -308,17 +308,20 @@ class Integration:
         gradient = occupancy_gradient(solution.rates, years)
         means = np.tensordot(shares, solution.rewards, axes=1)
         errors = np.zeros((REPLICATES, *means.shape))
-        share_errors = np.zeros((REPLICATES, len(shares)))
+        share_errors, unseen_s2 = np.zeros((REPLICATES, len(shares))), np.zeros(len(means))
+        shifts_s = solution.gradient @ solution.rewards[:, :, 0].sum(axis=1)
         for cell in self._sampled:
             state, rate = solution.number_of(cell.state), self._rates[cell.number]
             signs = rate * multipliers(len(cell.points) - 1, cell.source.name, *cell.state.masters)
             targets = [solution.number_of(point.outcome.state) for point in cell.points]
             errors[:, cell.number] += shares[state] * signs @ cell.error_terms(cell.harms)
             share_errors += signs @ cell.error_terms(gradient[state, targets])
+            unseen_s2[cell.number] += rate**2 * _unseen_variance(cell, solution, shifts_s[state])
         errors += np.tensordot(share_errors, solution.rewards, axes=1)
         # Interchangeable hosts share the harm of their representative.
         means = means[self._representatives] * self._shares[:, None]
         errors = errors[:, self._representatives] * self._shares[:, None]
+        unseen_s2 = unseen_s2[self._representatives] * self._shares
         if (overlaps := self._overlaps) is not None:
             signs = multipliers(len(overlaps.first_sources), "overlaps")
             terms = overlaps.error_terms
@@ -328,7 +331,9 @@ class Integration:
         errors += _HIDDEN_STATE_ERROR * multipliers(1, "hidden state")[:, :, None] * means
         for number, source in enumerate(self._sources):
             mean = np.maximum(means[number], 0.0)
-            yield YearlyFault(source, self._stores, mean, errors[:, number], np.zeros_like(mean))
+            yield YearlyFault(
+                source, self._stores, mean, errors[:, number], 0 * mean, float(unseen_s2[number])
+            )
 
 
 def _unseen_variance(cell: Cell, solution: _Solution, shifts_s: Floats) -> float:
