@@ -77,7 +77,7 @@ def test_values_that_the_program_would_change_are_never_proposed() -> None:
 @pytest.mark.usefixtures("few_trials")
 def test_current_values_that_patroni_adjusts_are_replaced() -> None:
     """Values that Patroni does not accept would be reported as fine."""
-    with pytest.warns(UserWarning, match="Patroni needs"):
+    with pytest.warns(UserWarning, match="Patroni requires"):
         wrong = sengu.design("patroni-3-hosts").set("patroni.pg.ttl", "20s")
     deaths = {"death": {"fault": "down", "on": ["a"], "every": "1y", "lasts": "1h", "source": "-"}}
     profile = {"title": "Deaths", "faults": deaths}
