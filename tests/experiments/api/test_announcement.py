@@ -19,7 +19,9 @@ START_S, EACH_S = 5.0, 0.1
 def test_pipe_gets_one_time_estimate(
     runs: int, expected: str, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
 ) -> None:
-    """CI would show nothing for minutes, or count the workers' start-up time for every run."""
+    """If this fails, CI would show nothing for minutes, or count the workers' start-up time for
+    every run.
+    """
     now_s = START_S
     monkeypatch.setattr(time, "monotonic", lambda: now_s)
     with progress.show_progress(0) as tracker:
@@ -33,7 +35,7 @@ def test_pipe_gets_one_time_estimate(
 def test_pipe_gets_a_new_estimate_after_a_slowdown(
     monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
 ) -> None:
-    """A user would be promised two minutes, and wait for eight."""
+    """If this fails, a user would be promised two minutes, and wait for eight."""
     now_s = 0.0
     monkeypatch.setattr(time, "monotonic", lambda: now_s)
     with progress.show_progress(0) as tracker:
@@ -63,7 +65,7 @@ def test_terminal_shows_interim_faults(
 def test_terminal_shows_progress_of_trials(
     monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
 ) -> None:
-    """A thousand trials would be half a minute of silence."""
+    """If this fails, a thousand trials would be half a minute of silence."""
     monkeypatch.setenv("TERM", "xterm")
     monkeypatch.setattr(sys.stderr, "isatty", lambda: True)
     kill = ("--fault", "kill redis@a at 60s", "--repeat", "9")

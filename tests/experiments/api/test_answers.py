@@ -13,7 +13,9 @@ from sengu.experiments.api.progress import announce, send_output_to
 
 
 def test_a_name_never_becomes_a_formula() -> None:
-    """A spreadsheet would evaluate the name of a host, or take a negative number for text."""
+    """If this fails, a spreadsheet would evaluate the name of a host, or take a negative number for
+    text.
+    """
     names = ["=1+1", "+x", "-2+3", "@a", "db1", "-", "-1.5"]
 
     class Hosts(Rows):
@@ -30,7 +32,9 @@ def test_a_name_never_becomes_a_formula() -> None:
 
 
 def test_announcement_goes_to_stderr_with_json(capsys: pytest.CaptureFixture[str]) -> None:
-    """A caller of `sengu board --no-browser --json` would never learn the address."""
+    """If this fails, a caller of `sengu board --no-browser --json` would never learn the
+    address.
+    """
     with send_output_to(None):
         announce("at one address")
     announce("at another")

@@ -23,7 +23,7 @@ print(sengu.run([base, calm], "no-faults", years=1, workers=1, horizon="1d").sum
 
 @pytest.mark.parametrize("text", ["--two", "it's --set x"])
 def test_error_quotes_the_input_unchanged(text: str) -> None:
-    """The error would quote a string that is not in the user's program."""
+    """If this fails, the error would quote a string that is not in the user's program."""
     with pytest.raises(sengu.SpecError) as refused:
         sengu.design("deck-redis").set("sentinel.foo.quorum", text)
     assert f"got '{text}'" in str(refused.value)
@@ -31,7 +31,7 @@ def test_error_quotes_the_input_unchanged(text: str) -> None:
 
 @pytest.mark.slow
 def test_warning_is_raised_once_at_the_calling_line(tmp_path: Path) -> None:
-    """A notebook would show a warning from inside pydantic for every table."""
+    """If this fails, a notebook would show a warning from inside pydantic for every table."""
     program = tmp_path / "program.py"
     program.write_text(PROGRAM, "utf-8")
     words = [sys.executable, str(program)]
@@ -42,7 +42,7 @@ def test_warning_is_raised_once_at_the_calling_line(tmp_path: Path) -> None:
 
 
 def test_a_metric_has_the_same_name_everywhere(capsys: pytest.CaptureFixture[str]) -> None:
-    """A metric name that one command accepts would be an error in another."""
+    """If this fails, a metric name that one command accepts would be an error in another."""
     assert metric_of("false-failovers") == metric_of("failovers-false")
     words = ["sensitivity", "sentinel-2-hosts", "--profile", "no-faults", "--workers", "1"]
     words += ["--vary", "sentinel.foo.quorum=1,2", "--years", "1", "--horizon", "1d"]
@@ -52,7 +52,7 @@ def test_a_metric_has_the_same_name_everywhere(capsys: pytest.CaptureFixture[str
 
 @pytest.mark.slow
 def test_notes_reach_python_callers() -> None:
-    """A design that no fault affects would be compared without a warning."""
+    """If this fails, a design that no fault affects would be compared without a warning."""
     name, profile = "patroni-2-sites", "clean-lab"
     note = "PostgreSQL never crashes in patroni-2-sites: no fault of clean-lab kills it"
     studied = sengu.run([name, "sentinel-2-hosts"], profile, years=1, workers=1, horizon="1d")

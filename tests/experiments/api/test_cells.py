@@ -42,7 +42,7 @@ def default_sigint_handler() -> Iterator[None]:
 def test_interrupted_cell_resumes(
     out: str | None, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    """An hour of simulation would be lost."""
+    """If this fails, an hour of simulation would be lost."""
     arguments = {**ARGUMENTS, "out": out and tmp_path / out}
     monkeypatch.setattr(sys, "ps1", "In : ", raising=False)
     with monkeypatch.context() as patch:
@@ -65,7 +65,7 @@ def test_interrupted_cell_resumes(
 
 
 def test_cell_shows_a_time_estimate(monkeypatch: pytest.MonkeyPatch) -> None:
-    """A cell would be silent for minutes."""
+    """If this fails, a cell would be silent for minutes."""
     shown: list[Any] = []
     monkeypatch.setattr(progress, "_WARM_UP_S", 0.0)
     monkeypatch.setattr(IPython, "get_ipython", lambda: SimpleNamespace(kernel=None))
@@ -84,7 +84,7 @@ def test_cell_shows_a_time_estimate(monkeypatch: pytest.MonkeyPatch) -> None:
 
 
 def test_python_resumes_a_stored_study(tmp_path: Path) -> None:
-    """An error would suggest `sengu resume` and `--force` to a Python caller."""
+    """If this fails, an error would suggest `sengu resume` and `--force` to a Python caller."""
     results = sengu.run(**ARGUMENTS, out=tmp_path)
     assert sengu.resume(tmp_path).tables.runs.equals(results.tables.runs)
     with pytest.raises(sengu.StudyRefused) as refused:
@@ -99,7 +99,7 @@ def results() -> sengu.Results:
 
 
 def test_incident_is_selected_by_id_row_or_rank(results: sengu.Results) -> None:
-    """Only an id would work, and a row or rank would raise a pandas error."""
+    """If this fails, only an id would work, and a row or rank would raise a pandas error."""
     worst = results.incidents()
     identity = worst["id"][1]
     for selector in (
@@ -128,14 +128,14 @@ def test_incident_is_selected_by_id_row_or_rank(results: sengu.Results) -> None:
     ],
 )
 def test_pandas_style_attributes_give_a_hint(results: sengu.Results, name: str, hint: str) -> None:
-    """A bare AttributeError would send the user to the documentation."""
+    """If this fails, a bare AttributeError would send the user to the documentation."""
     with pytest.raises(AttributeError) as caught:
         getattr(results, name)
     assert hint in str(caught.value)
 
 
 def test_figure_accepts_one_design_as_a_string(results: sengu.Results) -> None:
-    """The name would be iterated letter by letter: no design 'd'."""
+    """If this fails, the name would be iterated letter by letter: no design 'd'."""
     assert results.figure("ccdf", designs="deck-redis")
     with pytest.raises(ValueError, match="by: expected one of stage, cause"):
         results.figure("waterfall", by="causes")

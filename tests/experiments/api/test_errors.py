@@ -17,7 +17,7 @@ from sengu.experiments.cli.questions import QUESTIONS
 
 
 def test_public_errors_share_a_base_class() -> None:
-    """`except sengu.SenguError` would miss one of them."""
+    """If this fails, `except sengu.SenguError` would miss one of them."""
     names = [getattr(sengu, name) for name in sengu.__all__]
     errors = [name for name in names if inspect.isclass(name) and issubclass(name, Exception)]
     assert len(errors) >= 7
@@ -25,7 +25,7 @@ def test_public_errors_share_a_base_class() -> None:
 
 
 def test_an_argument_error_crosses_processes() -> None:
-    """In a user's process pool, a wrong argument would break the pool."""
+    """If this fails, in a user's process pool, a wrong argument would break the pool."""
     with pytest.raises(sengu.ArgumentError) as caught:
         sengu.run("deck-redis", "cloud-2015", years=0)
     copy = pickle.loads(pickle.dumps(caught.value))
@@ -51,7 +51,9 @@ def test_each_error_has_its_exit_code(error: Exception, exit_code: int | None) -
 
 
 def test_outputs_are_declared_as_their_help_describes_them() -> None:
-    """A wrong suffix would be rejected only after the work, or a directory taken for a file."""
+    """If this fails, a wrong suffix would be rejected only after the work, or a directory taken for
+    a file.
+    """
     for question in QUESTIONS:
         for option in question.writes:
             is_directory = option.kind in (Output.FOLDER, Output.GENERATED_FOLDER)
@@ -62,14 +64,16 @@ def test_outputs_are_declared_as_their_help_describes_them() -> None:
 
 
 def test_the_help_lists_every_question_and_the_core_first() -> None:
-    """A new command would be hidden, or a newcomer would begin with the rare ones."""
+    """If this fails, a new command would be hidden, or a newcomer would begin with the rare
+    ones.
+    """
     listed = [name for names in PANELS.values() for name in names]
     assert {question.name for question in QUESTIONS} - {*listed} == {"adjust"}
     assert " ".join(listed[:8]) == "check faults inject run compare sweep plot review"
 
 
 def test_no_help_shows_python(capsys: pytest.CaptureFixture[str]) -> None:
-    """A user of the shell would read `<list[str]>` or `:func:run`."""
+    """If this fails, a user of the shell would read `<list[str]>` or `:func:run`."""
     for name in ["", *vars(typer.main.get_command(application()))["commands"]]:
         assert main([*name.split(), "--help"]) == 0
         text = " ".join(capsys.readouterr().out.split())

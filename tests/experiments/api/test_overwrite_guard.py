@@ -64,7 +64,9 @@ def _snapshot() -> dict[Path, bytes]:
 def test_a_command_refuses_before_it_works(
     words: str, reason: str, capsys: pytest.CaptureFixture[str]
 ) -> None:
-    """One mistyped option would destroy a configuration file, a design or real logs."""
+    """If this fails, one mistyped option would destroy a configuration file, a design or real
+    logs.
+    """
     before = _snapshot()
     assert main(shlex.split(words)) == 2
     printed = capsys.readouterr()
@@ -74,7 +76,7 @@ def test_a_command_refuses_before_it_works(
 
 
 def test_python_is_guarded_too() -> None:
-    """A notebook would destroy what the command line protects."""
+    """If this fails, a notebook would destroy what the command line protects."""
     before = _snapshot()
     for design in ("shop.yaml", sengu.design("shop.yaml")):
         with pytest.raises(sengu.ArgumentError, match=r"out: shop\.yaml: is also an input"):
@@ -85,7 +87,9 @@ def test_python_is_guarded_too() -> None:
 
 
 def test_simulated_logs_replace_only_simulated_logs() -> None:
-    """A drill could not be repeated, two drills would be mixed, or an edit would be lost."""
+    """If this fails, a drill could not be repeated, two drills would be mixed, or an edit would be
+    lost.
+    """
     sengu.inject("sentinel-3-hosts", FAULT).logs("drill")
     files = sengu.inject("sentinel-2-hosts", FAULT).logs("drill")
     assert {path for path in Path("drill").glob("*/**/*") if path.is_file()} == {*files}
@@ -96,14 +100,14 @@ def test_simulated_logs_replace_only_simulated_logs() -> None:
 
 
 def test_report_in_an_input_directory_can_be_rewritten() -> None:
-    """The same command would work only once."""
+    """If this fails, the same command would work only once."""
     Path("conf/runbook.md").write_text("# earlier\n")
     assert main(["plan", "conf", "--repeat", "1", "--out", "conf/runbook.md"]) == 0
     assert "earlier" not in Path("conf/runbook.md").read_text()
 
 
 def test_a_stored_study_is_not_overwritten(capsys: pytest.CaptureFixture[str]) -> None:
-    """Hours of simulation would be lost to a report, or to the demo."""
+    """If this fails, hours of simulation would be lost to a report, or to the demo."""
     assert main(shlex.split(f"run shop.yaml --profile clean-lab {QUICK} --out results")) == 0
     before = _snapshot()
     assert main(["plan", "shop.yaml", "--out", "results/spec.json"]) == 2
@@ -120,7 +124,7 @@ def test_a_stored_study_is_not_overwritten(capsys: pytest.CaptureFixture[str]) -
 def test_draft_is_never_written_to_an_input_directory(
     workdir: Path, monkeypatch: pytest.MonkeyPatch, start: str, argument: str
 ) -> None:
-    """Patroni would read the draft as a part of its configuration."""
+    """If this fails, Patroni would read the draft as a part of its configuration."""
     monkeypatch.chdir(start)
     monkeypatch.setattr(tempfile, "tempdir", str(workdir / "logs"))
     path, _ = written_design(deployment_of([workdir / "conf/timers.conf"]), None, [argument])

@@ -20,12 +20,14 @@ def profile(*sites: str) -> sengu.Profile:
 
 
 def test_a_profile_needs_no_title_and_no_source() -> None:
-    """A first profile would be refused twice before it runs."""
+    """If this fails, a first profile would be refused twice before it runs."""
     assert profile("east").spec.faults["site-loss"].source == "assumed"
 
 
 def test_a_site_of_one_design_is_skipped_in_the_other() -> None:
-    """Comparing two sites with three would need a dummy host; a typo would go unnoticed."""
+    """If this fails, comparing two sites with three would need a dummy host; a typo would go
+    unnoticed.
+    """
     designs = [design("two", "west"), design("three", "north")]
     study = build_study(designs, profile("east", "north"), years=1)
     assert [point.profile.faults["site-loss"].on for point in study.points] == [

@@ -14,7 +14,7 @@ from tests.support.paths import ROOT
 
 
 def test_every_public_name_exists_and_has_a_docstring() -> None:
-    """An exported name would be missing or undocumented."""
+    """If this fails, an exported name would be missing or undocumented."""
     for name in sengu.__all__:
         member = getattr(sengu, name)
         assert name == "__version__" or member.__doc__, name
@@ -22,7 +22,7 @@ def test_every_public_name_exists_and_has_a_docstring() -> None:
 
 
 def test_every_public_name_is_in_the_documentation() -> None:
-    """The reference would omit a public name, or list one that was removed."""
+    """If this fails, the reference would omit a public name, or list one that was removed."""
     text = (ROOT / "docs" / "reference" / "python.md").read_text(encoding="utf-8")
     heads = re.findall(r"^\| (`.*?`) \|", text, re.MULTILINE)
     documented = {name for head in heads for name in re.findall(r"`(\w+)`", head)}
@@ -30,7 +30,7 @@ def test_every_public_name_is_in_the_documentation() -> None:
 
 
 def test_import_loads_no_heavy_packages() -> None:
-    """Every script would wait for matplotlib, whether it draws or not."""
+    """If this fails, every script would wait for matplotlib, whether it draws or not."""
     code = (
         "import sengu, sys; print(any(m in sys.modules for m in ('numpy', 'pandas', 'pydantic')))"
     )
@@ -41,7 +41,7 @@ def test_import_loads_no_heavy_packages() -> None:
 
 
 def test_unknown_name_raises_attribute_error() -> None:
-    """`hasattr` and `from sengu import` would raise the wrong exception."""
+    """If this fails, `hasattr` and `from sengu import` would raise the wrong exception."""
     assert not hasattr(sengu, "simulate_everything")
 
 
@@ -63,14 +63,14 @@ def test_unknown_name_raises_attribute_error() -> None:
     ],
 )
 def test_invalid_argument_gives_a_one_line_error(call: object, message: str) -> None:
-    """A caller would have to read ten internal frames to find a typo."""
+    """If this fails, a caller would have to read ten internal frames to find a typo."""
     with pytest.raises(ValueError, match=message) as caught:
         call()  # type: ignore[operator]
     assert "\n" not in str(caught.value)
 
 
 def test_a_changed_copy_leaves_the_original_alone() -> None:
-    """The first of two designs in a comparison would change with the second."""
+    """If this fails, the first of two designs in a comparison would change with the second."""
     redis = sengu.design("deck-redis")
     changed = redis.set("sentinel.foo.quorum", 1)
     assert redis.spec != changed.spec
@@ -88,7 +88,7 @@ def test_jupyter_output_is_escaped() -> None:
 
 
 def test_trials_have_text_and_html_forms() -> None:
-    """A table of milestones would be displayed as a list of dicts."""
+    """If this fails, a table of milestones would be displayed as a list of dicts."""
     trials = sengu.inject("sentinel-2-hosts", "kill redis@a at 60s", trials=2)
     assert repr(trials) == "<2 trials of sentinel-2-hosts>"
     assert "the old Redis master is demoted" in str(trials) and "<table>" in trials._repr_html_()
@@ -100,7 +100,9 @@ def test_trials_have_text_and_html_forms() -> None:
 
 
 def test_notes_are_shown_with_the_numbers() -> None:
-    """The user would have to infer from the downtime that a monitor is never restarted."""
+    """If this fails, the user would have to infer from the downtime that a monitor is never
+    restarted.
+    """
     results = sengu.run("deck-mysql", "cloud-2015", years=1, horizon="2d")
     assert any("stays dead" in note for note in results.notes)
     assert "Note: " in str(results) and "Note: " in results._repr_html_()
@@ -121,14 +123,14 @@ def test_notes_are_shown_with_the_numbers() -> None:
     ],
 )
 def test_profile_argument_accepts_its_old_names(call: Callable[..., object]) -> None:
-    """A program written for 0.1.0 would raise a TypeError."""
+    """If this fails, a program written for 0.1.0 would raise a TypeError."""
     for name in ("profile", "profiles", "under"):
         with pytest.raises(sengu.SpecError, match="did you mean 'cloud-2015'"):
             call(**{name: "clod-2015"})
 
 
 def test_errors_name_arguments_and_not_options() -> None:
-    """A Python error would mention a command-line option."""
+    """If this fails, a Python error would mention a command-line option."""
     with pytest.raises(sengu.SpecError) as caught:
         sengu.design("deck-redis").set("sentinel.foo.quorom", 1)
     assert str(caught.value).startswith("sentinel.foo.quorom: unknown key")
@@ -136,6 +138,6 @@ def test_errors_name_arguments_and_not_options() -> None:
 
 @pytest.mark.parametrize("name", ["load", "open"])
 def test_guessed_name_suggests_open_study(name: str) -> None:
-    """A user would not find out how to open a stored study from Python."""
+    """If this fails, a user would not find out how to open a stored study from Python."""
     with pytest.raises(AttributeError, match=r"open_study\(directory\) opens a study"):
         getattr(sengu, name)

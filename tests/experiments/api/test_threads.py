@@ -44,7 +44,9 @@ def _picture(seed: int) -> object:
 @pytest.mark.usefixtures("frequent_switches")
 @pytest.mark.parametrize("call", [_study, _lazy_trace, _picture])
 def test_threads_get_the_results_of_serial_calls(call: Callable[[int], object]) -> None:
-    """A web service that calls sengu from a thread pool would silently get wrong numbers."""
+    """If this fails, a web service that calls sengu from a thread pool would silently get wrong
+    numbers.
+    """
     serial = [call(seed) for seed in (1, 2)]
     with ThreadPoolExecutor(2) as pool:
         assert list(pool.map(call, (1, 2))) == serial
@@ -63,7 +65,9 @@ def _is_locked() -> bool:
 
 
 def test_every_kind_of_member_holds_the_lock() -> None:
-    """A property or a generator of an answer would simulate while another thread does."""
+    """If this fails, a property or a generator of an answer would simulate while another thread
+    does.
+    """
 
     class Lazy(Exclusive):
         def method(self) -> bool:
@@ -102,7 +106,7 @@ _PLAIN_DATA = {"designs", "profiles", "Findings", "Interval", "__version__"}
 
 @pytest.mark.parametrize("name", sorted({*sengu.__all__} - _PLAIN_DATA))
 def test_every_public_name_takes_the_lock(name: str) -> None:
-    """A new function or result class would give wrong numbers under threads."""
+    """If this fails, a new function or result class would give wrong numbers under threads."""
     public = getattr(sengu, name)
     if not inspect.isclass(public):
         waiting = threading.Thread(target=_call_wrongly, args=(public,))

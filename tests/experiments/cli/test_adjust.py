@@ -36,7 +36,9 @@ def long_study(tmp_path_factory: pytest.TempPathFactory) -> Path:
 def test_split_brain_variance_is_greatly_reduced(
     long_study: Path, capsys: pytest.CaptureFixture[str]
 ) -> None:
-    """Control variates would not exploit that partitions largely determine split-brain time."""
+    """If this fails, control variates would not exploit that partitions largely determine
+    split-brain time.
+    """
     capsys.readouterr()
     assert main(["adjust", str(long_study), "--json"]) == 0
     rows = json.loads(capsys.readouterr().out)
@@ -60,7 +62,7 @@ def test_split_brain_variance_is_greatly_reduced(
 def test_the_tables_are_readable(
     name: str, years: int, request: pytest.FixtureRequest, capsys: pytest.CaptureFixture[str]
 ) -> None:
-    """Lines would overflow the terminal, or the table's notes would be missing."""
+    """If this fails, lines would overflow the terminal, or the table's notes would be missing."""
     study = request.getfixturevalue(name)
     capsys.readouterr()
     assert main(["adjust", str(study)]) == 0
@@ -73,7 +75,7 @@ def test_the_tables_are_readable(
 def test_an_unusable_study_is_reported(
     study: Path, tmp_path: Path, capsys: pytest.CaptureFixture[str]
 ) -> None:
-    """A missing study or table would cause a traceback or an empty table."""
+    """If this fails, a missing study or table would cause a traceback or an empty table."""
     assert main(["adjust", str(tmp_path)]) == 2
     assert "there is no complete study" in capsys.readouterr().err
     old = tmp_path / "old"
@@ -86,7 +88,7 @@ def test_an_unusable_study_is_reported(
 def test_a_study_in_which_nothing_happened(
     tmp_path: Path, capsys: pytest.CaptureFixture[str]
 ) -> None:
-    """An empty table would look like an error."""
+    """If this fails, an empty table would look like an error."""
     out = tmp_path / "quiet"
     arguments = ["--profile", "no-faults", "--years", "2", "--horizon", "1d", "--workers", "1"]
     assert main(["run", "sentinel-3-hosts", *arguments, "--out", str(out)]) == 0

@@ -47,7 +47,7 @@ def checked(capsys: pytest.CaptureFixture[str], *words: str) -> tuple[int, str, 
 def test_any_encoding_and_line_end(
     encoding: str, end: str, capsys: pytest.CaptureFixture[str]
 ) -> None:
-    """A file from Windows, or with an old comment, would be refused or misread."""
+    """If this fails, a file from Windows, or with an old comment, would be refused or misread."""
     Path("sentinel.conf").write_bytes(SENTINEL.replace("\n", end).encode(encoding))
     code, out, _ = checked(capsys, "sentinel.conf")
     assert (code, out.startswith(FOUND)) == (1, True)
@@ -71,7 +71,7 @@ def test_designs_are_checked_beside(capsys: pytest.CaptureFixture[str]) -> None:
 
 
 def test_design_findings_do_not_fail_a_build(capsys: pytest.CaptureFixture[str]) -> None:
-    """A deliberately weak design would fail the build, or be reported as correct."""
+    """If this fails, a deliberately weak design would fail the build, or be reported as correct."""
     title = "error: No failover once one host is lost"
     code, out, err = checked(capsys, "sentinel-2-hosts")
     assert (code, out.startswith("design sentinel-2-hosts"), title in out) == (0, True, True)
@@ -85,7 +85,7 @@ def test_design_findings_do_not_fail_a_build(capsys: pytest.CaptureFixture[str])
 
 
 def test_notices_fail_a_build_only_if_asked(capsys: pytest.CaptureFixture[str]) -> None:
-    """A deliberate trade-off would block every pull request."""
+    """If this fails, a deliberate trade-off would block every pull request."""
     Path("patroni.yml").write_text("scope: a\nname: b\nwatchdog: {mode: off}\n")
     code, out, _ = checked(capsys, "patroni.yml")
     assert (code, "1 notice in" in out) == (0, True)
@@ -93,7 +93,7 @@ def test_notices_fail_a_build_only_if_asked(capsys: pytest.CaptureFixture[str]) 
 
 
 def test_json_and_workflow_commands(capsys: pytest.CaptureFixture[str]) -> None:
-    """Other programs could not parse the findings, or GitHub would not show them."""
+    """If this fails, other programs could not parse the findings, or GitHub would not show them."""
     Path("sentinel.conf").write_text(SENTINEL)
     code, out, _ = checked(capsys, "sentinel.conf", "--json")
     (row,) = json.loads(out)["findings"]
@@ -111,7 +111,9 @@ def test_a_rule_can_be_ignored(capsys: pytest.CaptureFixture[str]) -> None:
 
 
 def test_included_files_are_read(capsys: pytest.CaptureFixture[str]) -> None:
-    """A setting in an included file would count as missing; a file elsewhere would go unnoticed."""
+    """If this fails, a setting in an included file would count as missing; a file elsewhere would
+    go unnoticed.
+    """
     Path("shop.conf").write_text(SENTINEL)
     Path("sentinel.conf").write_text(
         "sentinel resolve-hostnames no\ninclude /nowhere/shop.conf\ninclude /nowhere/other.conf\n"
@@ -123,7 +125,7 @@ def test_included_files_are_read(capsys: pytest.CaptureFixture[str]) -> None:
 
 @pytest.mark.filterwarnings("default")
 def test_an_invalid_value_is_reported(capsys: pytest.CaptureFixture[str]) -> None:
-    """A template would silently be checked with a default value."""
+    """If this fails, a template would silently be checked with a default value."""
     for value, note in {
         "${TTL}": "note: patroni.yml:3: 'ttl' is not a time; using its default",
         "'{{ ttl }}'": "patroni.yml:3: a template, so its variables are assumed",
@@ -156,7 +158,7 @@ def test_an_invalid_value_is_reported(capsys: pytest.CaptureFixture[str]) -> Non
 def test_errors_do_not_quote_the_file(
     name: str, text: str, message: str, capsys: pytest.CaptureFixture[str]
 ) -> None:
-    """A password would reach a build log, or the error would have no position."""
+    """If this fails, a password would reach a build log, or the error would have no position."""
     Path(name).write_text(text)
     code, out, err = checked(capsys, name)
     assert (code, out) == (2, "")
@@ -164,7 +166,7 @@ def test_errors_do_not_quote_the_file(
 
 
 def test_a_huge_file_is_refused_at_once(capsys: pytest.CaptureFixture[str]) -> None:
-    """A log given by mistake would be read for minutes."""
+    """If this fails, a log given by mistake would be read for minutes."""
     with Path("redis.conf").open("wb") as file:
         file.truncate(MAX_BYTES + 1)
     code, _, err = checked(capsys, "redis.conf")
@@ -172,7 +174,7 @@ def test_a_huge_file_is_refused_at_once(capsys: pytest.CaptureFixture[str]) -> N
 
 
 def test_an_invalid_file_hides_no_other_findings(capsys: pytest.CaptureFixture[str]) -> None:
-    """One unclosed quote would hide the findings in all other files."""
+    """If this fails, one unclosed quote would hide the findings in all other files."""
     Path("sentinel.conf").write_text(SENTINEL)
     Path("redis.conf").write_text('requirepass "a\n')
     Path("other.conf").write_text("sentinel monitor shop\n")
@@ -183,14 +185,14 @@ def test_an_invalid_file_hides_no_other_findings(capsys: pytest.CaptureFixture[s
 
 
 def test_an_empty_directory_is_reported(capsys: pytest.CaptureFixture[str]) -> None:
-    """The error would claim that there is no design of that name."""
+    """If this fails, the error would claim that there is no design of that name."""
     Path("redis").mkdir()
     code, _, err = checked(capsys, "redis/")
     assert (code, err) == (2, "redis/: this directory has no readable file\n")
 
 
 def test_directories_supply_files_and_sites(capsys: pytest.CaptureFixture[str]) -> None:
-    """Users would have to name each copied file and its site."""
+    """If this fails, users would have to name each copied file and its site."""
     for site, host in (("dc-a", "db1"), ("dc-a", "db2"), ("dc-b", "db3")):
         folder = Path(site, host, "etc")
         folder.mkdir(parents=True)
@@ -202,7 +204,7 @@ def test_directories_supply_files_and_sites(capsys: pytest.CaptureFixture[str]) 
 
 
 def test_the_last_line_says_what_to_do_next(capsys: pytest.CaptureFixture[str]) -> None:
-    """The suggested command would refuse the user's files."""
+    """If this fails, the suggested command would refuse the user's files."""
     for text, last in {
         SENTINEL: "to see what each failure does: sengu a.conf --version=redis=7.0",
         "vrrp_script a {\n}": "keepalived alone cannot be simulated; add a file of Redis",
@@ -214,7 +216,7 @@ def test_the_last_line_says_what_to_do_next(capsys: pytest.CaptureFixture[str]) 
 
 
 def test_a_configuration_file_is_not_a_design(capsys: pytest.CaptureFixture[str]) -> None:
-    """Simulating `patroni.yml` directly would report 18 missing keys."""
+    """If this fails, simulating `patroni.yml` directly would report 18 missing keys."""
     Path("patroni.yml").write_text("scope: shop\nname: db1\nbootstrap: {dcs: {ttl: 30}}\n")
     assert main(["faults", "patroni.yml"]) == 2
     message = "patroni.yml: is a configuration file of Patroni, not a design; to convert it, run: "
@@ -223,7 +225,9 @@ def test_a_configuration_file_is_not_a_design(capsys: pytest.CaptureFixture[str]
 
 @pytest.mark.slow
 def test_a_profile_without_store_faults_is_reported(capsys: pytest.CaptureFixture[str]) -> None:
-    """A year without PostgreSQL crashes would be mistaken for the design's downtime."""
+    """If this fails, a year without PostgreSQL crashes would be mistaken for the design's
+    downtime.
+    """
     noted = "PostgreSQL never crashes in patroni-3-hosts: no fault of cloud-2015 kills it"
     for profile, count in {"cloud-2015": 1, "cloud-2026": 0, "no-faults": 0}.items():
         main(["run", "patroni-3-hosts", "--profile", profile, "--years", "1", "--horizon", "1d"])
@@ -231,7 +235,7 @@ def test_a_profile_without_store_faults_is_reported(capsys: pytest.CaptureFixtur
 
 
 def test_an_unknown_file_is_skipped(capsys: pytest.CaptureFixture[str]) -> None:
-    """`sengu check config/*` would fail whenever the directory also holds notes."""
+    """If this fails, `sengu check config/*` would fail whenever the directory also holds notes."""
     Path("sentinel.conf").write_text(SENTINEL)
     Path("safe.env").write_text("DATABASE_URL=postgres://db1/shop?tcp_user_timeout=30000")
     Path("notes.txt").write_text("Buy milk")
@@ -262,7 +266,7 @@ def test_a_client_may_be_named(capsys: pytest.CaptureFixture[str]) -> None:
 
 
 def test_a_url_needs_no_file(capsys: pytest.CaptureFixture[str]) -> None:
-    """A URL as the argument would be rejected as an unknown design."""
+    """If this fails, a URL as the argument would be rejected as an unknown design."""
     url = f"postgresql://shop:{SECRET}@db1,db2/shop"
     code, out, err = checked(capsys, url, "--client", "pgx")
     assert code == 1
@@ -297,14 +301,16 @@ def test_a_url_needs_no_file(capsys: pytest.CaptureFixture[str]) -> None:
 def test_an_option_without_effect_is_refused(
     words: list[str], message: str, capsys: pytest.CaptureFixture[str]
 ) -> None:
-    """A typo would silently give the result for another version or site."""
+    """If this fails, a typo would silently give the result for another version or site."""
     Path("a.conf").write_text(SENTINEL)
     assert main(words) == 2
     assert message in capsys.readouterr().err
 
 
 def test_a_version_reaches_every_kind_of_redis(capsys: pytest.CaptureFixture[str]) -> None:
-    """A cluster, or a Redis without Sentinels, would be simulated as another version."""
+    """If this fails, a cluster, or a Redis without Sentinels, would be simulated as another
+    version.
+    """
     Path("a.conf").write_text("port 6379\nappendonly yes\n")
     node = f"{1:040x} 192.0.2.1:6379@16379 master - 0 0 1 connected 0-16383\n"
     Path("nodes.txt").write_text(node)

@@ -24,7 +24,9 @@ SHORT = [*PROFILE, "--years", "3", "--horizon", "20d", "--workers", "1"]
 
 
 def test_help_imports_nothing_heavy() -> None:
-    """``sengu --help`` would take a second, because some command imports pandas at the top."""
+    """If this fails, ``sengu --help`` would take a second, because some command imports pandas at
+    the top.
+    """
     code = (
         "import sys; from sengu.experiments.cli import main; main(['--help']);"
         "heavy = {'pandas', 'numpy', 'scipy', 'matplotlib', 'pydantic', 'pyarrow'};"
@@ -39,7 +41,9 @@ def test_help_imports_nothing_heavy() -> None:
 
 
 def test_check_of_a_file_loads_no_spec(tmp_path: Path) -> None:
-    """Every check would wait for the specs of all systems, the kernel and rich to load."""
+    """If this fails, every check would wait for the specs of all systems, the kernel and rich to
+    load.
+    """
     file = tmp_path / "sentinel.conf"
     file.write_text("sentinel monitor shop 10.0.0.1 6379 2\nsentinel failover-timeout shop 9000\n")
     code = (
@@ -55,7 +59,9 @@ def test_check_of_a_file_loads_no_spec(tmp_path: Path) -> None:
 
 
 def test_check_of_a_design_does_not_load_numpy() -> None:
-    """Every check would wait for numpy, although it needs only a few random numbers."""
+    """If this fails, every check would wait for numpy, although it needs only a few random
+    numbers.
+    """
     code = (
         "import sys; from sengu.experiments.cli import main; main(['check', 'patroni-haproxy']);"
         "sys.exit('numpy' in sys.modules)"
@@ -87,7 +93,9 @@ def test_version(capsys: pytest.CaptureFixture[str]) -> None:
 
 @pytest.mark.parametrize("name", one_in(2, shipped("design")))
 def test_show_reads_back_as_the_same_design(name: str, capsys: pytest.CaptureFixture[str]) -> None:
-    """The shown design would differ from the simulated one, or could not be saved and edited."""
+    """If this fails, the shown design would differ from the simulated one, or could not be saved
+    and edited.
+    """
     assert main(["show", name, "--profile", "cloud-2015"]) == 0
     shown = capsys.readouterr().out
     assert parse_spec(shown, "x.yaml", DesignSpec) == load_design(name)[1]
@@ -95,7 +103,7 @@ def test_show_reads_back_as_the_same_design(name: str, capsys: pytest.CaptureFix
 
 
 def test_show_applies_overrides(capsys: pytest.CaptureFixture[str]) -> None:
-    """``--set`` would be accepted and change nothing."""
+    """If this fails, ``--set`` would be accepted and change nothing."""
     words = ["--set", "sentinel.foo.quorum=3", "--set", "profile.people.crew=7"]
     assert main(["show", "deck-redis", "--profile", "cloud-2015", *words]) == 0
     shown = capsys.readouterr().out
@@ -113,7 +121,7 @@ def test_schema_is_json(kind: str, capsys: pytest.CaptureFixture[str]) -> None:
 def test_run_writes_a_study(
     tmp_path: Path, capsys: pytest.CaptureFixture[str], monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    """Hours of simulation would leave no tables, or no record of what was run."""
+    """If this fails, hours of simulation would leave no tables, or no record of what was run."""
     monkeypatch.setenv("COLUMNS", "100")
     out = tmp_path / "results"
     assert main(["run", "deck-redis", "sentinel-2-hosts", *SHORT, "--out", str(out)]) == 0
@@ -144,7 +152,7 @@ def test_run_writes_a_study(
 def test_finished_study_is_neither_repeated_nor_overwritten(
     tmp_path: Path, capsys: pytest.CaptureFixture[str]
 ) -> None:
-    """A second command with the same directory would delete hours of simulation."""
+    """If this fails, a second command with the same directory would delete hours of simulation."""
     words = ["sentinel-3-hosts", *SHORT, "--out", str(tmp_path / "results")]
     assert main(["run", *words]) == 0
     first, table = capsys.readouterr().out, tmp_path / "results" / "runs.parquet"
@@ -187,7 +195,7 @@ def test_json_identifies_its_study(
 def test_run_refuses_a_foreign_directory(
     tmp_path: Path, capsys: pytest.CaptureFixture[str]
 ) -> None:
-    """Results would be mixed into a directory with other files."""
+    """If this fails, results would be mixed into a directory with other files."""
     (tmp_path / "thesis.tex").write_text("x")
     command = ["run", "deck-redis", *SHORT, "--out", str(tmp_path)]
     assert main(command) == 2
@@ -200,7 +208,7 @@ def test_run_refuses_a_foreign_directory(
 def test_one_familiar_file_name_does_not_make_a_study(
     name: str, tmp_path: Path, capsys: pytest.CaptureFixture[str]
 ) -> None:
-    """The user's own files would be replaced without a warning."""
+    """If this fails, the user's own files would be replaced without a warning."""
     own_file = tmp_path / name
     own_file.write_text("mine", encoding="utf-8")
     words = ["run", "deck-redis", "--profile", "no-faults", "--years", "1", "--out", str(tmp_path)]
@@ -212,7 +220,9 @@ def test_one_familiar_file_name_does_not_make_a_study(
 def test_a_failed_run_is_a_row(
     monkeypatch: pytest.MonkeyPatch, tmp_path: Path, capsys: pytest.CaptureFixture[str]
 ) -> None:
-    """One failed run of ten thousand would end the study, or be counted as a good year."""
+    """If this fails, one failed run of ten thousand would end the study, or be counted as a good
+    year.
+    """
     from sengu.experiments.simulation.recording import simulation
 
     original = simulation.simulate
@@ -273,7 +283,7 @@ INVALID_COMMANDS = [
 def test_a_wrong_command_is_one_line(
     command: list[str], message: str, capsys: pytest.CaptureFixture[str]
 ) -> None:
-    """A mistyped option would end in a traceback or a screenful."""
+    """If this fails, a mistyped option would end in a traceback or a screenful."""
     assert main(command) == 2
     captured = capsys.readouterr()
     assert captured.out == ""
@@ -284,7 +294,9 @@ def test_a_wrong_command_is_one_line(
 def test_unknown_fault_target_is_reported_before_the_runs(
     tmp_path: Path, capsys: pytest.CaptureFixture[str]
 ) -> None:
-    """A mistyped target would cause a thousand failed runs, each with a traceback."""
+    """If this fails, a mistyped target would cause a thousand failed runs, each with a
+    traceback.
+    """
     path = tmp_path / "p.yaml"
     path.write_text(find("profile", "clean-lab").text.replace("on: hosts", "on: [a99]"))
     assert main(["run", "deck-redis", "--profile", str(path), "--years", "1"]) == 2
@@ -314,7 +326,7 @@ def test_unknown_fault_target_is_reported_before_the_runs(
 def test_error_is_attributed_to_its_override(
     setting: str, message: str, capsys: pytest.CaptureFixture[str]
 ) -> None:
-    """The user would look for the mistake in a shipped file."""
+    """If this fails, the user would look for the mistake in a shipped file."""
     words = ["run", "deck-redis", "--profile", "clean-lab", "--years", "1", "--set", setting]
     assert main(words) == 2
     captured = capsys.readouterr()
@@ -352,7 +364,7 @@ def test_unknown_design_error_says_what_was_tried(
 
 
 def test_sweep_prints_each_note_once(capsys: pytest.CaptureFixture[str]) -> None:
-    """A note would be repeated for each point of the sweep."""
+    """If this fails, a note would be repeated for each point of the sweep."""
     words = ["--profile", "cloud-2015", "--years", "1", "--horizon", "1d", "--workers", "1"]
     assert main(["sweep", "deck-mysql", *words, "--vary", "operator.alert-after=1min,2min"]) == 0
     notes = [line for line in capsys.readouterr().err.splitlines() if "stays dead" in line]
@@ -363,13 +375,13 @@ def test_sweep_prints_each_note_once(capsys: pytest.CaptureFixture[str]) -> None
 def test_help_describes_the_design_argument(
     command: str, capsys: pytest.CaptureFixture[str]
 ) -> None:
-    """The help of one command would not say that it accepts files too."""
+    """If this fails, the help of one command would not say that it accepts files too."""
     assert main([command, "--help"]) == 0
     help_text = " ".join(capsys.readouterr().out.replace("│", " ").split())
     assert "sengu list" in help_text and "YAML file" in help_text
 
 
 def test_resolved_yaml_shows_defaults() -> None:
-    """A default would decide a result and not be shown."""
+    """If this fails, a default would decide a result and not be shown."""
     assert "failover-timeout: 60s" in resolved_yaml(load_design("sentinel-3-hosts")[1])
     assert "repl-timeout: 60s" in resolved_yaml(load_design("sentinel-3-hosts")[1])

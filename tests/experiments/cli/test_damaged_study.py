@@ -69,7 +69,7 @@ def test_a_damaged_table_is_reported(
     study: Path,
     capsys: pytest.CaptureFixture[str],
 ) -> None:
-    """Users would get an Arrow traceback instead of the name of the file."""
+    """If this fails, users would get an Arrow traceback instead of the name of the file."""
     damage(study / f"{table}.parquet")
     incident = [INCIDENT] if arguments[0] in ("replay", "shrink") else []
     assert main([*arguments, str(study), *incident]) == 2
@@ -84,7 +84,7 @@ def test_a_damaged_table_is_reported(
 def test_mixed_files_of_two_studies_are_reported(
     arguments: list[str], study: Path, capsys: pytest.CaptureFixture[str]
 ) -> None:
-    """One study's years would be reported under the name and seed of another."""
+    """If this fails, one study's years would be reported under the name and seed of another."""
     completion, spec = json.loads((study / "complete.json").read_text()), study / "spec.json"
     original = spec.read_text()
 
@@ -108,14 +108,14 @@ def test_mixed_files_of_two_studies_are_reported(
 def test_a_damaged_sensitivity_table_is_reported(
     study: Path, capsys: pytest.CaptureFixture[str]
 ) -> None:
-    """``sengu plot tornado`` would end in a pandas traceback."""
+    """If this fails, ``sengu plot tornado`` would end in a pandas traceback."""
     (study / "sensitivity.csv").write_bytes(b"\xff\x00")
     assert main(["plot", "tornado", str(study)]) == 2
     assert "sensitivity.csv: cannot be read" in capsys.readouterr().err
 
 
 def test_a_damaged_spec_is_not_overwritten(study: Path, capsys: pytest.CaptureFixture[str]) -> None:
-    """Running into a directory with a damaged spec would end in a traceback."""
+    """If this fails, running into a directory with a damaged spec would end in a traceback."""
     (study / "complete.json").unlink()
     (study / "chunks").mkdir()
     (study / "spec.json").write_text('{"points": 3}')

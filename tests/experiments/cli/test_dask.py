@@ -46,7 +46,9 @@ def test_every_long_command_can_use_dask(
     monkeypatch: pytest.MonkeyPatch,
     capsys: pytest.CaptureFixture[str],
 ) -> None:
-    """A long-running command would ignore ``--dask``, or give different results with it."""
+    """If this fails, a long-running command would ignore ``--dask``, or give different results with
+    it.
+    """
     addresses = []
 
     @contextmanager
@@ -68,7 +70,7 @@ def test_every_long_command_can_use_dask(
 
 
 def test_python_functions_can_use_dask(monkeypatch: pytest.MonkeyPatch) -> None:
-    """A Python function would ignore its ``dask`` argument."""
+    """If this fails, a Python function would ignore its ``dask`` argument."""
     monkeypatch.setattr("sengu.experiments.study.dask_cluster._TIMEOUT_S", 0.05)
     design, profile, unreachable = "deck-redis", "no-faults", "tcp://127.0.0.1:1"
     vary = {"sentinel.foo.quorum": [1, 2]}
@@ -142,7 +144,7 @@ def start_on_cluster(cluster: Cluster, out: Path) -> subprocess.Popen[str]:
 
 @pytest.mark.slow
 def test_a_decision_stays_the_same_when_a_worker_dies(cluster: Cluster, tmp_path: Path) -> None:
-    """The result would depend on which workers survived."""
+    """If this fails, the result would depend on which workers survived."""
     remote, local = tmp_path / "there", tmp_path / "here"
     process = start_on_cluster(cluster, remote)
     cluster.workers[0].kill()
@@ -159,7 +161,7 @@ def test_a_decision_stays_the_same_when_a_worker_dies(cluster: Cluster, tmp_path
 
 @pytest.mark.slow
 def test_a_dead_scheduler_is_reported_in_one_line(cluster: Cluster, tmp_path: Path) -> None:
-    """The advice on how to resume would be buried under Dask's tracebacks."""
+    """If this fails, the advice on how to resume would be buried under Dask's tracebacks."""
     out = tmp_path / "results"
     process = start_on_cluster(cluster, out)
     cluster.scheduler.kill()

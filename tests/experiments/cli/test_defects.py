@@ -11,7 +11,7 @@ from sengu.experiments.cli.errors import report_bug
 
 
 def test_internal_error_is_one_line_with_a_report_file(capsys) -> None:
-    """Users would get a long traceback, and look for a mistake of their own."""
+    """If this fails, users would get a long traceback, and look for a mistake of their own."""
     try:
         raise IndexError("tuple index out of range")
     except IndexError as error:
@@ -31,7 +31,7 @@ def test_internal_error_is_one_line_with_a_report_file(capsys) -> None:
 def test_a_url_is_refused_without_its_password(
     words: list[str], url: str, capsys: pytest.CaptureFixture[str]
 ) -> None:
-    """A CI log would contain the database password."""
+    """If this fails, a CI log would contain the database password."""
     main([*words, url, *(["--profile", "clean-lab"] if words == ["run"] else [])])
     assert "hunter2" not in "".join(capsys.readouterr())
 
@@ -39,7 +39,7 @@ def test_a_url_is_refused_without_its_password(
 def test_out_of_memory_is_not_reported_as_a_bug(
     capsys: pytest.CaptureFixture[str], monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    """A user with a small container would be asked to report a bug."""
+    """If this fails, a user with a small container would be asked to report a bug."""
 
     def exhaust_memory(*_: object) -> None:
         raise MemoryError

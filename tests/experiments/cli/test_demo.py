@@ -35,7 +35,7 @@ def runs(extra_s: float) -> pd.DataFrame:
 
 
 def test_difference_is_reported_with_its_interval() -> None:
-    """An unpaired year, or the variance between years, would decide the answer."""
+    """If this fails, an unpaired year, or the variance between years, would decide the answer."""
     downtime, failovers, _ = draw_conclusions(runs(extra_s=3000.0))
     assert downtime.startswith(f"{DESIGNS[0]} has less downtime than {DESIGNS[1]}, by ")
     low, high = map(float, re.findall(r"CI ([\d.]+) to ([\d.]+) min", downtime)[0])
@@ -44,7 +44,7 @@ def test_difference_is_reported_with_its_interval() -> None:
 
 
 def test_insignificant_difference_is_undecided() -> None:
-    """The demo would claim a difference that the data do not show."""
+    """If this fails, the demo would claim a difference that the data do not show."""
     few = runs(extra_s=3000.0)
     downtime, *_ = draw_conclusions(few[few["replication"].isin([0, 11])])
     pair = " and ".join(DESIGNS)

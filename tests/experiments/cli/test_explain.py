@@ -16,7 +16,7 @@ POWER_LOST = TESTS / "experiments/commands/explain/incidents/power-lost"
 def test_the_first_line_says_how_long_and_why(
     capsys: pytest.CaptureFixture[str], tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    """The length and the cause would be buried in the report."""
+    """If this fails, the length and the cause would be buried in the report."""
     monkeypatch.setenv("COLUMNS", "100")
     note, picture, table = (tmp_path / name for name in ("note.md", "outage.svg", "outages.csv"))
     written = ["--out", str(note), "--timeline", str(picture), "--csv", str(table)]
@@ -48,7 +48,9 @@ def test_configuration_files_alone_are_refused(capsys: pytest.CaptureFixture[str
 def test_unrecognised_logs_are_not_reported_as_healthy(
     capsys: pytest.CaptureFixture[str], tmp_path: Path
 ) -> None:
-    """A bare "no outage" would suggest that all was well, even for a table of outages."""
+    """If this fails, a bare "no outage" would suggest that all was well, even for a table of
+    outages.
+    """
     healthy, table = tmp_path / "patroni.log", tmp_path / "outages.csv"
     healthy.write_text(
         "2026-12-22 10:01:00,123 INFO: no action. I am (db1), the leader with the lock\n"
@@ -63,14 +65,18 @@ def test_unrecognised_logs_are_not_reported_as_healthy(
 
 
 def test_a_primary_that_falls_silent_was_one_until_then() -> None:
-    """The figure would show a standby failing, since a dead primary logs no last line."""
+    """If this fails, the figure would show a standby failing, since a dead primary logs no last
+    line.
+    """
     result = sengu.explain(str(POWER_LOST / "logs"))
     lane = timeline_of(result.incidents[0].incident).intervals.query("lane == 'db1'")
     assert [*lane["state"]] == ["primary"]
 
 
 def test_a_host_is_silent_while_it_boots() -> None:
-    """A host that refused connections meanwhile would shorten the election by two seconds."""
+    """If this fails, a host that refused connections meanwhile would shorten the election by two
+    seconds.
+    """
     worst = sengu.explain(POWER_LOST / "logs", POWER_LOST / "config").worst
     assert worst is not None
     assert worst.usual is not None
@@ -80,7 +86,7 @@ def test_a_host_is_silent_while_it_boots() -> None:
 
 @pytest.mark.slow
 def test_programs_read_what_advice_would_have_saved() -> None:
-    """A program that was written for 0.3.0 would end in an AttributeError."""
+    """If this fails, a program that was written for 0.3.0 would end in an AttributeError."""
     worst = sengu.explain(POWER_LOST / "logs", POWER_LOST / "config").worst
     assert worst is not None
     assert worst.advice[0].gain_s == pytest.approx(worst.incident.down_s - worst.would_be_s[0])

@@ -19,7 +19,9 @@ applications: {web: {instances: [a, b], stores: [db]}}
 
 @pytest.mark.slow
 def test_a_search_writes_json_cells_and_a_figure(tmp_path: Path, monkeypatch) -> None:
-    """Cells would be Python literals, and ``--profile``, which only sets rates, forbid a figure."""
+    """If this fails, cells would be Python literals, and ``--profile``, which only sets rates,
+    forbid a figure.
+    """
     monkeypatch.chdir(tmp_path)
     Path("db.yaml").write_text(GALERA)
     search = [
@@ -42,7 +44,7 @@ def test_a_search_writes_json_cells_and_a_figure(tmp_path: Path, monkeypatch) ->
 
 @pytest.mark.slow
 def test_a_name_with_an_equals_sign_is_no_sweep(tmp_path: Path, monkeypatch, capsys) -> None:
-    """A design called ``ttl=30`` would be drawn as a curve with one point."""
+    """If this fails, a design called ``ttl=30`` would be drawn as a curve with one point."""
     monkeypatch.chdir(tmp_path)
     Path("ttl=30.yaml").write_text(GALERA)
     study = ["--profile", "no-faults", "--years", "1", "--workers", "1", "--out", "one"]

@@ -17,7 +17,7 @@ DESIGN = "sentinel-2-hosts"
 def test_a_long_outage_fails_the_check(
     capsys: pytest.CaptureFixture[str],
 ) -> None:
-    """A pull request would pass that makes an outage of an hour possible."""
+    """If this fails, a pull request would pass that makes an outage of an hour possible."""
     assert main(["faults", DESIGN, *QUICK, "--all", "--max-down", "60s"]) == 1
     captured = capsys.readouterr()
     assert "sengu inject sentinel-2-hosts --fault 'down a at 60s for 30min'" in captured.out
@@ -28,7 +28,7 @@ def test_a_long_outage_fails_the_check(
 
 @pytest.mark.slow
 def test_all_faults_are_in_the_files(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
-    """Exported files would contain less than the terminal shows."""
+    """If this fails, exported files would contain less than the terminal shows."""
     table, picture = tmp_path / "faults.csv", tmp_path / "faults.png"
     words = ["--csv", str(table), "--figure", str(picture), "--json"]
     assert main(["faults", DESIGN, *QUICK, *words]) == 0
@@ -50,7 +50,7 @@ def test_all_faults_are_in_the_files(tmp_path: Path, capsys: pytest.CaptureFixtu
 def test_invalid_arguments_fail_before_simulating(
     words: list[str], message: str, capsys: pytest.CaptureFixture[str]
 ) -> None:
-    """Users would wait half a minute to learn that an option is invalid."""
+    """If this fails, users would wait half a minute to learn that an option is invalid."""
     assert main(["faults", "deck-full", "--repeat", "1000000", *words]) == 2
     captured = capsys.readouterr()
     assert message in captured.err

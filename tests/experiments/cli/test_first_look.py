@@ -38,7 +38,9 @@ def _in_tmp_path(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
 
 
 def test_unsimulated_input_is_listed_first(capsys: pytest.CaptureFixture[str]) -> None:
-    """A script among the files would stop the command, or be ignored without a note."""
+    """If this fails, a script among the files would stop the command, or be ignored without a
+    note.
+    """
     Path("sentinel.conf").write_text(f"{SENTINEL}sentinel client-reconfig-script shop /to-consul\n")
     Path("dnsmasq.conf").write_text("no-hosts\naddn-hosts=/etc/hosts.consul\nlocal-ttl=60\n")
     Path("to-consul.sh").write_text("#!/bin/sh\ncurl -X PUT localhost:8500\n")
@@ -55,7 +57,7 @@ def test_unsimulated_input_is_listed_first(capsys: pytest.CaptureFixture[str]) -
 
 
 def test_files_are_checked_drafted_and_simulated(capsys: pytest.CaptureFixture[str]) -> None:
-    """A first look at two files would take four commands."""
+    """If this fails, a first look at two files would take four commands."""
     assert main(["sentinel.conf", "--all", "--workers", "1"]) == 0
     out, err = capsys.readouterr()
     findings, rest = out.split("error in", 1)
@@ -101,7 +103,7 @@ def test_a_design_is_simulated_as_it_is(capsys: pytest.CaptureFixture[str]) -> N
 def test_sengu_without_arguments_suggests_a_first_command(
     capsys: pytest.CaptureFixture[str],
 ) -> None:
-    """The bare command would answer with a list of twenty commands."""
+    """If this fails, the bare command would answer with a list of twenty commands."""
     assert main([]) == 2
     lines = capsys.readouterr().out.splitlines()
     assert len(lines) < 15
@@ -110,7 +112,7 @@ def test_sengu_without_arguments_suggests_a_first_command(
 
 @pytest.mark.parametrize("line", HINTS)
 def test_common_mistakes_get_a_hint(line: str, capsys: pytest.CaptureFixture[str]) -> None:
-    """Users who guess a word would have to read the manual to ask a question."""
+    """If this fails, users who guess a word would have to read the manual to ask a question."""
     assert main([word.replace("|", " ") for word in line.split()]) == 2
     err = capsys.readouterr().err
     assert HINTS[line] in err
@@ -118,7 +120,7 @@ def test_common_mistakes_get_a_hint(line: str, capsys: pytest.CaptureFixture[str
 
 
 def test_help_version_and_profiles_are_answered(capsys: pytest.CaptureFixture[str]) -> None:
-    """Conventional commands such as `help` and `version` would be refused."""
+    """If this fails, conventional commands such as `help` and `version` would be refused."""
     for words, expected in (
         (["help"], "Usage: sengu"),
         (["help", "run"], "Usage: sengu run"),
@@ -132,7 +134,7 @@ def test_help_version_and_profiles_are_answered(capsys: pytest.CaptureFixture[st
 def test_milliseconds_need_no_unit_where_the_key_has_it(
     capsys: pytest.CaptureFixture[str],
 ) -> None:
-    """A value from sentinel.conf would be refused under the same name."""
+    """If this fails, a value from sentinel.conf would be refused under the same name."""
     path = "sentinel.foo.down-after-milliseconds"
     assert main(["show", "sentinel-3-hosts", "--set", f"{path}=5000"]) == 0
     assert "down-after-milliseconds: 5s" in capsys.readouterr().out
@@ -148,7 +150,7 @@ def test_milliseconds_need_no_unit_where_the_key_has_it(
     ],
 )
 def test_the_tab_key_completes(typed: str, completed: set[str]) -> None:
-    """Names of designs would have to be copied from a list."""
+    """If this fails, names of designs would have to be copied from a list."""
     Path("mine.yaml").touch()
     variables = {
         "_SENGU_COMPLETE": "complete_bash",

@@ -26,7 +26,7 @@ people: {crew: 1, acknowledge: 4min, fix: 40min, restart: 3min, manual-failover:
 def test_a_change_is_printed_and_written(
     tmp_path: Path, capsys: pytest.CaptureFixture[str]
 ) -> None:
-    """Users would have to write the changed design themselves to examine it."""
+    """If this fails, users would have to write the changed design themselves to examine it."""
     design, profile, out = tmp_path / "mine.yaml", tmp_path / "crashes.yaml", tmp_path / "better"
     design.write_text(DESIGN)
     profile.write_text(PROFILE)

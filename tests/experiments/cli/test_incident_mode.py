@@ -44,7 +44,9 @@ def each_study_once() -> Iterator[None]:
 
 @pytest.mark.slow
 def test_the_table_and_json_agree(capsys: pytest.CaptureFixture[str]) -> None:
-    """Lines would overflow the terminal, or the mean's unit would not match its label."""
+    """If this fails, lines would overflow the terminal, or the mean's unit would not match its
+    label.
+    """
     assert main([*COMMAND, *SMALL]) == 0
     printed = capsys.readouterr().out
     assert "downtime, min/year, under clean-lab, one incident at a time" in printed
@@ -80,7 +82,7 @@ def test_the_table_and_json_agree(capsys: pytest.CaptureFixture[str]) -> None:
 def test_invalid_options_are_reported(
     arguments: tuple[str, ...], message: str, capsys: pytest.CaptureFixture[str]
 ) -> None:
-    """An invalid option would cause a traceback, or be silently ignored."""
+    """If this fails, an invalid option would cause a traceback, or be silently ignored."""
     index = COMMAND.index(arguments[0]) if arguments[0] in COMMAND else len(COMMAND)
     assert main([*COMMAND[:index], *COMMAND[index + 2 :], *arguments]) == 2
     printed = capsys.readouterr()
@@ -88,11 +90,11 @@ def test_invalid_options_are_reported(
 
 
 def test_python_and_the_command_have_the_same_default() -> None:
-    """Python and the command line would give different results by default."""
+    """If this fails, Python and the command line would give different results by default."""
     assert IncidentOrder.incidents == INCIDENTS
 
 
 def test_incidents_are_rejected_for_whole_years(capsys: pytest.CaptureFixture[str]) -> None:
-    """Users would believe that rare events had been forced."""
+    """If this fails, users would believe that rare events had been forced."""
     assert main(["run", "deck-redis", "--profile", "clean-lab", "--incidents", "10"]) == 2
     assert "--incidents has no effect with --estimator years" in capsys.readouterr().err

@@ -29,7 +29,9 @@ def listed(study: Path, capsys: pytest.CaptureFixture[str], *words: str) -> list
 
 
 def test_the_worst_are_listed_first(study: Path, capsys: pytest.CaptureFixture[str]) -> None:
-    """A reader would look at an ordinary incident and think that it was the worst."""
+    """If this fails, a reader would look at an ordinary incident and think that it was the
+    worst.
+    """
     down = [float(str(row["unserved_s"])) for row in listed(study, capsys)]
     assert len(down) == 10 and down == sorted(down, reverse=True)
     split = listed(study, capsys, "--sort", "split-brain", "--limit", "2")
@@ -41,7 +43,7 @@ def test_the_worst_are_listed_first(study: Path, capsys: pytest.CaptureFixture[s
 
 
 def test_incidents_are_filtered(study: Path, capsys: pytest.CaptureFixture[str]) -> None:
-    """Incidents of another cause or another run would be listed."""
+    """If this fails, incidents of another cause or another run would be listed."""
     flaps = listed(study, capsys, "--cause", "vpn-flap", "--replication", "1", "--limit", "99")
     assert flaps and all(row["cause"] == "vpn-flap" and row["replication"] == 1 for row in flaps)
     long = listed(study, capsys, "--min-downtime", "1min", "--limit", "999")
@@ -54,7 +56,7 @@ def test_incidents_are_filtered(study: Path, capsys: pytest.CaptureFixture[str])
 def test_a_replay_is_printed_drawn_and_written(
     study: Path, tmp_path: Path, capsys: pytest.CaptureFixture[str]
 ) -> None:
-    """A file would be missing, or show a different incident than the trace."""
+    """If this fails, a file would be missing, or show a different incident than the trace."""
     identity = str(listed(study, capsys, "--sort", "split-brain")[0]["id"])
     picture, story, trace = (tmp_path / name for name in ("a.png", "a.md", "a.txt"))
     command = ["replay", str(study), identity, "--timeline", str(picture)]
@@ -73,7 +75,7 @@ def test_a_replay_is_printed_drawn_and_written(
 def test_a_long_trace_says_what_it_leaves_out(
     study: Path, capsys: pytest.CaptureFixture[str], monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    """The end of an incident would be cut off silently."""
+    """If this fails, the end of an incident would be cut off silently."""
     monkeypatch.setattr("sengu.experiments.commands.incidents.replaying.MAX_LINES", 5)
     identity = str(listed(study, capsys)[0]["id"])
     assert main(["replay", str(study), identity]) == 0
@@ -84,7 +86,7 @@ def test_a_long_trace_says_what_it_leaves_out(
 
 
 def test_shrinking_names_the_faults(study: Path, capsys: pytest.CaptureFixture[str]) -> None:
-    """The output would give the number of faults, but not name them."""
+    """If this fails, the output would give the number of faults, but not name them."""
     identity = str(listed(study, capsys)[0]["id"])
     assert main(["shrink", str(study), identity]) == 0
     head, *faults = capsys.readouterr().out.splitlines()
@@ -114,7 +116,7 @@ def test_shrinking_names_the_faults(study: Path, capsys: pytest.CaptureFixture[s
 def test_invalid_request_gives_a_one_line_error(
     words: list[str], message: str, study: Path, tmp_path: Path, capsys: pytest.CaptureFixture[str]
 ) -> None:
-    """A typo would cause a traceback, or an empty answer."""
+    """If this fails, a typo would cause a traceback, or an empty answer."""
     places = {"STUDY": str(study), "NOWHERE": str(tmp_path)}
     capsys.readouterr()
     assert main([places.get(word, word) for word in words]) == 2

@@ -224,7 +224,7 @@ def test_a_site_is_one_network_segment(site: str, min_s: float, max_s: float) ->
 def test_repeated_trials_do_not_depend_on_the_number_of_processes(
     monkeypatch: pytest.MonkeyPatch, tmp_path: Path
 ) -> None:
-    """A table would change from one machine to another."""
+    """If this fails, a table would change from one machine to another."""
     monkeypatch.setattr(worker_map, "_should_use_pool", lambda spent_s, done, left: done == 9)
     words = ["inject", "sentinel-3-hosts", "--fault", "kill redis@a at 60s", "--repeat", "20"]
     for workers in "12":

@@ -36,7 +36,9 @@ def _files(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
 
 @pytest.mark.slow
 def test_design_determines_which_faults_cause_outages(capsys: pytest.CaptureFixture[str]) -> None:
-    """Only one link in three is critical, so only a third of the outages would be reproduced."""
+    """If this fails, only one link in three is critical, so only a third of the outages would be
+    reproduced.
+    """
     words = ["learn", "cuts.csv", "--design", "rooms.yaml", "--profile", "toy.yaml"]
     assert main([*words, *YEARS, "--workers", "1"]) == 0
     out, err = capsys.readouterr()
@@ -51,7 +53,7 @@ def test_design_determines_which_faults_cause_outages(capsys: pytest.CaptureFixt
 
 
 def test_json_output_is_the_same_profile(capsys: pytest.CaptureFixture[str]) -> None:
-    """A script would get a different profile, or none."""
+    """If this fails, a script would get a different profile, or none."""
     words = ["learn", "cuts.csv", "--profile", "toy.yaml", *YEARS, "--count", "sites=3"]
     outputs = []
     for more in ([], ["--json"]):
@@ -62,7 +64,7 @@ def test_json_output_is_the_same_profile(capsys: pytest.CaptureFixture[str]) -> 
 
 
 def test_missing_input_is_requested(capsys: pytest.CaptureFixture[str]) -> None:
-    """A user would get a traceback, or an empty profile."""
+    """If this fails, a user would get a traceback, or an empty profile."""
     assert main(["cuts.csv"]) == 2
     assert "outages, run: sengu learn cuts.csv --design my-des" in capsys.readouterr().err
     assert main(["learn", "cuts.csv", *YEARS]) == 2

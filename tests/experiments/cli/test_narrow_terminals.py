@@ -31,7 +31,7 @@ def test_a_table_fits_the_terminal(
     monkeypatch: pytest.MonkeyPatch,
     capsys: pytest.CaptureFixture[str],
 ) -> None:
-    """A number would be split across lines and misread."""
+    """If this fails, a number would be split across lines and misread."""
     monkeypatch.setenv("COLUMNS", str(columns))
     monkeypatch.chdir(STUDY.parent)
     assert main(words) == 0
@@ -41,7 +41,7 @@ def test_a_table_fits_the_terminal(
 
 
 def test_table_that_cannot_fit_becomes_a_list() -> None:
-    """A long label would push its numbers off the screen."""
+    """If this fails, a long label would push its numbers off the screen."""
     table = number_table("what matters", ("at low", "at high"))
     table.add_row("profile.faults.vpn-flap.every.mean", "104 [93, 123]", "12 [9, 15]")
     assert render_text([table], width=40).splitlines() == [

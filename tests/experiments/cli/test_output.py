@@ -31,14 +31,18 @@ def through_shell(redirection: str, words: list[str]) -> subprocess.CompletedPro
 @pytest.mark.skipif(not Path("/dev/full").exists(), reason="needs /dev/full")
 @pytest.mark.parametrize("words", PRINTING)
 def test_a_full_disk_is_one_line(words: list[str]) -> None:
-    """A script would take half a JSON document for a result, or its log would be a traceback."""
+    """If this fails, a script would take half a JSON document for a result, or its log would be a
+    traceback.
+    """
     result = through_shell(">/dev/full", words)
     assert (result.returncode, result.stderr) == (1, "sengu: the output: no space left on device\n")
 
 
 @pytest.mark.parametrize("words", PRINTING)
 def test_a_closed_output_is_one_line(words: list[str]) -> None:
-    """The command would print a traceback, or report success although nothing was printed."""
+    """If this fails, the command would print a traceback, or report success although nothing was
+    printed.
+    """
     result = through_shell(">&-", words)
     assert (result.returncode, result.stderr) == (1, "sengu: the output: bad file descriptor\n")
 
@@ -63,7 +67,7 @@ def test_exit_code_survives_a_closed_stderr() -> None:
 
 
 def test_unencodable_characters_are_escaped(tmp_path: Path) -> None:
-    """An accented file name would cause a traceback in an ASCII terminal."""
+    """If this fails, an accented file name would cause a traceback in an ASCII terminal."""
     path = tmp_path / "\u00e9.yaml"
     path.write_text(find("design", "sentinel-3-hosts").text, encoding="utf-8")
     words = ["inject", str(path), "--fault", "kill redis@a at 1s", "--until", "2s", "--repeat", "2"]

@@ -40,7 +40,7 @@ def test_unwritable_file_is_reported_before_the_work(
     monkeypatch: pytest.MonkeyPatch,
     capsys: pytest.CaptureFixture[str],
 ) -> None:
-    """Hours of work would produce nothing, or leave empty directories behind."""
+    """If this fails, hours of work would produce nothing, or leave empty directories behind."""
     monkeypatch.chdir(tmp_path)
     Path("file").touch()
     monkeypatch.setattr("sengu.experiments.study.chunk_work.run_chunk", None)
@@ -55,7 +55,7 @@ def test_unwritable_file_is_reported_before_the_work(
 def test_directory_is_rejected_as_an_output_file(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
 ) -> None:
-    """The review would be computed, and then fail to write its page."""
+    """If this fails, the review would be computed, and then fail to write its page."""
     monkeypatch.chdir(tmp_path)
     Path("d.html").mkdir()
     assert main(["review", *STUDY, "--out", "d.html"]) == 2
@@ -83,7 +83,7 @@ def test_a_name_that_is_too_long_is_one_line(
     monkeypatch: pytest.MonkeyPatch,
     capsys: pytest.CaptureFixture[str],
 ) -> None:
-    """Pasting the wrong text as a path would cause a traceback."""
+    """If this fails, pasting the wrong text as a path would cause a traceback."""
     monkeypatch.chdir(tmp_path)
     assert main(words) == 2
     captured = capsys.readouterr()
@@ -93,7 +93,7 @@ def test_a_name_that_is_too_long_is_one_line(
 
 
 def test_a_pipe_is_written_to(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
-    """``--csv /dev/stdout`` would be rejected, or replace the device with a file."""
+    """If this fails, ``--csv /dev/stdout`` would be rejected, or replace the device with a file."""
     pipe = tmp_path / "pipe"
     os.mkfifo(pipe)
     reader = os.open(pipe, os.O_RDONLY | os.O_NONBLOCK)
@@ -107,7 +107,9 @@ def test_a_pipe_is_written_to(tmp_path: Path, capsys: pytest.CaptureFixture[str]
 def test_a_printed_command_can_be_pasted(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
 ) -> None:
-    """A directory name with a space would be two arguments in the suggested command."""
+    """If this fails, a directory name with a space would be two arguments in the suggested
+    command.
+    """
     monkeypatch.chdir(tmp_path)
     assert main(["run", *STUDY, "--out", "our study"]) == 0
     _, _, command = capsys.readouterr().out.partition("sengu ")

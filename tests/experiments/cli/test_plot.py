@@ -39,7 +39,7 @@ def sweep(tmp_path_factory: pytest.TempPathFactory) -> Path:
     "kind", one_in(len(KINDS), sorted(set(KINDS) - {"curve", "heat", "tornado", "timeline"}))
 )
 def test_every_kind_is_drawn(kind: str, study: Path, tmp_path: Path) -> None:
-    """A kind would be listed in the help and end in a traceback."""
+    """If this fails, a kind would be listed in the help and end in a traceback."""
     file = tmp_path / f"{kind}.svg"
     assert main(["plot", kind, str(study), "--out", str(file)]) == 0
     assert b"</svg>" in file.read_bytes()
@@ -56,7 +56,9 @@ def test_a_picture_is_written_to_several_files(study: Path, tmp_path: Path) -> N
 
 @pytest.mark.slow
 def test_downtime_is_split_by_stage_or_by_cause(study: Path, tmp_path: Path) -> None:
-    """The bars of both would be the same, or the command would end in a traceback."""
+    """If this fails, the bars of both would be the same, or the command would end in a
+    traceback.
+    """
     written = []
     for by in ("stage", "cause"):
         file = tmp_path / f"{by}.svg"
@@ -68,7 +70,7 @@ def test_downtime_is_split_by_stage_or_by_cause(study: Path, tmp_path: Path) -> 
 
 @pytest.mark.slow
 def test_a_map_is_drawn_of_a_sweep_by_metric(sweep: Path, tmp_path: Path) -> None:
-    """The map of split brain would show downtime."""
+    """If this fails, the map of split brain would show downtime."""
     written = set()
     for metric in ("downtime", "split-brain"):
         file = tmp_path / f"{metric}.svg"
@@ -79,7 +81,7 @@ def test_a_map_is_drawn_of_a_sweep_by_metric(sweep: Path, tmp_path: Path) -> Non
 
 @pytest.mark.slow
 def test_an_incident_is_drawn_by_its_id(study: Path, tmp_path: Path) -> None:
-    """The picture would show another incident than the one that was asked for."""
+    """If this fails, the picture would show another incident than the one that was asked for."""
     incidents = read_tables(study).incidents.sort_values("unserved_s")
     worst, other = (str(incidents["id"].iloc[place]) for place in (-1, -2))
     for words, name in (([], worst), ([other], other)):
@@ -94,7 +96,7 @@ def test_without_out_the_file_has_the_name_of_the_kind(
     monkeypatch: pytest.MonkeyPatch,
     capsys: pytest.CaptureFixture[str],
 ) -> None:
-    """The figure would go to where nobody looks."""
+    """If this fails, the figure would go to where nobody looks."""
     monkeypatch.chdir(tmp_path)
     assert main(["plot", "ccdf", str(study), "--design", "deck-full-manual"]) == 0
     assert capsys.readouterr().out == "wrote ccdf.png\n"
@@ -150,7 +152,7 @@ def test_errors_are_one_line(
 def test_an_unfinished_study_is_not_drawn(
     study: Path, tmp_path: Path, capsys: pytest.CaptureFixture[str]
 ) -> None:
-    """Half of the years would be shown as if they were all."""
+    """If this fails, half of the years would be shown as if they were all."""
     half = tmp_path / "half"
     shutil.copytree(study, half)
     (half / "complete.json").unlink()

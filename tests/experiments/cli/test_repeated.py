@@ -57,7 +57,7 @@ CASES = [
 def test_repeated_option_is_rejected(
     words: list[str], message: str, capsys: pytest.CaptureFixture[str]
 ) -> None:
-    """The first of two values would be dropped silently."""
+    """If this fails, the first of two values would be dropped silently."""
     assert main(words) == 2
     captured = capsys.readouterr()
     assert captured.out == "" and captured.err.count("\n") == 1

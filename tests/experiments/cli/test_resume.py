@@ -72,7 +72,7 @@ def test_a_killed_study_resumes_to_identical_tables(
     capfd: pytest.CaptureFixture[str],
     in_terminal: Start,
 ) -> None:
-    """A power failure would lose the finished runs, or change the results."""
+    """If this fails, a power failure would lose the finished runs, or change the results."""
     out = tmp_path / "results"
     process = in_terminal("run", *STUDY, "--workers", workers, "--out", str(out), *first_size)
     wait_for_chunks(out, chunks)
@@ -110,7 +110,7 @@ def test_a_signal_leaves_a_resumable_study(
     tmp_path: Path,
     in_terminal: Start,
 ) -> None:
-    """Ctrl-C or a shutdown would print tracebacks, or lose the finished runs."""
+    """If this fails, Ctrl-C or a shutdown would print tracebacks, or lose the finished runs."""
     out = tmp_path / "results"
     arguments = ["--profile", "cloud-2015", "--years", "100000", "--workers", workers]
     process = in_terminal("run", "deck-redis", *arguments, "--out", str(out))
@@ -131,7 +131,7 @@ def test_a_signal_leaves_a_resumable_study(
 
 @pytest.mark.slow
 def test_repeated_ctrl_c_does_not_hang(tmp_path: Path, in_terminal: Start) -> None:
-    """After repeated Ctrl-C, the command and its idle workers would never exit."""
+    """If this fails, after repeated Ctrl-C, the command and its idle workers would never exit."""
     out = tmp_path / "results"
     arguments = ["--profile", "cloud-2015", "--years", "100000", "--workers", "2"]
     process = in_terminal("run", "deck-redis", *arguments, "--out", str(out))
@@ -146,7 +146,7 @@ def test_repeated_ctrl_c_does_not_hang(tmp_path: Path, in_terminal: Start) -> No
 
 @pytest.mark.slow
 def test_ctrl_c_reaches_no_worker_of_dask(tmp_path: Path, in_terminal: Start) -> None:
-    """Ctrl-C would kill the workers, and the study would wait for them forever."""
+    """If this fails, Ctrl-C would kill the workers, and the study would wait for them forever."""
     pytest.importorskip("distributed")
     out = tmp_path / "results"
     arguments = [
@@ -177,7 +177,7 @@ def test_ctrl_c_reaches_no_worker_of_dask(tmp_path: Path, in_terminal: Start) ->
 def test_an_interrupted_study_without_a_directory_leaves_nothing(
     tmp_path: Path, in_terminal: Start
 ) -> None:
-    """Every Ctrl-C would leave several megabytes in the temporary directory."""
+    """If this fails, every Ctrl-C would leave several megabytes in the temporary directory."""
     arguments = ["--years", "100000", "--workers", "1", "--chunk-runs", "1"]
     process = in_terminal("run", *POINT, *arguments, env={**os.environ, "TMPDIR": str(tmp_path)})
     end_s = time.monotonic() + TIMEOUT_S
@@ -193,7 +193,7 @@ def test_an_interrupted_study_without_a_directory_leaves_nothing(
 def test_the_first_failure_can_end_the_command(
     monkeypatch: pytest.MonkeyPatch, tmp_path: Path, capsys: pytest.CaptureFixture[str]
 ) -> None:
-    """A defect would be reported only after thousands of successful years."""
+    """If this fails, a defect would be reported only after thousands of successful years."""
     original = simulation.simulate
 
     def broken(order: simulation.RunOrder, run: simulation.DrivenWorld) -> simulation.RunRecord:
@@ -217,7 +217,7 @@ def test_the_first_failure_can_end_the_command(
 def test_resuming_a_complete_study_prints_its_summary(
     tmp_path: Path, capsys: pytest.CaptureFixture[str]
 ) -> None:
-    """Resuming a complete study would fail, or simulate everything again."""
+    """If this fails, resuming a complete study would fail, or simulate everything again."""
     assert main(["run", *SHORT, "--workers", "1", "--out", str(tmp_path)]) == 0
     summary = capsys.readouterr().out
     before = (tmp_path / "runs.parquet").stat().st_mtime_ns
@@ -233,7 +233,9 @@ def test_resuming_a_complete_study_prints_its_summary(
 def test_a_complete_study_says_that_max_time_changes_nothing(
     tmp_path: Path, capsys: pytest.CaptureFixture[str]
 ) -> None:
-    """Users would not learn that more time cannot extend a study that hit its year limit."""
+    """If this fails, users would not learn that more time cannot extend a study that hit its year
+    limit.
+    """
     arguments = [*POINT, "--precision", "1%", "--max-years", "100", "--horizon", "1d"]
     assert main(["run", *arguments, "--workers", "1", "--out", str(tmp_path)]) == 1
     capsys.readouterr()
@@ -246,7 +248,7 @@ def test_a_complete_study_says_that_max_time_changes_nothing(
 def test_a_path_without_a_study_is_reported(
     tmp_path: Path, capsys: pytest.CaptureFixture[str]
 ) -> None:
-    """A mistyped directory would end in a traceback."""
+    """If this fails, a mistyped directory would end in a traceback."""
     (tmp_path / "spec.json").write_text("{")
     for name, message in {
         "": "is damaged",
@@ -265,7 +267,7 @@ def test_a_path_without_a_study_is_reported(
 def test_an_unfinished_study_is_not_overwritten(
     tmp_path: Path, capsys: pytest.CaptureFixture[str], ctrl_c_after: CtrlC
 ) -> None:
-    """Repeating a command would discard the runs of an unfinished study."""
+    """If this fails, repeating a command would discard the runs of an unfinished study."""
     out = tmp_path / "results"
     with ctrl_c_after(1):
         first_command = ["run", *STUDY, "--workers", "1", "--chunk-runs", "1", "--out", str(out)]

@@ -49,7 +49,9 @@ def interruption_message(
 def test_resuming_requires_the_same_code(
     interruption_message: str, capsys: pytest.CaptureFixture[str]
 ) -> None:
-    """Following the printed command would make every further year fail and spoil the study."""
+    """If this fails, following the printed command would make every further year fail and spoil the
+    study.
+    """
     assert (
         "3 runs are saved, and `sengu resume kept --script 'my own.py'` continues"
         in interruption_message
@@ -77,7 +79,9 @@ def test_python_can_resume_with_the_code(interruption_message: str) -> None:
 def test_printed_commands_include_the_script(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    """A command copied from a post-mortem or a review would fail for lack of the script."""
+    """If this fails, a command copied from a post-mortem or a review would fail for lack of the
+    script.
+    """
     monkeypatch.chdir(tmp_path)
     Path("shop.yaml").write_text(DESIGN)
     Path("own.py").write_text(CODE)

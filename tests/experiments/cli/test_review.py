@@ -146,7 +146,7 @@ def test_several_designs_get_a_recommendation(text: str) -> None:
 
 
 def test_every_source_is_quoted(text: str) -> None:
-    """An assumption that the page leaves out would be taken for a fact."""
+    """If this fails, an assumption that the page leaves out would be taken for a fact."""
     shown = re.sub(r"\s+", " ", read(text).words("td"))
     (_, profile), (_, design) = load_profile("cloud-2015"), load_design("deck-redis")
     names = {name for name, fault in profile.faults.items() if targets_of(fault, design)}

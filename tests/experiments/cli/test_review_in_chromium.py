@@ -84,7 +84,9 @@ def probed(page: Path, tmp_path_factory: pytest.TempPathFactory) -> dict[int, An
 def test_every_figure_is_drawn_without_a_complaint(
     page: Path, probed: dict[int, Any], width: int
 ) -> None:
-    """A broken image would leave a hole, and a wide table would push the page off a phone."""
+    """If this fails, a broken image would leave a hole, and a wide table would push the page off a
+    phone.
+    """
     result = probed[width]
     assert result["drawn"] == page.read_text().count("<img ")
     assert result["small"] == 0, "text too small to read"

@@ -39,7 +39,7 @@ def error_of(path: Path) -> SpecError:
 
 @pytest.mark.parametrize(("text", "expected"), [c[1:] for c in CASES], ids=[c[0] for c in CASES])
 def test_error_of_a_broken_document(text: str, expected: str) -> None:
-    """The user would get a wrong position, a traceback or pydantic's jargon."""
+    """If this fails, the user would get a wrong position, a traceback or pydantic's jargon."""
     with pytest.raises(SpecError) as caught:
         parse_spec(text, "d.yaml", Design)
     message = str(caught.value)
@@ -52,7 +52,7 @@ def test_error_of_a_broken_document(text: str, expected: str) -> None:
 
 @pytest.mark.parametrize("law", [{"law": "weibul", "mean": "4h"}, {"law": "fixed", "value": 4}])
 def test_error_of_a_distribution(law: dict[str, object]) -> None:
-    """The message from the distribution parser would not reach the user."""
+    """If this fails, the message from the distribution parser would not reach the user."""
     with pytest.raises(ValueError, match=r".") as reason:
         distribution_from_mapping(law)
     text = f"{HEAD}    disk:\n      size-gb: 1\n      failures: {json.dumps(law)}\n"
@@ -62,7 +62,7 @@ def test_error_of_a_distribution(law: dict[str, object]) -> None:
 
 
 def test_valid_document_is_read() -> None:
-    """A valid file would be rejected or misread."""
+    """If this fails, a valid file would be rejected or misread."""
     text = HEAD + (
         "    disk: {size-gb: 4, failures: {law: exponential, mean: 4h}}\n"
         "sentinels:\n"
@@ -83,34 +83,38 @@ def test_valid_document_is_read() -> None:
 
 
 def test_aliases_within_the_limits_are_read() -> None:
-    """A file that reuses a block through an alias would be rejected."""
+    """If this fails, a file that reuses a block through an alias would be rejected."""
     text = HEAD + "sentinels:\n  foo: &s {quorum: 2}\n  bar: *s\n"
     design = parse_spec(text, "d.yaml", Design)
     assert design.sentinels["foo"] == design.sentinels["bar"]
 
 
 def test_error_inside_an_alias_points_at_the_anchor() -> None:
-    """The error would point at the alias, where the value is not written."""
+    """If this fails, the error would point at the alias, where the value is not written."""
     text = HEAD + "sentinels:\n  foo: &s\n    quorum: x\n  bar: *s\n"
     with pytest.raises(SpecError, match=r"^d\.yaml:6:13: 'quorum' in sentinel 'foo'"):
         parse_spec(text, "d.yaml", Design)
 
 
 def test_old_yaml_words_stay_text() -> None:
-    """A note such as `no`, a time or a date would silently become a bool, number or object."""
+    """If this fails, a note such as `no`, a time or a date would silently become a bool, number or
+    object.
+    """
     for word in ("no", "12:30:00", "2015-06-01", "1_000", "0x"):
         assert parse_spec(f"{HEAD}note: {word}\n", "d.yaml", Design).note == word
 
 
 def test_an_emoji_is_read_as_json_tools_write_it() -> None:
-    """A generated design would be rejected because of an escaped surrogate pair."""
+    """If this fails, a generated design would be rejected because of an escaped surrogate pair."""
     text = HEAD + f"note: {json.dumps('two 😀 and é')}\n"
     assert "\\ud83d\\ude00" in text
     assert parse_spec(text, "d.yaml", Design).note == "two 😀 and é"
 
 
 def test_line_numbers_with_windows_line_ends_and_byte_order_mark(tmp_path: Path) -> None:
-    """A file saved by a Windows editor would be refused, or its errors be lines off."""
+    """If this fails, a file saved by a Windows editor would be refused, or its errors be lines
+    off.
+    """
     path = tmp_path / "d.yaml"
     path.write_bytes(b"\xef\xbb\xbf" + (HEAD + "note: 3\n").replace("\n", "\r\n").encode())
     error = error_of(path)
@@ -119,7 +123,7 @@ def test_line_numbers_with_windows_line_ends_and_byte_order_mark(tmp_path: Path)
 
 
 def test_missing_file_suggests_its_neighbours(tmp_path: Path) -> None:
-    """A mistyped file name would send the user off to list the directory."""
+    """If this fails, a mistyped file name would send the user off to list the directory."""
     (tmp_path / "two-sites.yaml").write_text(HEAD)
     assert error_of(tmp_path / "two-site.yaml").message == (
         "no such file; did you mean 'two-sites.yaml'?"
@@ -129,7 +133,9 @@ def test_missing_file_suggests_its_neighbours(tmp_path: Path) -> None:
 
 
 def test_irregular_files_are_rejected(tmp_path: Path) -> None:
-    """A directory would cause a traceback; a pipe would block the command forever."""
+    """If this fails, a directory would cause a traceback; a pipe would block the command
+    forever.
+    """
     assert error_of(tmp_path).message == "is a directory; name one YAML file in it"
     pipe = tmp_path / "pipe.yaml"
     os.mkfifo(pipe)
@@ -138,7 +144,7 @@ def test_irregular_files_are_rejected(tmp_path: Path) -> None:
 
 
 def test_oversized_file_is_refused_unread(tmp_path: Path) -> None:
-    """A terabyte file (sparse, here) would be read into memory."""
+    """If this fails, a terabyte file (sparse, here) would be read into memory."""
     path = tmp_path / "d.yaml"
     with path.open("wb") as file:
         file.truncate(10**12)
@@ -146,7 +152,9 @@ def test_oversized_file_is_refused_unread(tmp_path: Path) -> None:
 
 
 def test_file_in_another_encoding(tmp_path: Path) -> None:
-    """A Latin-1 or UTF-16 file would raise a UnicodeDecodeError without a position."""
+    """If this fails, a Latin-1 or UTF-16 file would raise a UnicodeDecodeError without a
+    position.
+    """
     path = tmp_path / "d.yaml"
     path.write_bytes(HEAD.encode() + "note: café\n".encode("latin-1"))
     assert str(error_of(path)) == f"{path}:4:10: byte 0xe9 is not UTF-8; save the file as UTF-8"
@@ -155,7 +163,7 @@ def test_file_in_another_encoding(tmp_path: Path) -> None:
 
 
 def test_trace_path_is_relative_to_the_spec_file(tmp_path: Path) -> None:
-    """A profile with a trace would work only from its own directory."""
+    """If this fails, a profile with a trace would work only from its own directory."""
     (tmp_path / "lives.csv").write_text("seconds\n10\n20\n")
     path = tmp_path / "d.yaml"
     path.write_text(f"{HEAD}    disk: {{size-gb: 1, failures: {{law: trace, file: lives.csv}}}}\n")
@@ -175,7 +183,9 @@ YAML_PIECES = st.sampled_from(
 @example("%TAG ! x\n---\n!a b")
 @example('"\\U00110000"')
 def test_any_text_is_read_or_refused_in_one_line(text: str) -> None:
-    """Malformed input would raise another exception, and reach the user as a traceback."""
+    """If this fails, malformed input would raise another exception, and reach the user as a
+    traceback.
+    """
     try:
         parse_document(text, "d.yaml")
     except SpecError as error:
@@ -184,7 +194,7 @@ def test_any_text_is_read_or_refused_in_one_line(text: str) -> None:
 
 
 def test_schema_accepts_what_the_loader_accepts() -> None:
-    """An editor would flag valid files, or complete keys that do not exist."""
+    """If this fails, an editor would flag valid files, or complete keys that do not exist."""
     schema = json_schema(Design)
     sentinel = schema["$defs"]["Sentinel"]
     assert schema["$schema"] == "https://json-schema.org/draft/2020-12/schema"

@@ -16,7 +16,7 @@ SMALL = ("--years", "4", "--horizon", "300d", "--splits", "2,3", "--workers", "1
 
 
 def test_the_table_is_readable(capsys: pytest.CaptureFixture[str]) -> None:
-    """Lines would overflow the terminal, or a metric would lack its unit."""
+    """If this fails, lines would overflow the terminal, or a metric would lack its unit."""
     assert main([*COMMAND, *SMALL, "--metric", "split-brain"]) == 0
     printed = capsys.readouterr().out
     assert "split brain, s/run, under clean-lab, split 2 x 3" in printed
@@ -26,7 +26,7 @@ def test_the_table_is_readable(capsys: pytest.CaptureFixture[str]) -> None:
 
 @pytest.mark.slow
 def test_json_and_python_agree(capsys: pytest.CaptureFixture[str]) -> None:
-    """Python and the command line would give different results."""
+    """If this fails, Python and the command line would give different results."""
     assert main([*COMMAND, *SMALL, "--json"]) == 0
     document = json.loads(capsys.readouterr().out)
     (row,) = document["rows"]
@@ -54,7 +54,7 @@ def test_json_and_python_agree(capsys: pytest.CaptureFixture[str]) -> None:
 def test_invalid_options_are_reported(
     arguments: tuple[str, ...], message: str, capsys: pytest.CaptureFixture[str]
 ) -> None:
-    """An invalid option would cause a traceback, or be silently ignored."""
+    """If this fails, an invalid option would cause a traceback, or be silently ignored."""
     index = COMMAND.index(arguments[0]) if arguments[0] in COMMAND else len(COMMAND)
     assert main([*COMMAND[:index], *COMMAND[index + 2 :], *arguments]) == 2
     printed = capsys.readouterr()
@@ -62,7 +62,9 @@ def test_invalid_options_are_reported(
 
 
 def test_python_refuses_what_the_command_refuses() -> None:
-    """An invalid argument would end in a traceback from deep inside the estimator."""
+    """If this fails, an invalid argument would end in a traceback from deep inside the
+    estimator.
+    """
     for bad in (
         {"metric": "pages"},
         {"splits": ()},
@@ -75,11 +77,11 @@ def test_python_refuses_what_the_command_refuses() -> None:
 
 
 def test_splits_are_rejected_for_whole_years(capsys: pytest.CaptureFixture[str]) -> None:
-    """Users would believe that splitting had been used."""
+    """If this fails, users would believe that splitting had been used."""
     assert main(["run", "deck-redis", "--profile", "clean-lab", "--splits", "1,2"]) == 2
     assert "--splits has no effect with --estimator years" in capsys.readouterr().err
 
 
 def test_python_and_the_command_split_alike() -> None:
-    """Python and the command line would give different results by default."""
+    """If this fails, Python and the command line would give different results by default."""
     assert ",".join(map(str, SplittingOrder.splits)) == SPLITS

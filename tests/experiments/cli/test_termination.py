@@ -58,7 +58,7 @@ def start_and_wait(words: list[str], in_terminal: Start) -> subprocess.Popen[str
 @pytest.mark.skipif(not Path("/proc/self/task").exists(), reason="looks for workers in /proc")
 @pytest.mark.parametrize("words", [SPLITTING, EXACT])
 def test_killed_worker_is_reported_in_one_line(words: list[str], in_terminal: Start) -> None:
-    """An out-of-memory kill would print a long traceback."""
+    """If this fails, an out-of-memory kill would print a long traceback."""
     process = start_and_wait(words, in_terminal)
     for child in children_of(process.pid):
         if "spawn_main" in Path(f"/proc/{child}/cmdline").read_text():
@@ -75,7 +75,9 @@ def test_killed_worker_is_reported_in_one_line(words: list[str], in_terminal: St
 def test_sigterm_ends_a_long_command_in_one_line(
     words: list[str], whole_group: bool, in_terminal: Start
 ) -> None:
-    """A shutdown would wait for the command, get a traceback, or leave workers behind."""
+    """If this fails, a shutdown would wait for the command, get a traceback, or leave workers
+    behind.
+    """
     process = start_and_wait(words, in_terminal)
     (os.killpg if whole_group else os.kill)(process.pid, signal.SIGTERM)
     # The pipes close only when the workers have exited too.

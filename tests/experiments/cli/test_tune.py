@@ -35,7 +35,7 @@ def quick(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> list[str]:
 def test_the_answer_comes_first(
     quick: list[str], capsys: pytest.CaptureFixture[str], tmp_path: Path
 ) -> None:
-    """Users would have to search for the values, and edit their files by hand."""
+    """If this fails, users would have to search for the values, and edit their files by hand."""
     assert main([*quick, "--patch", "tune.patch", "--figure", "tune.png"]) == 0
     out, err = capsys.readouterr()
     lines = out.splitlines()
@@ -53,7 +53,7 @@ def test_the_answer_comes_first(
 
 @pytest.mark.slow
 def test_programs_get_json(quick: list[str], capsys: pytest.CaptureFixture[str]) -> None:
-    """A script would have to read sentences."""
+    """If this fails, a script would have to read sentences."""
     assert main([*quick, "--json"]) == 0
     output = json.loads(capsys.readouterr().out)
     assert output["set"] == ["sentinel.shop.down-after-milliseconds=5s"]
@@ -67,7 +67,7 @@ def test_programs_get_json(quick: list[str], capsys: pytest.CaptureFixture[str])
 def test_an_unreachable_bound_is_reported(
     quick: list[str], capsys: pytest.CaptureFixture[str]
 ) -> None:
-    """A script would continue as if the writes were safe."""
+    """If this fails, a script would continue as if the writes were safe."""
     assert main([*quick, "--at-most", "writes-lost=0"]) == 1
     assert "None of the tried values meets the bound." in capsys.readouterr().out
 
@@ -87,6 +87,6 @@ def test_an_unreachable_bound_is_reported(
 def test_mistakes_are_reported_before_the_search(
     words: list[str], expected: str, capsys: pytest.CaptureFixture[str]
 ) -> None:
-    """The user would learn of a typo only after a minute."""
+    """If this fails, the user would learn of a typo only after a minute."""
     assert main(["tune", *words]) == 2
     assert expected in capsys.readouterr().err

@@ -14,14 +14,14 @@ from tests.validation.registry import VALIDATIONS
 
 
 def test_the_command_knows_every_validation() -> None:
-    """The command's list of validations would differ from the registry."""
+    """If this fails, the command's list of validations would differ from the registry."""
     assert list(VALIDATIONS) == list(NAMES)
 
 
 def test_without_a_checkout_it_says_what_is_needed(
     monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
 ) -> None:
-    """A user without a checkout would get a traceback instead of an explanation."""
+    """If this fails, a user without a checkout would get a traceback instead of an explanation."""
     monkeypatch.setitem(sys.modules, "tests.validation.registry", None)
     assert main(["validate", "exact"]) == 2
     assert capsys.readouterr().err == (

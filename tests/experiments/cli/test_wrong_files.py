@@ -31,7 +31,9 @@ def test_a_wrong_file_is_one_line(
     monkeypatch: pytest.MonkeyPatch,
     capsys: pytest.CaptureFixture[str],
 ) -> None:
-    """The user would get a traceback, a wrong position, or an unintended simulation."""
+    """If this fails, the user would get a traceback, a wrong position, or an unintended
+    simulation.
+    """
     monkeypatch.chdir(tmp_path)
     valid = DESIGN if kind == "design" else PROFILE
     assert old in valid
@@ -49,7 +51,7 @@ def test_a_wrong_file_is_one_line(
 def test_base_files_are_valid(
     text: str, tmp_path: Path, capsys: pytest.CaptureFixture[str]
 ) -> None:
-    """The cases above would fail for a reason other than the intended one."""
+    """If this fails, the cases above would fail for a reason other than the intended one."""
     path = tmp_path / "x.yaml"
     path.write_text(text)
     assert main(["check", str(path)]) == 0
@@ -88,7 +90,7 @@ def test_all_files_are_checked(tmp_path: Path, capsys: pytest.CaptureFixture[str
 def test_a_password_of_a_wrong_file_is_not_repeated(
     tmp_path: Path, capsys: pytest.CaptureFixture[str]
 ) -> None:
-    """A file given by mistake would put its secrets into a log."""
+    """If this fails, a file given by mistake would put its secrets into a log."""
     for text in (
         "--master=root:hunter2@db01:3306",
         "requirepass hunter2",
@@ -112,14 +114,16 @@ def test_a_password_of_a_wrong_file_is_not_repeated(
 def test_key_from_another_tool_gets_a_hint(
     right: str, wrong: str, hint: str, tmp_path: Path, capsys: pytest.CaptureFixture[str]
 ) -> None:
-    """The closest key by spelling would be a misleading suggestion."""
+    """If this fails, the closest key by spelling would be a misleading suggestion."""
     (tmp_path / "d.yaml").write_text(DESIGN.replace(right, wrong, 1))
     assert main(["check", str(tmp_path / "d.yaml")]) == 2
     assert hint in capsys.readouterr().err
 
 
 def test_a_design_may_use_the_words_of_its_programs() -> None:
-    """Options copied from PostgreSQL and Patroni would be rejected one after another."""
+    """If this fails, options copied from PostgreSQL and Patroni would be rejected one after
+    another.
+    """
     text = """
 hosts: {db1: Süd, db2: Nord}
 postgresql: {erp: {primary: db1, %s: [db2]}}
@@ -136,7 +140,7 @@ applications: {web: {instances: [db1], stores: [erp]}}
 
 
 def test_a_number_is_in_the_unit_of_its_program() -> None:
-    """A value from redis.conf would be rejected, or 15 seconds be read as 15 ms."""
+    """If this fails, a value from redis.conf would be rejected, or 15 seconds be read as 15 ms."""
     text = """
 hosts: {a: east, b: east, c: east}
 redis-cluster: {cache: {shards: [[a, b], [b, c], [c, a]], cluster-node-timeout: %s}}
@@ -148,7 +152,7 @@ applications: {web: {instances: [a], stores: [cache]}}
 
 
 def test_a_no_break_space_is_named(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
-    """The error would be about an invisible character that it does not name."""
+    """If this fails, the error would be about an invisible character that it does not name."""
     wrong = DESIGN.replace("quorum: 2", "quorum:\u00a02")
     (tmp_path / "d.yaml").write_text(wrong, encoding="utf-8")
     assert main(["check", str(tmp_path / "d.yaml")]) == 2
@@ -156,6 +160,6 @@ def test_a_no_break_space_is_named(tmp_path: Path, capsys: pytest.CaptureFixture
 
 
 def test_a_version_may_be_a_number(tmp_path: Path) -> None:
-    """`version: 2015` would have to be quoted, although it is unambiguous."""
+    """If this fails, `version: 2015` would have to be quoted, although it is unambiguous."""
     (tmp_path / "d.yaml").write_text(DESIGN.replace("quorum: 2", "quorum: 2\n    version: 2015"))
     assert main(["check", str(tmp_path / "d.yaml")]) == 0

@@ -78,7 +78,9 @@ def downtime(estimates: list[AdjustedMean]) -> dict[tuple[str, str], AdjustedMea
 def test_each_year_is_corrected_with_its_own_variates(
     estimates: list[AdjustedMean], design: str, level: float
 ) -> None:
-    """After a failed run, later years would be corrected with their neighbours' variates."""
+    """If this fails, after a failed run, later years would be corrected with their neighbours'
+    variates.
+    """
     mean = downtime(estimates)[design, ""]
     assert mean.plain.n == YEARS - 1
     assert mean.adjusted.estimate == pytest.approx(level)
@@ -88,7 +90,7 @@ def test_each_year_is_corrected_with_its_own_variates(
 def test_a_difference_uses_the_years_that_both_finished(
     estimates: list[AdjustedMean],
 ) -> None:
-    """Years of one design would be compared with other years of the other."""
+    """If this fails, years of one design would be compared with other years of the other."""
     by_pair = downtime(estimates)
     mean = by_pair["b", "a"]
     assert mean.plain.n == YEARS - 2
@@ -97,7 +99,9 @@ def test_a_difference_uses_the_years_that_both_finished(
 
 
 def test_a_fully_explained_mean_is_exact(estimates: list[AdjustedMean]) -> None:
-    """The table would show a gain of 3.4e+30, which is a ratio of rounding errors."""
+    """If this fails, the table would show a gain of 3.4e+30, which is a ratio of rounding
+    errors.
+    """
     assert {mean.factor for mean in downtime(estimates).values()} == {math.inf, None}
     assert [adjusted_row(mean)["variance_factor"] for mean in estimates] == [None] * 3
     console = Console(width=100, file=StringIO())
@@ -106,14 +110,14 @@ def test_a_fully_explained_mean_is_exact(estimates: list[AdjustedMean]) -> None:
 
 
 def test_metrics_that_are_always_zero_are_omitted(estimates: list[AdjustedMean]) -> None:
-    """A table full of zeros would hide the numbers."""
+    """If this fails, a table full of zeros would hide the numbers."""
     assert all(mean.metric.column == "unserved_s" for mean in estimates)
 
 
 def test_an_adjustment_that_adds_variance_is_dropped(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    """A weight fitted to one extreme year would make the mean worse."""
+    """If this fails, a weight fitted to one extreme year would make the mean worse."""
     from sengu.experiments.study.analysis import adjusted_means as means
 
     runs = [run_row("a", year, 1.0 + year % 3) for year in range(YEARS)]

@@ -40,7 +40,7 @@ def two_databases(sites: str, network: str = "{}", witness: str = "") -> DesignS
     ],
 )
 def test_the_kind_of_sites_is_inferred(design: DesignSpec, kind: str) -> None:
-    """Two server rooms would get the failure rates of cloud zones."""
+    """If this fails, two server rooms would get the failure rates of cloud zones."""
     guess = infer_site_kind(design)
     assert guess.kind == kind
     profile = load_profile(guess.profile)[1]
@@ -50,7 +50,7 @@ def test_the_kind_of_sites_is_inferred(design: DesignSpec, kind: str) -> None:
 
 
 def test_a_profile_that_does_not_fit_is_reported() -> None:
-    """Two regions would get six nines without a warning about their link."""
+    """If this fails, two regions would get six nines without a warning about their link."""
     design, (name, profile) = two_databases("fra ber"), load_profile("evidence-2026")
     (sentence,) = describe_rates(design, name, profile, [])
     assert "sites. For regions with a WAN between them: --profile two-regions" in sentence
@@ -66,7 +66,7 @@ def test_a_profile_that_does_not_fit_is_reported() -> None:
 
 @pytest.mark.parametrize("name", [one.profile for one in KINDS.values()])
 def test_the_main_cause_comes_with_a_working_override(name: str) -> None:
-    """A reader would copy a command that is refused, or that changes nothing."""
+    """If this fails, a reader would copy a command that is refused, or that changes nothing."""
     profile = load_profile(name)[1]
     for cause, fault in profile.faults.items():
         *_, sentence = describe_rates(two_databases("fra ber"), name, profile, ["aftermath", cause])
@@ -79,7 +79,7 @@ def test_the_main_cause_comes_with_a_working_override(name: str) -> None:
 
 
 def test_a_rate_that_the_user_chose_gets_no_hint() -> None:
-    """Users would be advised to replace their own rate with their own rate."""
+    """If this fails, users would be advised to replace their own rate with their own rate."""
     design, (name, shipped) = two_databases("fra ber"), load_profile("cloud-2015")
     overridden = load_profile(name, ["faults.path-outage.mtbf=1d"])[1]
     for profile_name, spec in ((name, overridden), ("mine", shipped)):
@@ -92,6 +92,8 @@ def test_a_rate_that_the_user_chose_gets_no_hint() -> None:
 
 
 def test_the_rate_of_a_link_is_marked_as_a_sum_of_causes() -> None:
-    """The total would seem to contradict the MTBF of the main cause in the next line."""
+    """If this fails, the total would seem to contradict the MTBF of the main cause in the next
+    line.
+    """
     (sentence,) = describe_rates(two_databases("fra ber"), *load_profile("cloud-2015"), [])
     assert sentence.endswith(" causes together.")

@@ -28,21 +28,21 @@ YEARS = np.tile([0.0, 2.0, 4.0, 1.0, 0.0, 3.0], 20)
 
 
 def test_a_clear_difference_decides_and_a_noisy_one_does_not() -> None:
-    """A comparison would never stop, or would stop on noise."""
+    """If this fails, a comparison would never stop, or would stop on noise."""
     assert distance(YEARS + 2, YEARS, 0.05) <= 1
     noise = np.tile([1.0, -1.0, 0.5, -0.4], 30)
     assert distance(YEARS + noise + 1, YEARS + 1, 0.05) > 1
 
 
 def test_equal_designs_are_decided_with_enough_years() -> None:
-    """Two designs that never differ would be simulated up to the limit."""
+    """If this fails, two designs that never differ would be simulated up to the limit."""
     assert distance(YEARS, YEARS, 0.05) > 1
     assert distance(np.tile(YEARS, 20), np.tile(YEARS, 20), 0.05) <= 1
     assert distance(np.zeros(100), np.zeros(100), 0.05) == math.inf
 
 
 def test_a_higher_confidence_needs_more_years() -> None:
-    """Ten checks at 95 % each would find differences that do not exist."""
+    """If this fails, ten checks at 95 % each would find differences that do not exist."""
     nominal, strict = (
         distance(1.3 * YEARS, YEARS, 0.05, confidence=share) for share in (0.95, 0.999)
     )
@@ -50,14 +50,16 @@ def test_a_higher_confidence_needs_more_years() -> None:
 
 
 def test_the_error_rate_is_within_the_risk() -> None:
-    """The error rate would exceed 5 % on hard pairs: a difference of a fifth, and none."""
+    """If this fails, the error rate would exceed 5 % on hard pairs: a difference of a fifth, and
+    none.
+    """
     for pair in ((5.0, 4.0, 0.0), (5.0, 5.0, 0.0)):
         rates = measure((pair, "exponential"), studies=10)
         assert rates.wrong <= RISK and rates.right >= 0.9
 
 
 def test_the_answer_is_a_sentence() -> None:
-    """A reader would have to find it in a table of differences."""
+    """If this fails, a reader would have to find it in a table of differences."""
     down = [("worse", 600.0 + 60 * (k % 3)) for k in range(40)]
     rows = [run_row(name, "lab", k, s) for k, (name, s) in enumerate(down)]
     rows += [run_row("better", "lab", k, 60.0 * (k % 3)) for k in range(40)]
@@ -70,7 +72,7 @@ def test_the_answer_is_a_sentence() -> None:
 
 
 def test_an_undecided_comparison_reports_its_bounds() -> None:
-    """After an hour, users would not know how large the difference could be."""
+    """If this fails, after an hour, users would not know how large the difference could be."""
     down = [(name, k, 60.0 * ((3 * k + 2 * (name == "b")) % 5)) for k in range(40) for name in "ab"]
     reach = Reach("b", "lab", "downtime", 3.0, 40)
     open_ = Stopping(Decision("downtime"), (Look(40, (reach,)),), "years")
@@ -88,7 +90,9 @@ def test_an_undecided_comparison_reports_its_bounds() -> None:
 def test_the_command_ends_when_it_is_decided(
     tmp_path: Path, capsys: pytest.CaptureFixture[str]
 ) -> None:
-    """`sengu compare --decide` would not reach a verdict, or its study would not reopen."""
+    """If this fails, `sengu compare --decide` would not reach a verdict, or its study would not
+    reopen.
+    """
     alone, often, out = (tmp_path / name for name in ("alone.yaml", "often.yaml", "study"))
     alone.write_text("{hosts: [a, b, c], redis: {foo: [a]}, applications: {web: c}}", "utf-8")
     death = "{fault: down, on: [a], every: 2d, lasts: 1h, source: a toy}"
@@ -104,7 +108,9 @@ def test_the_command_ends_when_it_is_decided(
 
 @pytest.mark.slow
 def test_what_never_happens_is_not_decided(capsys: pytest.CaptureFixture[str]) -> None:
-    """A script would treat designs as equal although neither had a chance to fail."""
+    """If this fails, a script would treat designs as equal although neither had a chance to
+    fail.
+    """
     words = ["compare", "sentinel-2-hosts", "sentinel-3-hosts", "--profile", "no-faults"]
     limits = ["--horizon", "1d", "--years", "30", "--max-years", "30", "--workers", "1"]
     assert main([*words, *limits, "--decide", "downtime"]) == 1
@@ -124,7 +130,7 @@ def test_what_never_happens_is_not_decided(capsys: pytest.CaptureFixture[str]) -
 def test_invalid_decision_options_are_rejected(
     words: list[str], message: str, capsys: pytest.CaptureFixture[str]
 ) -> None:
-    """A typo would start a study of ten thousand years."""
+    """If this fails, a typo would start a study of ten thousand years."""
     designs = ("sentinel-2-hosts", "sentinel-3-hosts")
     assert main(["compare", *designs, "--profile", "no-faults", *words]) == 2
     assert message in capsys.readouterr().err
@@ -132,7 +138,7 @@ def test_invalid_decision_options_are_rejected(
 
 @pytest.mark.slow
 def test_run_prints_the_decision_first(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
-    """`sengu run --decide` would leave it to the reader to compare two columns."""
+    """If this fails, `sengu run --decide` would leave it to the reader to compare two columns."""
     words = ["sentinel-2-hosts", "sentinel-3-hosts", "--profile", "no-faults", "--workers", "1"]
     options = ["--horizon", "1d", "--years", "30", "--max-years", "30", "--decide", "downtime"]
     out = tmp_path / "study"
@@ -159,13 +165,13 @@ def test_run_prints_the_decision_first(tmp_path: Path, capsys: pytest.CaptureFix
 def test_run_rejects_conflicting_options(
     words: list[str], message: str, capsys: pytest.CaptureFixture[str]
 ) -> None:
-    """One of two goals would silently be ignored."""
+    """If this fails, one of two goals would silently be ignored."""
     assert main(["run", *words, "--profile", "no-faults"]) == 2
     assert message in capsys.readouterr().err
 
 
 def test_a_review_page_quotes_an_equivalent_command() -> None:
-    """The command on the page would produce a different page."""
+    """If this fails, the command on the page would produce a different page."""
     designs = [sengu.design("sentinel-2-hosts"), "sentinel-3-hosts"]
     plan = page_plan(designs, "no-faults", years=40, decide="writes-lost", worth=0.2, max_years=500)
     assert plan.study.precision == Decision("writes-lost", 0.2, 40, incidents=True)

@@ -58,10 +58,12 @@ def make_sample(brings: dict[int, float], hit: int = HIT) -> WeightedSample:
 def test_biasing_helps_with_rare_faults_but_not_with_random_outcomes(
     brings: dict[int, float], times: float
 ) -> None:
-    """The factor would not match the ratio of the total variance to that given the start."""
+    """If this fails, the factor would not match the ratio of the total variance to that given the
+    start.
+    """
     assert best_factor(make_sample(brings)) == pytest.approx(times / (1 - HIT / 5), rel=0.01)
 
 
 def test_deterministic_outcomes_have_an_infinite_factor() -> None:
-    """Rounding errors would count as variance."""
+    """If this fails, rounding errors would count as variance."""
     assert best_factor(make_sample({0: 0.1, 1: 0.3}, hit=5)) == math.inf

@@ -43,7 +43,7 @@ def source_index(world: World, source: str) -> int:
 
 
 def test_an_incident_without_events_has_a_cost() -> None:
-    """The adaptation would divide by a cost of zero."""
+    """If this fails, the adaptation would divide by a cost of zero."""
     design, profile = design_of("deck-redis"), profile_of("cloud-2015")
     world = driven_world(design, profile, 0, 0).world
     base = base_proposals(world)
@@ -54,7 +54,9 @@ def test_an_incident_without_events_has_a_cost() -> None:
 
 @pytest.mark.slow
 def test_simulated_starts_match_the_proposal() -> None:
-    """Incidents would be weighted for a repair, or for a second fault, that they did not have."""
+    """If this fails, incidents would be weighted for a repair, or for a second fault, that they did
+    not have.
+    """
     design, profile = design_of("deck-redis"), profile_of("clean-lab")
     world = driven_world(design, profile, 0, 0).world
     base = base_proposals(world)
@@ -76,7 +78,7 @@ def test_simulated_starts_match_the_proposal() -> None:
 
 
 def test_partners_affect_the_same_store(world: World) -> None:
-    """Almost none of the forced pairs would do harm."""
+    """If this fails, almost none of the forced pairs would do harm."""
     after = same_store_probabilities(world)[source_index(world, "host-crash/db01")]
     likely = {world.sources[other].path for other in np.flatnonzero(after)}
     assert {"fault/host-crash/db02", "fault/host-crash/admin01"} <= likely
@@ -85,7 +87,7 @@ def test_partners_affect_the_same_store(world: World) -> None:
 
 
 def test_the_excess_is_additive_and_has_mean_zero() -> None:
-    """Means would be biased by how long a repair had lasted when an outage began."""
+    """If this fails, means would be biased by how long a repair had lasted when an outage began."""
     distribution, random = Lognormal(4500.0, 1.253), np.random.default_rng(7)
     moments = [from_seconds(at_s) for at_s in (0.0, 600.0, 3000.0, 9000.0, 1e12)]
     drawn_ns = [from_seconds(distribution.quantile(uniform)) for uniform in random.random(4000)]
@@ -106,7 +108,7 @@ def test_the_excess_is_additive_and_has_mean_zero() -> None:
 
 
 def test_an_outage_counts_with_the_mean_of_what_it_waited_for() -> None:
-    """One host that uses the wrong name server for days would dominate a study."""
+    """If this fails, one host that uses the wrong name server for days would dominate a study."""
     design, profile = design_of("deck-full"), profile_of("cloud-2015")
     overwritten = profile.faults["resolv-conf-at-boot"].model_copy(update={"at_boot": 1.0})
     faults = {**profile.faults, "resolv-conf-at-boot": overwritten}
@@ -126,14 +128,16 @@ def test_an_outage_counts_with_the_mean_of_what_it_waited_for() -> None:
 
 
 def test_sobol_points_match_scipy() -> None:
-    """The starts would be less even, and the mean would need more incidents."""
+    """If this fails, the starts would be less even, and the mean would need more incidents."""
     from scipy.stats.qmc import Sobol
 
     assert sobol_points() == Sobol(DIMENSIONS, scramble=False).random(32).tolist()
 
 
 def test_consecutive_starts_are_independent() -> None:
-    """The same fault twice in a row would be sampled less often than its weight assumes."""
+    """If this fails, the same fault twice in a row would be sampled less often than its weight
+    assumes.
+    """
     points = np.array([stratified_points(7, number) for number in range(640)])
     assert ((points > 0) & (points < 1)).all()
     # The first incidents of 32 streams are spread evenly, as are the second ones ...

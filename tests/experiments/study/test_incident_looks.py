@@ -42,7 +42,9 @@ def estimate(value: float, error: float, gathered: float = 0.0) -> Estimate:
 
 
 def test_the_difference_of_two_means_keeps_their_asymmetry() -> None:
-    """Symmetric bounds would favour a design whose rare outage has not occurred yet."""
+    """If this fails, symmetric bounds would favour a design whose rare outage has not occurred
+    yet.
+    """
     interval = difference_of_means(mean(10, 7, 18), mean(4, 1, 8))
     assert (interval.estimate, interval.low, interval.high) == (
         6,
@@ -53,14 +55,16 @@ def test_the_difference_of_two_means_keeps_their_asymmetry() -> None:
 
 
 def test_two_means_are_decided_as_different_or_equivalent() -> None:
-    """Means from incidents would not be decided by the same rule as those from years."""
+    """If this fails, means from incidents would not be decided by the same rule as those from
+    years.
+    """
     assert distance_of_means(mean(10, 9, 11), mean(4, 3, 5), 0.05) <= 1
     assert distance_of_means(mean(10.0, 9.9, 10.1), mean(10.0, 9.9, 10.1), 0.05) <= 1
     assert distance_of_means(mean(10, 5, 15), mean(9, 5, 15), 0.05) > 1
 
 
 def test_incidents_decide_between_the_designs_of_an_undecided_profile() -> None:
-    """The ranking would ignore incidents that contradict the years."""
+    """If this fails, the ranking would ignore incidents that contradict the years."""
     goal = Decision("downtime", incidents=True)
     open_, closed = Reach("b", LAB, "downtime", 7.0, 3), Reach("b", "cloud", "downtime", 0.5, 90)
     names = [("a", LAB), ("b", LAB), ("a", "cloud"), ("b", "cloud")]
@@ -77,7 +81,7 @@ def test_incidents_decide_between_the_designs_of_an_undecided_profile() -> None:
 
 
 def test_a_higher_confidence_widens_the_interval() -> None:
-    """Repeated checks at 95 % would stop a study by chance."""
+    """If this fails, repeated checks at 95 % would stop a study by chance."""
     nominal, strict = (
         difference_of_means(mean(10, 7, 18), mean(4, 1, 8), confidence=share)
         for share in (0.95, 0.999)
@@ -86,7 +90,7 @@ def test_a_higher_confidence_widens_the_interval() -> None:
 
 
 def test_years_continue_if_they_are_cheaper() -> None:
-    """A thousand incidents would be simulated where ten more years suffice."""
+    """If this fails, a thousand incidents would be simulated where ten more years suffice."""
     point = StudyPoint("a", design_of("deck-redis"), LAB, profile_of(LAB))
     goal = Precision(0.05, incidents=True)
     looks = IncidentLooks(Study((point,), 1000, precision=goal), map, lambda incidents: None)
@@ -114,7 +118,9 @@ def test_incidents_over_budget_wait_for_the_years() -> None:
 
 
 def test_a_study_can_end_in_incident_mode_and_stores_its_means(tmp_path: Path) -> None:
-    """The study would need hundreds of years, or its means would be lost on reopening."""
+    """If this fails, the study would need hundreds of years, or its means would be lost on
+    reopening.
+    """
     point = StudyPoint("lone", parse_spec(LONE, "lone", DesignSpec), LAB, profile_of(LAB))
     study = Study((point,), 20_000, 1, precision=Precision(0.2, incidents=True))
     result = run_study(study, directory=tmp_path)
@@ -131,7 +137,9 @@ def test_a_study_can_end_in_incident_mode_and_stores_its_means(tmp_path: Path) -
 
 @pytest.mark.slow
 def test_incidents_can_rank_designs() -> None:
-    """Rare long repairs dominate this downtime, which would take over a thousand years."""
+    """If this fails, rare long repairs dominate this downtime, which would take over a thousand
+    years.
+    """
     designs = ["deck-redis", "deck-redis-never-moved"]
     comparison = sengu.run(designs, "cloud-2015", years=20, decide="downtime").compare()
     assert comparison.decisions[0].startswith("deck-redis has less downtime")

@@ -9,7 +9,9 @@ import sengu
 
 @pytest.mark.slow
 def test_the_result_renders_and_converts_to_pandas() -> None:
-    """A mean would not match its label's unit, or a notebook could not display it."""
+    """If this fails, a mean would not match its label's unit, or a notebook could not display
+    it.
+    """
     means = sengu.incident_mode("deck-redis", "clean-lab", "pages", incidents=1024)
     assert repr(means) == "<pages of deck-redis, one incident at a time>"
     frame = means.frame
@@ -21,7 +23,7 @@ def test_the_result_renders_and_converts_to_pandas() -> None:
 
 
 def test_invalid_arguments_are_reported() -> None:
-    """Users would get a traceback from the middle of a simulation."""
+    """If this fails, users would get a traceback from the middle of a simulation."""
     with pytest.raises(ValueError, match="got 'page'; did you mean 'pages'"):
         sengu.incident_mode("deck-redis", "clean-lab", "page")
     with pytest.raises(ValueError, match="incidents: must be"):

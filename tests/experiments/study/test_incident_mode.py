@@ -63,7 +63,8 @@ from tests.support.shipped_specs import AS_MEASURED, design_of, profile_of
 
 @pytest.mark.slow
 def test_the_toy_mean_is_unbiased_and_its_interval_covers() -> None:
-    """A missing weight or state would bias the mean, or the error would be too small.
+    """If this fails, a missing weight or state would bias the mean, or the error would be too
+    small.
 
     Measured over 600 studies, the bias is 0.03 +- 0.17 %.
     """
@@ -83,7 +84,7 @@ def test_the_toy_mean_is_unbiased_and_its_interval_covers() -> None:
 
 @pytest.mark.slow
 def test_the_repair_control_reduces_variance_without_bias() -> None:
-    """One long repair would dominate a study."""
+    """If this fails, one long repair would dominate a study."""
     per_s, trials = 2.0, 100
     truth = toy_truth() + per_s * FIX_S * incidents_a_year()
     estimates = [toy_study(number, per_s) for number in range(trials)]
@@ -103,7 +104,7 @@ def test_the_repair_control_reduces_variance_without_bias() -> None:
 
 
 def test_the_start_control_removes_the_variance_of_weights() -> None:
-    """Identical incidents would add variance because their weights differ."""
+    """If this fails, identical incidents would add variance because their weights differ."""
     mixture, values = first_mixture(TOY), np.array([3.0, 5.0, 400.0])
     truth = incidents_a_year() * float(RATES_PER_S / RATE_PER_S @ values)
     errors = []
@@ -122,7 +123,7 @@ def test_the_start_control_removes_the_variance_of_weights() -> None:
 
 
 def test_too_few_incidents_per_state_give_a_rough_mean() -> None:
-    """A state that was sampled twice would get a mean that looks reliable."""
+    """If this fails, a state that was sampled twice would get a mean that looks reliable."""
     mixture = first_mixture(TOY)
     streams = [IncidentStream(toy_stream(number, mixture, 2), 0) for number in range(3)]
     estimate = yearly_mean(WeightedSample(streams, TOY, [mixture]))
@@ -139,7 +140,7 @@ SEEN = Observations(
 
 
 def test_proposals_are_normalised_and_adapt_to_observations() -> None:
-    """A possible start would never be sampled, or would be counted twice."""
+    """If this fails, a possible start would never be sampled, or would be counted twice."""
     seen = Starts.of([Start(2, 1.0, 0.0, 1, 60.0)])
     observations = Observations(["whole"], seen, np.array([0.1]), np.array([5.0]), np.ones(1))
     learned = adapted_proposal(TOY, observations)
@@ -155,7 +156,9 @@ def test_proposals_are_normalised_and_adapt_to_observations() -> None:
 
 
 def test_a_rarely_sampled_fault_is_pooled_with_its_kind() -> None:
-    """The other host's crash would be undersampled after the master has moved there."""
+    """If this fails, the other host's crash would be undersampled after the master has moved
+    there.
+    """
     alone = Starts.of([Start(0, 0.5, 60.0, NO_FAULT, 60.0)])
     learned = adapted_proposal(
         TOY, Observations(["whole"], alone, np.ones(1), np.ones(1), np.ones(1))
@@ -165,7 +168,7 @@ def test_a_rarely_sampled_fault_is_pooled_with_its_kind() -> None:
 
 
 def test_harmful_durations_are_favoured() -> None:
-    """Few partitions would be long enough to cause a split brain."""
+    """If this fails, few partitions would be long enough to cause a split brain."""
     alone = Starts.of([Start(0, longer, 60.0, NO_FAULT, 60.0) for longer in (0.9, 0.1) * 50])
     harm = np.where(alone.p_longer < 0.5, 1.0, 0.0)
     learned = adapted_proposal(
@@ -178,7 +181,9 @@ def test_harmful_durations_are_favoured() -> None:
 
 
 def test_a_rarely_seen_state_is_not_absorbing() -> None:
-    """After two incidents without a transition, all years would end in that state."""
+    """If this fails, after two incidents without a transition, all years would end in that
+    state.
+    """
     mixture = first_mixture(TOY)
     streams = [toy_stream(number, mixture) for number in range(32)]
     baseline = WeightedSample(
@@ -192,7 +197,9 @@ def test_a_rarely_seen_state_is_not_absorbing() -> None:
 
 
 def test_weights_restore_the_natural_frequencies() -> None:
-    """Forced second faults and long repairs would count as often as they were sampled."""
+    """If this fails, forced second faults and long repairs would count as often as they were
+    sampled.
+    """
     mixture, size = adapted_mixture(TOY, SEEN), 50_000
     random = np.random.default_rng(4)
     chosen = Starts.of([mixture.sample(random.random(DIMENSIONS).tolist()) for _ in range(size)])
@@ -216,7 +223,7 @@ def test_weights_restore_the_natural_frequencies() -> None:
 
 
 def test_a_sample_of_zeros_has_no_upper_bound() -> None:
-    """The interval would be 0 to 0."""
+    """If this fails, the interval would be 0 to 0."""
     mixture = Mixture((TOY.natural,), (1.0,))
     streams = [
         IncidentStream([cycle._replace(value=0.0) for cycle in toy_stream(number, mixture)], 0)
@@ -248,7 +255,9 @@ def split_brain() -> IncidentStudy:
 
 @pytest.mark.slow
 def test_it_agrees_with_whole_years_and_needs_far_fewer_of_them(split_brain: IncidentStudy) -> None:
-    """Overlapping faults, state changes or the gaps between faults would be simulated wrongly."""
+    """If this fails, overlapping faults, state changes or the gaps between faults would be
+    simulated wrongly.
+    """
     design, profile = design_of("deck-redis"), profile_of("clean-lab")
     years = np.array(
         [
@@ -268,13 +277,13 @@ def test_it_agrees_with_whole_years_and_needs_far_fewer_of_them(split_brain: Inc
 
 @pytest.mark.slow
 def test_the_number_of_processes_does_not_change_the_result(split_brain: IncidentStudy) -> None:
-    """Streams would share state, or their order would depend on the workers."""
+    """If this fails, streams would share state, or their order would depend on the workers."""
     assert split_brain.incidents == 1024
     assert run_deck_redis("split-brain", 1024, workers=2).estimate == split_brain.estimate
 
 
 def test_a_study_uses_its_seed(monkeypatch: pytest.MonkeyPatch) -> None:
-    """A second seed would repeat the first result."""
+    """If this fails, a second seed would repeat the first result."""
     design, profile = design_of("deck-redis"), profile_of("clean-lab")
     orders = [
         StreamOrder(design, profile, seed, 0, "split_brain_s", first_mixture(TOY))
@@ -301,7 +310,7 @@ def refusal_message(design: str, profile: ProfileSpec, sets: tuple[str, ...] = (
 
 
 def test_unsupported_profiles_are_refused_with_a_reason() -> None:
-    """The result would be silently wrong."""
+    """If this fails, the result would be silently wrong."""
     clean = profile_of("clean-lab")
     crash = clean.faults["host-crash"].model_copy(update={"every": Weibull(0.7, 1e7)})
     worn = clean.model_copy(update={"faults": {**clean.faults, "host-crash": crash}})
@@ -311,6 +320,6 @@ def test_unsupported_profiles_are_refused_with_a_reason() -> None:
 
 @pytest.mark.slow
 def test_a_design_that_does_not_come_to_rest_is_refused() -> None:
-    """The study would never end."""
+    """If this fails, the study would never end."""
     alone = profile_of("cloud-2015").model_copy(update={"people": None})
     assert "does not come to rest" in refusal_message("sentinel-2-hosts", alone, AS_MEASURED)

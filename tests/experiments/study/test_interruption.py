@@ -43,7 +43,7 @@ def default_handlers() -> Iterator[None]:
 
 
 def test_a_signal_is_deferred_to_a_safe_point() -> None:
-    """A pool's lock would stay acquired."""
+    """If this fails, a pool's lock would stay acquired."""
     passed = []
     with terminations_raised(), pytest.raises(Terminated), interruptions_deferred():
         signal.raise_signal(signal.SIGTERM)
@@ -58,7 +58,7 @@ def test_a_signal_is_deferred_to_a_safe_point() -> None:
 def test_a_signal_in_an_interruptible_call_is_raised_at_once(
     number: signal.Signals, raised: type[BaseException]
 ) -> None:
-    """Users would have to wait for an hour-long chunk."""
+    """If this fails, users would have to wait for an hour-long chunk."""
     passed = []
 
     def long_work() -> None:
@@ -71,7 +71,7 @@ def test_a_signal_in_an_interruptible_call_is_raised_at_once(
 
 
 def test_a_deferred_signal_is_raised_at_the_end_of_the_block() -> None:
-    """The signal would be lost, and the study would continue."""
+    """If this fails, the signal would be lost, and the study would continue."""
     passed = []
     with terminations_raised(), pytest.raises(Terminated):
         with interruptions_deferred():
@@ -83,7 +83,7 @@ def test_a_deferred_signal_is_raised_at_the_end_of_the_block() -> None:
 
 
 def test_the_handlers_are_restored() -> None:
-    """Programs that call sengu would lose their own handlers."""
+    """If this fails, programs that call sengu would lose their own handlers."""
     before = [signal.getsignal(number) for number in (signal.SIGINT, signal.SIGTERM)]
     with interruptions_deferred():
         assert signal.getsignal(signal.SIGINT) != before[0]
@@ -93,7 +93,7 @@ def test_the_handlers_are_restored() -> None:
 
 
 def test_several_deferred_signals_count_as_one() -> None:
-    """The second signal would be treated as a request to stop without saving."""
+    """If this fails, the second signal would be treated as a request to stop without saving."""
     with terminations_raised(), interruptions_deferred():
         for number in (signal.SIGINT, signal.SIGTERM, signal.SIGINT):
             signal.raise_signal(number)
@@ -103,7 +103,7 @@ def test_several_deferred_signals_count_as_one() -> None:
 
 
 def test_a_signal_during_restoration_still_restores_the_handlers() -> None:
-    """In a notebook, Ctrl-C would stop working."""
+    """If this fails, in a notebook, Ctrl-C would stop working."""
 
     class PressedAtFirst(dict[int, Any]):
         """Ctrl-C comes when they are gone through for the first time."""
@@ -162,7 +162,9 @@ def slow_square(number: int) -> int:
 
 
 def test_a_pool_can_be_interrupted_at_every_line() -> None:
-    """A lock would stay acquired, and the study would wait for its workers forever."""
+    """If this fails, a lock would stay acquired, and the study would wait for its workers
+    forever.
+    """
     # Nothing else ends a process one thread of which waits for a lock that nobody will give back.
     faulthandler.dump_traceback_later(100.0, exit=True)
     try:
@@ -177,7 +179,7 @@ def test_a_pool_can_be_interrupted_at_every_line() -> None:
 
 
 def test_a_termination_is_recognised_behind_another_error() -> None:
-    """A termination during an import would be reported as a bug in sengu."""
+    """If this fails, a termination during an import would be reported as a bug in sengu."""
     with pytest.raises(Terminated), terminations_raised():
         try:
             signal.raise_signal(signal.SIGTERM)

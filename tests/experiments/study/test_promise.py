@@ -41,7 +41,7 @@ def promise(per_year: float, years: int, at_most: float = 0.01, seed: int = 1) -
 
 
 def test_months_years_and_causes_match_the_incidents() -> None:
-    """The missed months would be miscounted."""
+    """If this fails, the missed months would be miscounted."""
     draw, years = np.random.default_rng(3), 20
     for _ in range(6):
         runs, incidents = study(draw, years, 0.5, (5.0, 60.0, 1_500.0, 9_000.0, 20_000.0))
@@ -73,7 +73,9 @@ def test_months_years_and_causes_match_the_incidents() -> None:
 def test_the_verdict_states_the_frequency_of_misses(
     often: float, years: int, at_most: float, answer: str, said: str
 ) -> None:
-    """One bad month in centuries would be a no, or a no would not give the frequency."""
+    """If this fails, one bad month in centuries would be a no, or a no would not give the
+    frequency.
+    """
     verdict = promise(often, years, at_most)
     assert verdict.answer == answer
     assert said in verdict.text
@@ -82,7 +84,7 @@ def test_the_verdict_states_the_frequency_of_misses(
 
 @pytest.mark.slow
 def test_more_years_never_reverse_a_verdict() -> None:
-    """A yes after 100 years would become a no after 800."""
+    """If this fails, a yes after 100 years would become a no after 800."""
     for per_year in (0.01, 0.06, 0.12, 0.2, 0.6):
         for seed in range(2):
             runs, incidents = study(np.random.default_rng(seed), 1600, per_year, (3600.0,))
@@ -97,7 +99,7 @@ def test_more_years_never_reverse_a_verdict() -> None:
 
 
 def test_the_estimated_years_suffice() -> None:
-    """Simulating the advised number of years would still give no verdict."""
+    """If this fails, simulating the advised number of years would still give no verdict."""
     verdict = promise(0.05, 30)
     assert verdict.answer == "not sure yet"
     assert verdict.years_needed is not None
@@ -107,7 +109,7 @@ def test_the_estimated_years_suffice() -> None:
 
 @pytest.mark.slow
 def test_no_yes_without_the_rare_causes() -> None:
-    """Two years without a zone outage would confirm 99.9 %."""
+    """If this fails, two years without a zone outage would confirm 99.9 %."""
     results = sengu.run("patroni-2-sites", "cloud-2026", years=2)
     (verdict,) = results.promise(0.999)
     assert not verdict.kept
@@ -117,7 +119,7 @@ def test_no_yes_without_the_rare_causes() -> None:
 
 
 def test_without_faults_any_slo_is_met() -> None:
-    """A profile without faults would ask for more years."""
+    """If this fails, a profile without faults would ask for more years."""
     (verdict,) = sengu.run("sentinel-2-hosts", "no-faults", years=1).promise(0.9999)
     assert (verdict.answer, verdict.credit) == ("yes", "never")
     assert "as nothing fails under no-faults" in verdict.text
@@ -125,7 +127,7 @@ def test_without_faults_any_slo_is_met() -> None:
 
 @pytest.mark.parametrize("share", [0.0, 1.0, 99.95])
 def test_a_share_lies_between_0_and_1(share: float) -> None:
-    """99.95 without a percent sign would be accepted as a share."""
+    """If this fails, 99.95 without a percent sign would be accepted as a share."""
     results = sengu.run("sentinel-2-hosts", "no-faults", years=1)
     with pytest.raises(ValueError, match="promise: expected a share between"):
         results.promise(share)

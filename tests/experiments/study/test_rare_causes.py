@@ -32,13 +32,15 @@ def coverage(years: int) -> float:
 
 
 def test_the_required_years_give_nominal_coverage() -> None:
-    """A 95 % interval would be printed although its coverage is 75 %."""
+    """If this fails, a 95 % interval would be printed although its coverage is 75 %."""
     assert coverage(int(EVERY_YEARS)) < 0.8
     assert coverage(int(MIN_FAULTS_PER_TARGET * EVERY_YEARS)) > 0.94
 
 
 def test_a_study_that_may_have_missed_a_cause_says_so() -> None:
-    """Ten years without a zone outage would report 3 minutes a year instead of 11."""
+    """If this fails, ten years without a zone outage would report 3 minutes a year instead of
+    11.
+    """
     results = sengu.run(["patroni-2-sites", "patroni-3-sites"], "cloud-2026", years=2)
     few = results.summary().designs[0]
     assert few.too_few.endswith("zone-outage affects east once in 20 years, 80 needed")
@@ -52,7 +54,7 @@ def test_a_study_that_may_have_missed_a_cause_says_so() -> None:
 
 @pytest.mark.slow
 def test_a_comparison_waits_for_the_rare_causes() -> None:
-    """Ten years would decide on short failovers alone, before any zone outage."""
+    """If this fails, ten years would decide on short failovers alone, before any zone outage."""
     designs = ["patroni-2-sites", "patroni-3-sites"]
     before = ADVANCED_OPTIONS.set(AdvancedOptions(only_years=True))
     study = build_study(designs, "cloud-2026", years=10, decide="downtime", max_years=10)
@@ -68,7 +70,7 @@ def test_a_comparison_waits_for_the_rare_causes() -> None:
 def test_only_causes_that_could_change_the_result_count(
     years: int, minutes: float, causes: list[str]
 ) -> None:
-    """Every study would ask for more years, or none."""
+    """If this fails, every study would ask for more years, or none."""
     design, profile = sengu.design("patroni-2-sites"), sengu.profile("cloud-2026")
     rare = rare_causes(design.spec, profile.spec, years, minutes)
     assert [cause.cause for cause in rare] == causes

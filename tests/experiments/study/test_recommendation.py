@@ -67,7 +67,9 @@ def test_the_text_says_no_more_than_is_significant(
 
 
 def test_a_recommended_design_is_never_significantly_worse() -> None:
-    """A page would say "Take a" above a table in which a has 13 times the split brain."""
+    """If this fails, a page would say "Take a" above a table in which a has 13 times the split
+    brain.
+    """
     taken = 0
     for means in product(product((0.0, 4.0, 8.0), (0.0, 800.0), (0.0,)), repeat=3):
         designs = dict(zip("abc", means, strict=True))

@@ -39,7 +39,9 @@ FLAPS = "profile.faults.vpn-flap.every.mean"
 def test_a_range_interpolates_its_values(
     text: str, kind: str, logarithmic: bool, middle: str
 ) -> None:
-    """Durations would be treated as text, or wide ranges would be stepped linearly."""
+    """If this fails, durations would be treated as text, or wide ranges would be stepped
+    linearly.
+    """
     span = range_of(read_variation(text))
     assert span.kind == kind
     if kind:
@@ -53,7 +55,7 @@ def test_a_range_interpolates_its_values(
     [("a.b=1", "at least two"), ("a.b=1,2,3", "two values"), ("a.b=5,1", "not below"), ("a", "=")],
 )
 def test_an_invalid_range_is_rejected(text: str, told: str) -> None:
-    """A tornado would have a bar without ends."""
+    """If this fails, a tornado would have a bar without ends."""
     with pytest.raises(ValueError, match=told):
         range_of(read_variation(text))
 
@@ -73,7 +75,7 @@ RANGES = [Range(name, "0.0", "1.0", "number") for name in ("x1", "x2", "x3")]
 @pytest.mark.filterwarnings("ignore::FutureWarning")
 @pytest.mark.filterwarnings("ignore::DeprecationWarning")
 def test_sobol_finds_the_known_indices() -> None:
-    """Results would be matched with the wrong points."""
+    """If this fails, results would be matched with the wrong points."""
     points = sample("sobol", RANGES, 2048, 1)
     assert len(points) == 2048 * block_size("sobol", 3)
     indices = analyse("sobol", RANGES, points, ishigami(points), np.zeros(len(points)), 1)
@@ -87,7 +89,9 @@ def test_sobol_finds_the_known_indices() -> None:
 @pytest.mark.filterwarnings("ignore::DeprecationWarning")
 @pytest.mark.parametrize("method", ["morris", "sobol"])
 def test_the_default_seed_is_reproducible(method: Method) -> None:
-    """SALib treats 0 as no seed, so the same command would print different intervals."""
+    """If this fails, SALib treats 0 as no seed, so the same command would print different
+    intervals.
+    """
     points = [sample(method, RANGES, 16, 0) for _ in range(2)]
     assert (points[0] == points[1]).all()
     results, errors = ishigami(points[0]), np.zeros(len(points[0]))
@@ -98,7 +102,7 @@ def test_the_default_seed_is_reproducible(method: Method) -> None:
 @pytest.mark.filterwarnings("ignore::FutureWarning")
 @pytest.mark.filterwarnings("ignore::DeprecationWarning")
 def test_a_block_with_a_failed_point_is_dropped() -> None:
-    """SALib would return NaN, or match results with the wrong block."""
+    """If this fails, SALib would return NaN, or match results with the wrong block."""
     points = sample("morris", RANGES, 30, 2)
     results = ishigami(points)
     complete = analyse("morris", RANGES, points, results, np.zeros(len(points)), 2)
@@ -115,7 +119,7 @@ def test_a_block_with_a_failed_point_is_dropped() -> None:
 
 
 def test_without_salib_it_says_how_to_get_it(monkeypatch: pytest.MonkeyPatch) -> None:
-    """A missing optional package would end in an ImportError."""
+    """If this fails, a missing optional package would end in an ImportError."""
     monkeypatch.setitem(__import__("sys").modules, "SALib", None)
     with pytest.raises(NotInstalled, match=r"sengu\[sensitivity\]"):
         sample("morris", RANGES, 4, 0)
@@ -123,7 +127,7 @@ def test_without_salib_it_says_how_to_get_it(monkeypatch: pytest.MonkeyPatch) ->
 
 @pytest.mark.slow
 def test_a_tornado_is_saved_and_drawn(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
-    """The table would be inconsistent, or `sengu plot` would not find it."""
+    """If this fails, the table would be inconsistent, or `sengu plot` would not find it."""
     out = tmp_path / "study"
     vary = ["--vary", f"{DOWN_AFTER}=1s,60s", "--vary", f"{FLAPS}=10d,300d"]
     # One end is the value as it is: nothing differs.
@@ -145,7 +149,7 @@ def test_a_tornado_is_saved_and_drawn(tmp_path: Path, capsys: pytest.CaptureFixt
 @pytest.mark.filterwarnings("ignore::FutureWarning")
 @pytest.mark.filterwarnings("ignore::DeprecationWarning")
 def test_morris_runs_on_a_design(capsys: pytest.CaptureFixture[str]) -> None:
-    """The design would reject the interpolated values."""
+    """If this fails, the design would reject the interpolated values."""
     vary = ["--vary", f"{DOWN_AFTER}=1s,60s", "--vary", f"{FLAPS}=10d,300d"]
     words = ["--method", "morris", "--samples", "4", "--years", "2", "--json"]
     assert main(["sensitivity", "deck-redis", *vary, *SHORT, *words]) == 0
@@ -169,7 +173,7 @@ def test_morris_runs_on_a_design(capsys: pytest.CaptureFixture[str]) -> None:
 def test_invalid_options_are_reported_in_one_line(
     words: list[str], told: str, capsys: pytest.CaptureFixture[str]
 ) -> None:
-    """A typo would be found only after a hundred runs."""
+    """If this fails, a typo would be found only after a hundred runs."""
     capsys.readouterr()
     assert main(["sensitivity", "deck-redis", *SHORT, "--years", "1", *words]) == 2
     printed = capsys.readouterr()
@@ -177,5 +181,5 @@ def test_invalid_options_are_reported_in_one_line(
 
 
 def test_interpolated_durations_are_valid_text() -> None:
-    """A duration with fractional nanoseconds or without a unit would be rejected."""
+    """If this fails, a duration with fractional nanoseconds or without a unit would be rejected."""
     assert range_of(read_variation("a=1s,60s")).at(0.37) == "4549000270ns"

@@ -31,7 +31,9 @@ def run(**options):
 
 
 def test_a_moved_master_stays_moved_until_the_service_life_ends() -> None:
-    """Every year would be the first, and a design would differ from its own mirror image."""
+    """If this fails, every year would be the first, and a design would differ from its own mirror
+    image.
+    """
     runs = run(years=20).tables.runs
     assert runs["service_year"].tolist() == [*range(1, 11)] * 2
     assert runs.groupby(runs["replication"] // 10)["failovers_true"].sum().tolist() == [1, 1]
@@ -41,7 +43,9 @@ def test_a_moved_master_stays_moved_until_the_service_life_ends() -> None:
 
 
 def test_a_first_year_that_differs_is_reported() -> None:
-    """Users would expect the mean of a service life in a year that has much less downtime."""
+    """If this fails, users would expect the mean of a service life in a year that has much less
+    downtime.
+    """
     faults = {
         host: {**CRASH, "on": [host], "every": {"law": "exponential", "mean": mtbf}}
         for host, mtbf in {"a": "3y", "b": "60d"}.items()
@@ -52,7 +56,7 @@ def test_a_first_year_that_differs_is_reported() -> None:
 
 
 def test_the_years_of_a_life_add_up_to_one_long_run() -> None:
-    """A counter would start a year with the totals of the years before it."""
+    """If this fails, a counter would start a year with the totals of the years before it."""
     years, whole = run(years=10).tables.runs, run(years=1, horizon="10y").tables.runs
     columns = years.select_dtypes("number").columns.drop(
         ["replication", "service_year", "availability"]
@@ -61,7 +65,9 @@ def test_the_years_of_a_life_add_up_to_one_long_run() -> None:
 
 
 def test_an_outage_at_new_year_counts_in_both_years() -> None:
-    """The rest of the outage would belong to no incident, and the run would fail its own checks."""
+    """If this fails, the rest of the outage would belong to no incident, and the run would fail its
+    own checks.
+    """
     stuck = {
         "title": "Long",
         "faults": {"crash": {**CRASH, "on": ["web"], "every": "300d", "lasts": "2y"}},
@@ -73,7 +79,7 @@ def test_an_outage_at_new_year_counts_in_both_years() -> None:
 
 
 def test_chunks_that_cut_a_life_give_the_same_years() -> None:
-    """Results would depend on the number of workers, or on an interruption."""
+    """If this fails, results would depend on the number of workers, or on an interruption."""
     token = ADVANCED_OPTIONS.set(AdvancedOptions(chunk_runs=3))
     try:
         chunked = run(years=7).tables.incidents
@@ -83,7 +89,9 @@ def test_chunks_that_cut_a_life_give_the_same_years() -> None:
 
 
 def test_an_incident_of_a_later_year_is_replayed_and_shrunk() -> None:
-    """The replay would start with the master on its first host, and show another incident."""
+    """If this fails, the replay would start with the master on its first host, and show another
+    incident.
+    """
     results = run(years=10)
     incident = results.tables.incidents.query("replication > 4 and downtime_s > 300").iloc[0]
     replay = results.replay(incident)
@@ -95,7 +103,9 @@ def test_an_incident_of_a_later_year_is_replayed_and_shrunk() -> None:
 
 
 def test_a_study_with_fresh_starts_grows_with_fresh_starts(tmp_path: Path) -> None:
-    """A study of an earlier version would be refused, or get years of another kind."""
+    """If this fails, a study of an earlier version would be refused, or get years of another
+    kind.
+    """
     run(years=2, fresh_start=True, out=tmp_path)
     assert run(years=4, out=tmp_path).tables.runs["service_year"].tolist() == [1] * 4
     document = json.loads((tmp_path / "spec.json").read_text())
@@ -107,7 +117,7 @@ def test_a_study_with_fresh_starts_grows_with_fresh_starts(tmp_path: Path) -> No
 
 
 def test_the_design_effect_measures_the_correlation_within_lives() -> None:
-    """Ten equal years of one life would count as ten independent observations."""
+    """If this fails, ten equal years of one life would count as ten independent observations."""
     lives = np.array([0.0, 1.0, 3.0, 2.0])
     assert design_effect(np.repeat(lives, 10), 10) == pytest.approx(10)
     assert design_effect(np.tile(np.arange(10.0), 4), 10) == 1

@@ -52,7 +52,7 @@ def worn_tree(replication: int, *splits: int) -> Tree:
 
 @pytest.mark.slow
 def test_splitting_is_unbiased_and_reduces_variance() -> None:
-    """An unweighted branch, or one that outlives its level, would count too much."""
+    """If this fails, an unweighted branch, or one that outlives its level, would count too much."""
     tree_h = model_of(UNITS).sample(50)[:, 0]
     mean_h, error_h = mean_of(tree_h)
     assert abs(mean_h - down_h(UNITS)) < 3.5 * error_h
@@ -63,7 +63,7 @@ def test_splitting_is_unbiased_and_reduces_variance() -> None:
 
 @pytest.mark.slow
 def test_splitting_is_unbiased_for_non_exponential_lifetimes() -> None:
-    """A branch that forgot a unit's age would sample the wrong lifetimes."""
+    """If this fails, a branch that forgot a unit's age would sample the wrong lifetimes."""
     plain_h = np.array([worn_tree(number, 1).harm_s for number in range(1000, 4000)])
     split = [worn_tree(number, 3, 6) for number in range(150)]
     (plain, plain_error), (mean, error) = (
@@ -74,7 +74,7 @@ def test_splitting_is_unbiased_for_non_exponential_lifetimes() -> None:
 
 
 def test_a_root_equals_a_plain_run() -> None:
-    """The built-in check against plain runs would be meaningless."""
+    """If this fails, the built-in check against plain runs would be meaningless."""
     alone = [worn_tree(number, 1).harm_s for number in range(60)]
     assert [worn_tree(number, 2, 3).own_s for number in range(60)] == alone
     assert any(alone)
@@ -82,7 +82,7 @@ def test_a_root_equals_a_plain_run() -> None:
 
 @pytest.mark.parametrize("waited_h", [0.2, 3.0])
 def test_a_branch_draws_lifetimes_conditional_on_age(waited_h: float) -> None:
-    """Lifetimes drawn from age 0 would be too long for aged units."""
+    """If this fails, lifetimes drawn from age 0 would be too long for aged units."""
     distribution = Weibull.from_mean_shape(LIFE_H * 3600, 2.0)
     left_s = []
     for replication in range(2500):
@@ -113,7 +113,7 @@ def test_a_branch_draws_lifetimes_conditional_on_age(waited_h: float) -> None:
 
 @pytest.mark.parametrize("law", [Fixed(3600.0), Replay((3600.0, 7200.0))])
 def test_deterministic_lifetimes_are_unaffected_by_branching(law: Distribution) -> None:
-    """A trace would skip a value, or a fixed time would restart."""
+    """If this fails, a trace would skip a value, or a fixed time would restart."""
     histories = set()
     for number in (0, 1, 2):
         kernel = Kernel(seed=0)
@@ -144,7 +144,7 @@ def test_the_result_does_not_depend_on_the_workers() -> None:
 
 
 def test_the_level_follows_the_active_faults() -> None:
-    """A level that never falls would split years at harmless faults."""
+    """If this fails, a level that never falls would split years at harmless faults."""
     names = ("deck-full", design_of("deck-full"), "cloud-2015", profile_of("cloud-2015"))
     run = WorldTrajectory(RunOrder(*names), "down")
     levels = [run.level()]
@@ -162,7 +162,7 @@ def test_the_level_follows_the_active_faults() -> None:
 
 
 def test_a_mean_of_few_trees_is_rough() -> None:
-    """Two lucky branches would look like a reliable result."""
+    """If this fails, two lucky branches would look like a reliable result."""
     order = SplittingOrder(
         "deck-redis",
         design_of("deck-redis"),
@@ -187,7 +187,9 @@ def test_a_mean_of_few_trees_is_rough() -> None:
 
 
 def test_rounding_errors_give_a_z_score_of_zero() -> None:
-    """Rounding would look like a significant difference, or cause a division by 0."""
+    """If this fails, rounding would look like a significant difference, or cause a division by
+    0.
+    """
     assert _z_score(np.array([1e-16, 1e-16]), 1e-9) == 0
     assert _z_score(np.array([3.0, 3.0]), 1e-9) == np.inf
     assert _z_score(np.array([1.0, 3.0]), 1e-9) == pytest.approx(2.0)

@@ -58,7 +58,7 @@ def remaining_user_files(directory: Path) -> tuple[str, ...]:
 
 
 def test_force_removes_only_what_sengu_wrote(tmp_path: Path) -> None:
-    """A user's own files in the directory would be deleted."""
+    """If this fails, a user's own files in the directory would be deleted."""
     add_user_files(tmp_path)
     (tmp_path / "chunks" / "0-0-0.zip").write_bytes(b"")
     (tmp_path / ".runs.parquet.77.tmp").write_bytes(b"")
@@ -71,7 +71,7 @@ def test_force_removes_only_what_sengu_wrote(tmp_path: Path) -> None:
 
 
 def test_resuming_removes_only_what_sengu_wrote(whole: Path, tmp_path: Path) -> None:
-    """Finishing a study would delete files that a user had added in the meantime."""
+    """If this fails, finishing a study would delete files that a user had added in the meantime."""
     interrupted(tmp_path, 3)
     add_user_files(tmp_path)
     resume_study(tmp_path, Execution())
@@ -80,7 +80,7 @@ def test_resuming_removes_only_what_sengu_wrote(whole: Path, tmp_path: Path) -> 
 
 
 def test_a_foreign_file_of_the_same_name_is_not_overwritten(tmp_path: Path) -> None:
-    """An unrelated spec.json, such as an API description, would be lost."""
+    """If this fails, an unrelated spec.json, such as an API description, would be lost."""
     spec, table = tmp_path / "api" / "spec.json", tmp_path / "data" / "runs.parquet"
     for path in (spec, table):
         path.parent.mkdir()
@@ -95,7 +95,7 @@ def test_a_foreign_file_of_the_same_name_is_not_overwritten(tmp_path: Path) -> N
 
 @pytest.mark.parametrize("ending", [resume_study, end_study])
 def test_an_edited_spec_loses_no_years(ending: object, whole: Path, tmp_path: Path) -> None:
-    """Editing the seed would discard a night of simulation."""
+    """If this fails, editing the seed would discard a night of simulation."""
     interrupted(tmp_path, 5)
     spec, chunks = tmp_path / "spec.json", sorted((tmp_path / "chunks").iterdir())
     original = spec.read_text()
@@ -110,7 +110,9 @@ def test_an_edited_spec_loses_no_years(ending: object, whole: Path, tmp_path: Pa
 
 
 def test_each_flipped_bit_is_noticed(stored: Path) -> None:
-    """One flipped bit would silently give results such as 2.68e+14 interventions a year."""
+    """If this fails, one flipped bit would silently give results such as 2.68e+14 interventions a
+    year.
+    """
     draw = random.Random(5)
     for name in (*TABLES, "complete"):
         path = stored / (f"{name}.parquet" if name in TABLES else "complete.json")
@@ -129,7 +131,7 @@ def test_each_flipped_bit_is_noticed(stored: Path) -> None:
 
 
 def test_a_study_without_checksums_opens(stored: Path) -> None:
-    """Studies from before checksums would be reported as damaged."""
+    """If this fails, studies from before checksums would be reported as damaged."""
     complete = stored / "complete.json"
     document = json.loads(complete.read_text())
     # What 0.1.0 reads of the file, which it still has.
@@ -142,7 +144,7 @@ def test_a_study_without_checksums_opens(stored: Path) -> None:
 
 @pytest.mark.slow
 def test_an_extended_study_has_the_checks_of_a_fresh_one(tmp_path: Path) -> None:
-    """The interim checks would depend on how often a study was extended."""
+    """If this fails, the interim checks would depend on how often a study was extended."""
     short = replace(study(years=12), precision=Decision("writes-lost", worth_share=0.01))
     longer = replace(short, replications=20)
     for item, name in ((short, "grown"), (longer, "grown"), (longer, "fresh")):
@@ -155,7 +157,7 @@ def test_an_extended_study_has_the_checks_of_a_fresh_one(tmp_path: Path) -> None
 
 @pytest.mark.slow
 def test_a_time_limit_never_drops_saved_years(tmp_path: Path) -> None:
-    """Extending a study with a short time limit would lose years."""
+    """If this fails, extending a study with a short time limit would lose years."""
     short = replace(study(years=12), precision=Decision("writes-lost", worth_share=0.01))
     finish_study(short, Execution(), tmp_path)
     longer = replace(short, replications=20)
@@ -165,7 +167,7 @@ def test_a_time_limit_never_drops_saved_years(tmp_path: Path) -> None:
 def test_a_non_utf_8_name_is_refused_before_the_simulation(
     tmp_path: Path, capsys: pytest.CaptureFixture[str], monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    """A night of simulation would end in a traceback from Arrow."""
+    """If this fails, a night of simulation would end in a traceback from Arrow."""
     monkeypatch.chdir(tmp_path)
     assert main(["show", "deck-redis"]) == 0
     design = os.fsdecode(b"caf\xe9.yaml")
@@ -183,7 +185,7 @@ def test_a_non_utf_8_name_is_refused_before_the_simulation(
 def test_a_permission_error_is_not_reported_as_damage(
     stored: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    """Users would rerun an intact study because of a missing permission."""
+    """If this fails, users would rerun an intact study because of a missing permission."""
 
     def refused(self: Path, *_: object, **__: object) -> None:
         raise PermissionError(13, "Permission denied", str(self))
@@ -198,7 +200,7 @@ def test_a_permission_error_is_not_reported_as_damage(
 def test_a_memory_error_is_not_reported_as_damage(
     error: Exception, stored: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    """Users would discard an intact study because their container is small."""
+    """If this fails, users would discard an intact study because their container is small."""
 
     def refused(*_: object, **__: object) -> None:
         raise error
@@ -212,7 +214,7 @@ def test_a_memory_error_is_not_reported_as_damage(
 def test_the_advice_for_a_damaged_study_works(
     tmp_path: Path, capsys: pytest.CaptureFixture[str]
 ) -> None:
-    """Following the message would give the same error again."""
+    """If this fails, following the message would give the same error again."""
     words = ["run", *SHORT, "--workers", "1", "--out", str(tmp_path)]
     assert main(words) == 0
     (tmp_path / "runs.parquet").write_bytes(b"PAR1")
@@ -225,7 +227,7 @@ def test_the_advice_for_a_damaged_study_works(
 def test_a_missing_completion_marker_is_named(
     stored: Path, capsys: pytest.CaptureFixture[str]
 ) -> None:
-    """The error would not say which file is missing."""
+    """If this fails, the error would not say which file is missing."""
     (stored / "complete.json").unlink()
     for words in (["resume"], ["adjust"], ["run", *SHORT, "--out"]):
         assert main([*words, str(stored)]) == 2
@@ -238,7 +240,7 @@ def test_a_missing_completion_marker_is_named(
 def test_a_closed_terminal_leaves_nothing_behind(
     workers: str, tmp_path: Path, in_terminal: Callable[..., subprocess.Popen[str]]
 ) -> None:
-    """Each closed window would leave some megabytes in the temporary directory."""
+    """If this fails, each closed window would leave some megabytes in the temporary directory."""
     words = ["--profile", "cloud-2015", "--years", "100000", "--workers", workers]
     environment = {**os.environ, "TMPDIR": str(tmp_path)}
     process = in_terminal("run", "deck-redis", *words, env=environment)
@@ -256,7 +258,7 @@ def test_a_closed_terminal_leaves_nothing_behind(
 def test_a_finished_study_on_a_read_only_disk_is_shown(
     stored: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    """Reading a study would require a writable disk."""
+    """If this fails, reading a study would require a writable disk."""
 
     def refused(**_: object) -> None:
         raise OSError(30, "Read-only file system")

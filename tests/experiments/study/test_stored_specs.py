@@ -39,7 +39,7 @@ def stored(tmp_path: Path) -> Path:
 
 
 def test_the_same_command_continues_with_the_stored_profile(stored: Path) -> None:
-    """After an upgrade, the only advice would be to delete the stored years."""
+    """If this fails, after an upgrade, the only advice would be to delete the stored years."""
     with pytest.warns(UserWarning, match="continuing with the stored design .*felt-from"):
         continued = _run(2, stored).tables.runs
     assert continued.equals(_run(2, None, f"{FELT_FROM}=null").tables.runs)
@@ -47,6 +47,6 @@ def test_the_same_command_continues_with_the_stored_profile(stored: Path) -> Non
 
 @pytest.mark.parametrize("setting", [f"{FELT_FROM}=1s", "profile.people.crew=7"])
 def test_a_value_that_the_user_sets_is_never_dropped(stored: Path, setting: str) -> None:
-    """A what-if would silently be answered with the years of another profile."""
+    """If this fails, a what-if would silently be answered with the years of another profile."""
     with pytest.raises(sengu.StudyRefused, match="contains another complete study"):
         _run(2, stored, setting)

@@ -36,7 +36,7 @@ def bytes_of(directory: Path) -> list[bytes]:
 
 @pytest.mark.slow
 def test_a_cluster_writes_identical_tables(tmp_path: Path) -> None:
-    """A study would give different results on a cluster and on a laptop."""
+    """If this fails, a study would give different results on a cluster and on a laptop."""
     alone, cluster = tmp_path / "alone", tmp_path / "cluster"
     run_study(study(), Execution(), directory=alone)
     run_study(study(), Execution(2, 2, dask="local"), directory=cluster)
@@ -45,7 +45,7 @@ def test_a_cluster_writes_identical_tables(tmp_path: Path) -> None:
 
 @pytest.mark.slow
 def test_two_local_clusters_do_not_conflict() -> None:
-    """The second study would begin with Dask's warning that a port is in use."""
+    """If this fails, the second study would begin with Dask's warning that a port is in use."""
     with dask_executor(LOCAL, 1) as (first, _), dask_executor(LOCAL, 1) as (second, _):
         assert [executor.submit(len, "abc").result(60) for executor in (first, second)] == [3, 3]
 
@@ -53,7 +53,7 @@ def test_two_local_clusters_do_not_conflict() -> None:
 def test_an_unreachable_scheduler_is_reported(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    """A wrong address would end in Dask's tracebacks, or leave a partial study."""
+    """If this fails, a wrong address would end in Dask's tracebacks, or leave a partial study."""
     monkeypatch.setattr("sengu.experiments.study.dask_cluster._TIMEOUT_S", 0.2)
     out = tmp_path / "results"
     with pytest.raises(StudyRefused, match="cannot be reached"):
@@ -63,7 +63,7 @@ def test_an_unreachable_scheduler_is_reported(
 
 @pytest.mark.parametrize("address", ["", "scheduler", "http://127.0.0.1:1", "tcp://:", 5])
 def test_an_invalid_address_is_refused_at_once(address: str) -> None:
-    """Dask would report it only after half a minute, with a traceback."""
+    """If this fails, Dask would report it only after half a minute, with a traceback."""
     with (
         pytest.raises(StudyRefused, match=r"expected an address such as tcp://"),
         dask_executor(address, 1),
@@ -72,7 +72,7 @@ def test_an_invalid_address_is_refused_at_once(address: str) -> None:
 
 
 def test_a_worker_with_another_source_is_refused() -> None:
-    """Some of the years would come from a different version."""
+    """If this fails, some of the years would come from a different version."""
     call = pickle.dumps((max, (2, 3), {}))
     assert run_if_same_source(source_digest(), call) == 3
     with pytest.raises(StudyRefused, match="a worker has a different sengu"):
@@ -80,5 +80,7 @@ def test_a_worker_with_another_source_is_refused() -> None:
 
 
 def test_a_lost_cluster_ends_a_study_like_a_killed_worker() -> None:
-    """Finished chunks would be saved when a pool breaks, but not when a cluster does."""
+    """If this fails, finished chunks would be saved when a pool breaks, but not when a cluster
+    does.
+    """
     assert issubclass(ClusterLost, BrokenExecutor)

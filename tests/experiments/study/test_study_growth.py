@@ -26,7 +26,7 @@ def extend(requested: Study, directory: Path) -> int:
 
 
 def test_an_extended_study_equals_a_fresh_one(tmp_path: Path) -> None:
-    """Hours of simulation would be repeated, or the tables would differ."""
+    """If this fails, hours of simulation would be repeated, or the tables would differ."""
     run_study(study(years=4), directory=tmp_path / "grown")
     run_study(study(years=9), directory=tmp_path / "whole")
     assert extend(study(years=9), tmp_path / "grown") == 2 * 5
@@ -37,7 +37,7 @@ def test_an_extended_study_equals_a_fresh_one(tmp_path: Path) -> None:
 
 @pytest.mark.slow
 def test_an_undecided_study_can_be_extended(tmp_path: Path) -> None:
-    """The advice to raise --max-years would mean starting over."""
+    """If this fails, the advice to raise --max-years would mean starting over."""
     goal = Decision("writes-lost", worth_share=0.01)
     short = replace(study(years=10), precision=goal)
     run_study(short, directory=tmp_path / "grown")
@@ -48,7 +48,7 @@ def test_an_undecided_study_can_be_extended(tmp_path: Path) -> None:
 
 
 def test_a_different_or_shorter_study_is_refused(tmp_path: Path) -> None:
-    """Years of two studies would be mixed, or some of them lost."""
+    """If this fails, years of two studies would be mixed, or some of them lost."""
     run_study(study(years=4), directory=tmp_path)
     for other, reason in (
         (study(years=9, seed=4), "seed: was 3"),
@@ -62,7 +62,7 @@ def test_a_different_or_shorter_study_is_refused(tmp_path: Path) -> None:
 def test_a_dask_error_leaves_the_study_unchanged(
     late: bool, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    """A typo in the address would make a finished study incomplete."""
+    """If this fails, a typo in the address would make a finished study incomplete."""
     run_study(study(years=4), directory=tmp_path)
     before = {path.name: path.read_bytes() for path in tmp_path.iterdir()}
 
@@ -78,7 +78,7 @@ def test_a_dask_error_leaves_the_study_unchanged(
 
 @pytest.mark.slow
 def test_a_study_that_was_ended_early_can_continue(tmp_path: Path) -> None:
-    """Looking at early results would mean simulating them again."""
+    """If this fails, looking at early results would mean simulating them again."""
     run_study(study(), directory=tmp_path / "whole")
     interrupted(tmp_path / "ended", 5)
     end_study(tmp_path / "ended")

@@ -99,13 +99,15 @@ def assert_same(first: Tables, second: Tables) -> None:
 
 @pytest.mark.parametrize("design", one_in(3, ["deck-full", "deck-redis", "sentinel-3-hosts"]))
 def test_the_order_of_entries_changes_nothing(design: str) -> None:
-    """Sorting a file, or adding a host above another, would change the numbers of the review."""
+    """If this fails, sorting a file, or adding a host above another, would change the numbers of
+    the review.
+    """
     assert len(reference("deck-redis").incidents) > 0
     assert_same(reference(design), run_study(study(design, shuffled=True)).tables)
 
 
 def test_the_full_design_exercises_all_components() -> None:
-    """The invariance tests would not cover operators, DNS, buffers or MySQL."""
+    """If this fails, the invariance tests would not cover operators, DNS, buffers or MySQL."""
     (runs,) = [reference("deck-full").runs]
     sums = runs[["interventions", "hosts_rewrites", "requests_saved", "failovers_true", "pages"]]
     assert (sums.sum() > 0).all(), sums
@@ -116,7 +118,7 @@ def test_the_full_design_exercises_all_components() -> None:
     [("deck-redis", 2), ("deck-full", 1)],
 )
 def test_the_size_of_a_chunk_changes_nothing(design: str, chunk_runs: int) -> None:
-    """A faster machine, which makes larger chunks, would give other numbers."""
+    """If this fails, a faster machine, which makes larger chunks, would give other numbers."""
     assert_same(
         reference(design), run_study(study(design), Execution(chunk_runs=chunk_runs)).tables
     )
@@ -126,7 +128,7 @@ def test_the_size_of_a_chunk_changes_nothing(design: str, chunk_runs: int) -> No
     "design", [pytest.param("deck-redis", marks=pytest.mark.slow), "deck-full"]
 )
 def test_the_number_of_workers_changes_nothing(design: str) -> None:
-    """A laptop and a server would give different results for the same study."""
+    """If this fails, a laptop and a server would give different results for the same study."""
     assert_same(
         reference(design), run_study(study(design), Execution(workers=2, chunk_runs=1)).tables
     )
@@ -141,7 +143,7 @@ def test_the_number_of_workers_changes_nothing(design: str) -> None:
     ],
 )
 def test_hash_randomisation_changes_nothing(design: str, hash_seed: str, tmp_path: Path) -> None:
-    """Iteration over a set would make the same command give different numbers."""
+    """If this fails, iteration over a set would make the same command give different numbers."""
     command = [sys.executable, "-m", "sengu", "run", design]
     command += ["--profile", "cloud-2015", "--years", str(RUNS), "--seed", "7"]
     command += ["--horizon", f"{days(design)}d", "--workers", "1", "--out", str(tmp_path)]
@@ -152,7 +154,9 @@ def test_hash_randomisation_changes_nothing(design: str, hash_seed: str, tmp_pat
 
 
 def test_an_unused_host_does_not_affect_the_others() -> None:
-    """Adding a host would change all random numbers, so designs could not be paired."""
+    """If this fails, adding a host would change all random numbers, so designs could not be
+    paired.
+    """
     unused = {"zz": {"site": "lan", "boot": "30s"}, "00": {"site": "lan", "boot": "30s"}}
     alone = reference("sentinel-3-hosts")
     more = run_study(study("sentinel-3-hosts", hosts=unused)).tables

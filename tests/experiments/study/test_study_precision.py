@@ -98,7 +98,9 @@ def whole(tmp_path_factory: pytest.TempPathFactory) -> Path:
 
 
 def test_check_sizes_are_predetermined() -> None:
-    """The stopping point would depend on the execution, or every year would be checked."""
+    """If this fails, the stopping point would depend on the execution, or every year would be
+    checked.
+    """
     sizes = list(look_sizes(100, 1000))
     assert sizes == [100, 142, 200, 283, 400, 566, 800, 1000]
     assert all(b <= math.ceil(a * GROWTH) for a, b in pairwise(sizes))
@@ -107,7 +109,9 @@ def test_check_sizes_are_predetermined() -> None:
 
 
 def test_the_relative_error_is_met_if_the_interval_covers() -> None:
-    """`5 %` would be relative to the estimate, and could exceed 5 % of the true value."""
+    """If this fails, `5 %` would be relative to the estimate, and could exceed 5 % of the true
+    value.
+    """
     error_share = 0.25
     reach = allowed_half_width(error_share)
     for truth in (1 - reach, 1 + reach):
@@ -115,7 +119,7 @@ def test_the_relative_error_is_met_if_the_interval_covers() -> None:
 
 
 def test_a_mean_of_few_events_is_not_precise() -> None:
-    """Three equal outages would stop a study at its first check."""
+    """If this fails, three equal outages would stop a study at its first check."""
     few = rare_mean(np.array([1.0] * (MIN_EVENTS - 1) + [0.0] * 100))
     many = rare_mean(np.array([1.0] * 4 * MIN_EVENTS + [0.0] * 100))
     assert relative_half_width(few) == math.inf
@@ -125,7 +129,7 @@ def test_a_mean_of_few_events_is_not_precise() -> None:
 
 
 def test_the_years_needed_grow_with_the_square() -> None:
-    """The progress bar would underestimate the remaining work."""
+    """If this fails, the progress bar would underestimate the remaining work."""
     precise_from_142, unknown = (
         Look(100, (Reach(*POINT, "downtime", reach, 50),)) for reach in (0.5, math.inf)
     )
@@ -135,7 +139,7 @@ def test_the_years_needed_grow_with_the_square() -> None:
 
 @pytest.mark.usefixtures("enough_at")
 def test_a_study_stops_at_the_first_sufficient_check(tmp_path: Path) -> None:
-    """The study would run to its limit, or include years that no check has seen."""
+    """If this fails, the study would run to its limit, or include years that no check has seen."""
     expected: list[int] = []
     result = run_study(study(), Execution(expected=expected.append), directory=tmp_path)
     assert len(result.tables.runs) == 142
@@ -155,7 +159,9 @@ def test_a_study_stops_at_the_first_sufficient_check(tmp_path: Path) -> None:
 def test_workers_and_chunks_do_not_change_the_stopping_point(
     workers: int, chunk_runs: int, whole: Path, tmp_path: Path
 ) -> None:
-    """The same command would simulate a different number of years on another machine."""
+    """If this fails, the same command would simulate a different number of years on another
+    machine.
+    """
     run_study(study(), Execution(workers=workers, chunk_runs=chunk_runs), directory=tmp_path)
     assert bytes_of(tmp_path) == bytes_of(whole)
 
@@ -169,7 +175,7 @@ class Enough(KeyboardInterrupt):
 def test_an_interruption_does_not_change_the_stopping_point(
     after_runs: int, whole: Path, tmp_path: Path
 ) -> None:
-    """A resumed study would check at different sizes."""
+    """If this fails, a resumed study would check at different sizes."""
     done = 0
 
     def count(runs: int) -> None:
@@ -186,7 +192,7 @@ def test_an_interruption_does_not_change_the_stopping_point(
 
 
 def test_reaching_the_year_limit_is_recorded(tmp_path: Path) -> None:
-    """A study that hit its limit would look as if it had reached its goal."""
+    """If this fails, a study that hit its limit would look as if it had reached its goal."""
     result = run_study(study(120, metrics=("downtime", "split-brain")), directory=tmp_path)
     stopping = read_stopping(tmp_path)
     assert stopping is not None and not stopping.reached
@@ -200,7 +206,7 @@ def test_reaching_the_year_limit_is_recorded(tmp_path: Path) -> None:
 
 @pytest.mark.slow
 def test_a_check_uses_the_printed_interval(tmp_path: Path) -> None:
-    """The study would stop on a different interval from the one in the report."""
+    """If this fails, the study would stop on a different interval from the one in the report."""
     result = run_study(study(100, hours=240), directory=tmp_path)
     [summary] = result.summaries()
     assert result.stopping is not None
@@ -212,7 +218,7 @@ def test_a_check_uses_the_printed_interval(tmp_path: Path) -> None:
 
 
 def test_the_time_limit_stops_a_study_at_a_check(tmp_path: Path) -> None:
-    """A time limit would leave the study incomplete."""
+    """If this fails, a time limit would leave the study incomplete."""
     result = run_study(study(), Execution(max_time_s=0.0), directory=tmp_path)
     assert result.stopping is not None
     assert (result.stopping.limit, len(result.stopping.looks)) == ("time", 1)
@@ -221,7 +227,7 @@ def test_the_time_limit_stops_a_study_at_a_check(tmp_path: Path) -> None:
 
 
 def test_all_points_stop_together(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
-    """A paired comparison would lack the years of one design."""
+    """If this fails, a paired comparison would lack the years of one design."""
     point = study().points[0]
     both = Study(
         (point, StudyPoint("other", point.design, point.profile_name, point.profile)),
@@ -247,7 +253,7 @@ def test_all_points_stop_together(monkeypatch: pytest.MonkeyPatch, tmp_path: Pat
 
 
 def test_the_precision_is_stored_with_the_study(tmp_path: Path) -> None:
-    """A resumed study would stop by a different rule."""
+    """If this fails, a resumed study would stop by a different rule."""
     requested = study(metrics=("split-brain", "downtime"), first_look=150)
     document = json.loads(as_bytes(document_of(requested)))
     assert study_from(document, tmp_path) == requested
@@ -270,13 +276,13 @@ def test_the_precision_is_stored_with_the_study(tmp_path: Path) -> None:
     ],
 )
 def test_an_invalid_target_is_rejected(change: dict[str, object], message: str) -> None:
-    """A typo would start a study of a hundred thousand years."""
+    """If this fails, a typo would start a study of a hundred thousand years."""
     with pytest.raises(ValueError, match=message):
         study(**change)
 
 
 def test_the_least_precise_metric_decides() -> None:
-    """A study would stop as soon as one metric is precise."""
+    """If this fails, a study would stop as soon as one metric is precise."""
     look = Look(100, (Reach(*POINT, "downtime", 0.1, 50), Reach(*POINT, "split-brain", 0.3, 40)))
     assert look.worst().metric == "split-brain"
     assert look.reaches_goal(Precision(0.5)) and not look.reaches_goal(Precision(0.2))

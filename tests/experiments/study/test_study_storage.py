@@ -58,7 +58,7 @@ def whole(tmp_path_factory: pytest.TempPathFactory) -> Path:
 def test_a_resumed_study_has_the_same_bytes(
     whole: Path, tmp_path: Path, after_runs: int, chunk_runs: int, workers: int
 ) -> None:
-    """An interruption, or another machine, would change the numbers of a review."""
+    """If this fails, an interruption, or another machine, would change the numbers of a review."""
     interrupted(tmp_path, after_runs, chunk_runs=1 if chunk_runs > 1 else 2)
     assert not (tmp_path / "complete.json").exists()
     resume_study(tmp_path, Execution(workers, chunk_runs))
@@ -70,7 +70,7 @@ def test_a_resumed_study_has_the_same_bytes(
 
 
 def test_finished_runs_are_not_run_again(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    """A week of computing would be done a second time."""
+    """If this fails, a week of computing would be done a second time."""
     interrupted(tmp_path, 5)
     ordered: list[int] = []
     original = execution.run_and_pack
@@ -88,7 +88,7 @@ def test_finished_runs_are_not_run_again(tmp_path: Path, monkeypatch: pytest.Mon
 def test_ctrl_c_waits_for_a_chunk_to_be_written(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    """A second of work would be lost, or half written."""
+    """If this fails, a second of work would be lost, or half written."""
     add = ChunkFiles.add
 
     def interrupted_add(*args: object) -> None:
@@ -119,7 +119,7 @@ def empty(path: Path) -> None:
 
 @pytest.mark.parametrize("damage", [cut, flip, empty])
 def test_damaged_chunks_are_run_again(damage: object, whole: Path, tmp_path: Path) -> None:
-    """A flipped bit would reach the report, or prevent the study from resuming."""
+    """If this fails, a flipped bit would reach the report, or prevent the study from resuming."""
     interrupted(tmp_path, 4)
     victims = sorted((tmp_path / "chunks").iterdir())[:2]
     for victim in victims:
@@ -132,7 +132,7 @@ def test_damaged_chunks_are_run_again(damage: object, whole: Path, tmp_path: Pat
 
 
 def test_chunks_of_another_study_do_not_count(whole: Path, tmp_path: Path) -> None:
-    """A file copied from another directory would bring another seed's years."""
+    """If this fails, a file copied from another directory would bring another seed's years."""
     other = tmp_path / "other"
     begin(other, study(seed=4))
     interrupted(tmp_path / "this", 2)
@@ -147,7 +147,7 @@ def test_chunks_of_another_study_do_not_count(whole: Path, tmp_path: Path) -> No
 def test_a_full_disk_is_one_line_and_loses_nothing(
     whole: Path, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    """A full disk would end in a traceback and lose the finished runs."""
+    """If this fails, a full disk would end in a traceback and lose the finished runs."""
     original = ChunkFiles.add
     added: list[Chunk] = []
 
@@ -169,7 +169,7 @@ def test_a_full_disk_is_one_line_and_loses_nothing(
 def test_chunks_survive_a_full_disk_while_writing_tables(
     whole: Path, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    """The chunks would be removed before the tables exist."""
+    """If this fails, the chunks would be removed before the tables exist."""
 
     def refuses(self: TableWriter, piece: object) -> None:
         raise OSError(errno.ENOSPC, "x")
@@ -187,7 +187,7 @@ def test_chunks_survive_a_full_disk_while_writing_tables(
 def test_the_first_failed_run_can_end_a_study(
     whole: Path, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    """Debugging a failure would mean waiting for all other runs."""
+    """If this fails, debugging a failure would mean waiting for all other runs."""
     original = simulation.simulate
 
     def broken(order: simulation.RunOrder, run: simulation.DrivenWorld) -> simulation.RunRecord:
@@ -206,14 +206,14 @@ def test_the_first_failed_run_can_end_a_study(
 
 
 def test_two_processes_never_share_a_study(tmp_path: Path) -> None:
-    """Two processes would overwrite and remove each other's chunks."""
+    """If this fails, two processes would overwrite and remove each other's chunks."""
     interrupted(tmp_path, 2)
     with locked(tmp_path), pytest.raises(StudyRefused, match="is in use by another sengu process"):
         resume_study(tmp_path, Execution())
 
 
 def test_an_unfinished_study_is_not_overwritten(tmp_path: Path) -> None:
-    """A second command would discard the first one's work."""
+    """If this fails, a second command would discard the first one's work."""
     interrupted(tmp_path, 3)
     claim_directory(tmp_path, study=study())
     with pytest.raises(StudyRefused, match=r"another unfinished.*: seed: was 3, now 9;.*--force"):
@@ -234,7 +234,7 @@ def test_an_unfinished_study_is_not_overwritten(tmp_path: Path) -> None:
 def test_an_inconsistent_spec_is_refused(
     change: dict[str, object], message: str, tmp_path: Path
 ) -> None:
-    """Some of a study's years would come from a different design."""
+    """If this fails, some of a study's years would come from a different design."""
     begin(tmp_path, study())
     path = tmp_path / "spec.json"
     path.write_text(json.dumps(json.loads(path.read_text()) | change))
@@ -243,7 +243,7 @@ def test_an_inconsistent_spec_is_refused(
 
 
 def test_a_changed_timer_is_named(tmp_path: Path) -> None:
-    """The reader would have to compare two designs of 300 values."""
+    """If this fails, the reader would have to compare two designs of 300 values."""
     begin(tmp_path, study())
     path = tmp_path / "spec.json"
     document = json.loads(path.read_text())
@@ -255,7 +255,7 @@ def test_a_changed_timer_is_named(tmp_path: Path) -> None:
 
 @pytest.mark.parametrize("kind", ["design", "profile"])
 def test_every_shipped_spec_reads_back_exactly(kind: str) -> None:
-    """A distribution would change slightly when its study is resumed."""
+    """If this fails, a distribution would change slightly when its study is resumed."""
     load, model = {
         "design": (load_design, DesignSpec),
         "profile": (load_profile, ProfileSpec),
@@ -276,7 +276,7 @@ def test_every_shipped_spec_reads_back_exactly(kind: str) -> None:
     ],
 )
 def test_every_distribution_round_trips_exactly(law: Distribution) -> None:
-    """A resumed study would draw other repair times, or need a file that is gone."""
+    """If this fails, a resumed study would draw other repair times, or need a file that is gone."""
     _, profile = load_profile("clean-lab")
     cause, fault = next(iter(profile.faults.items()))
     changed = profile.model_copy(
@@ -287,13 +287,15 @@ def test_every_distribution_round_trips_exactly(law: Distribution) -> None:
 
 
 def test_an_unknown_distribution_is_refused() -> None:
-    """An unknown distribution would be misread, or executed as code."""
+    """If this fails, an unknown distribution would be misread, or executed as code."""
     with pytest.raises(ValueError, match="the distribution Hastened cannot be read back"):
         from_json({"people": {"=law": "Hastened", "text": "x"}}, ProfileSpec)
 
 
 def test_different_specs_of_one_name_are_stored_separately(tmp_path: Path) -> None:
-    """A sweep over a profile would be resumed with one of its profiles for all points."""
+    """If this fails, a sweep over a profile would be resumed with one of its profiles for all
+    points.
+    """
     first, other = study().points
     changed = first.profile.model_copy(update={"title": "changed"})
     other = StudyPoint("x=2", first.design, first.profile_name, changed)
@@ -306,7 +308,7 @@ def test_different_specs_of_one_name_are_stored_separately(tmp_path: Path) -> No
 
 @pytest.mark.parametrize("fixed_runs", [None, 1, 3, 1000])
 def test_gaps_are_filled_exactly_once(fixed_runs: int | None) -> None:
-    """A year would be missing from a resumed study, or be there twice."""
+    """If this fails, a year would be missing from a resumed study, or be there twice."""
     saved = {Chunk(0, 0, 0): 0.1, Chunk(0, 5, 9): 0.1, Chunk(1, 0, 19): 2.0}
     queue = ChunkQueue(study(years=20), fixed_runs, saved)
     chunks = list(saved)
@@ -319,14 +321,16 @@ def test_gaps_are_filled_exactly_once(fixed_runs: int | None) -> None:
 
 
 def test_the_remaining_time_is_estimated_from_saved_chunks() -> None:
-    """A resumed study would have to run for a while before it says how long it takes."""
+    """If this fails, a resumed study would have to run for a while before it says how long it
+    takes.
+    """
     assert ChunkQueue(study(years=20)).cpu_left_s() is None
     saved = {Chunk(0, 0, 9): 5.0}
     assert ChunkQueue(study(years=20), None, saved).cpu_left_s() == pytest.approx(15.0)
 
 
 def test_summaries_from_files_match_those_from_tables(whole: Path) -> None:
-    """Streaming would omit a column that a summary needs."""
+    """If this fails, streaming would omit a column that a summary needs."""
     result = run_study(study())
     document = read_document(result.directory)
     assert result.summaries() == with_rare_causes(summarise(read_tables(whole)), document)
@@ -337,7 +341,9 @@ def test_summaries_from_files_match_those_from_tables(whole: Path) -> None:
 
 
 def test_a_file_does_not_depend_on_the_batch_size(whole: Path, tmp_path: Path) -> None:
-    """The files of two equal studies would differ, and no checksum could compare them."""
+    """If this fails, the files of two equal studies would differ, and no checksum could compare
+    them.
+    """
     incidents = read_tables(whole).incidents
     many = incidents.loc[incidents.index.repeat(1 + 3 * ROWS_PER_GROUP // len(incidents))]
     many = many.reset_index(drop=True)

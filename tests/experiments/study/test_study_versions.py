@@ -60,7 +60,7 @@ def test_show_prints_a_stored_design_as_an_equivalent_file(
 
 
 def test_an_old_study_opens_from_python() -> None:
-    """A notebook that reads a stored study would fail."""
+    """If this fails, a notebook that reads a stored study would fail."""
     results = sengu.open_study(COMPLETE)
     study = study_from(read_document(results.directory), results.directory)
     assert len(results.summary().designs) == len(study.points)
@@ -70,7 +70,7 @@ def test_an_old_study_opens_from_python() -> None:
 def test_an_unfinished_study_can_be_ended(
     tmp_path: Path, capsys: pytest.CaptureFixture[str]
 ) -> None:
-    """The runs of a study that cannot be resumed would be lost."""
+    """If this fails, the runs of a study that cannot be resumed would be lost."""
     directory = copy_study(INTERRUPTED, tmp_path)
     (study, _), saved_runs = reopen(directory), count_saved_runs(directory)
     assert 0 < saved_runs < study.runs
@@ -130,14 +130,16 @@ def run_as_other_version(
 
 
 def test_the_digest_fails_on_a_missing_package(monkeypatch: pytest.MonkeyPatch) -> None:
-    """After a package had moved, changes to it would not count as another version."""
+    """If this fails, after a package had moved, changes to it would not count as another
+    version.
+    """
     monkeypatch.setattr(version, "_SIMULATION", ("moved",))
     with pytest.raises(FileNotFoundError, match="moved"):
         version.source_digest.__wrapped__()
 
 
 def test_the_version_is_that_of_the_source(capsys: pytest.CaptureFixture[str]) -> None:
-    """A checkout would report the version that was installed earlier."""
+    """If this fails, a checkout would report the version that was installed earlier."""
     pyproject = (ROOT / "pyproject.toml").read_text("utf-8")
     assert main(["--version"]) == 0
     number = capsys.readouterr().out.removeprefix("sengu ").strip()
@@ -147,7 +149,7 @@ def test_the_version_is_that_of_the_source(capsys: pytest.CaptureFixture[str]) -
 def test_a_study_resumes_under_a_version_with_the_same_results(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    """After every update a week of computing would be thrown away."""
+    """If this fails, after every update a week of computing would be thrown away."""
     run_as_other_version(tmp_path, monkeypatch, 4)
     resumed = resume_study(tmp_path, Execution()).tables
     assert all(map(pd.DataFrame.equals, resumed, run_study(study()).tables))
@@ -156,7 +158,7 @@ def test_a_study_resumes_under_a_version_with_the_same_results(
 def test_a_study_is_refused_under_a_version_with_different_results(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    """Some of a study's years would come from different models."""
+    """If this fails, some of a study's years would come from different models."""
     run_as_other_version(tmp_path, monkeypatch, 4, pages=1)
     pattern = (
         r"4 of 12 runs were saved by sengu 0\.0\.9, and this version gives different results: "
@@ -170,7 +172,9 @@ def test_a_study_is_refused_under_a_version_with_different_results(
 def test_a_complete_study_is_reused_only_if_its_results_match(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    """After an update, the same command would rerun everything, or show outdated numbers."""
+    """If this fails, after an update, the same command would rerun everything, or show outdated
+    numbers.
+    """
     same, other = tmp_path / "same", tmp_path / "other"
     run_as_other_version(same, monkeypatch)
     run_as_other_version(other, monkeypatch, pages=1)
@@ -184,7 +188,7 @@ def test_a_complete_study_is_reused_only_if_its_results_match(
 
 
 def test_a_new_column_is_not_a_difference(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    """Each new metric would prevent all stored studies from being extended."""
+    """If this fails, each new metric would prevent all stored studies from being extended."""
     run_as_other_version(tmp_path, monkeypatch)
     runs = read_tables(tmp_path).runs
     runs.drop(columns=["failovers_needless"]).to_parquet(tmp_path / "runs.parquet")
@@ -197,7 +201,7 @@ def test_a_new_column_is_not_a_difference(tmp_path: Path, monkeypatch: pytest.Mo
 def test_the_event_count_is_not_a_difference(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    """A faster version would refuse years with identical results."""
+    """If this fails, a faster version would refuse years with identical results."""
     run_as_other_version(tmp_path, monkeypatch, kernel_events=8)
     assert load_if_complete(tmp_path, study()) is not None
     longer = finish_study(study(years=7), Execution(), tmp_path)
@@ -207,7 +211,7 @@ def test_the_event_count_is_not_a_difference(
 def test_a_refused_extension_leaves_the_study_unchanged(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    """Asking for more years would destroy a study that could still be read."""
+    """If this fails, asking for more years would destroy a study that could still be read."""
     run_as_other_version(tmp_path, monkeypatch, pages=1)
     before = contents(tmp_path)
     with pytest.raises(StudyRefused, match="this version gives different results: pages of"):
@@ -216,7 +220,9 @@ def test_a_refused_extension_leaves_the_study_unchanged(
 
 
 def test_a_fault_that_affects_nothing_is_not_a_difference(tmp_path: Path) -> None:
-    """Adding a fault to a shipped profile would invalidate the studies of all designs."""
+    """If this fails, adding a fault to a shipped profile would invalidate the studies of all
+    designs.
+    """
 
     def asked(*on: str) -> Study:
         faults = study().points[0].profile.faults
@@ -234,7 +240,7 @@ def test_a_fault_that_affects_nothing_is_not_a_difference(tmp_path: Path) -> Non
 
 
 def test_descriptive_text_is_not_a_difference(tmp_path: Path) -> None:
-    """Improving a citation would invalidate stored studies."""
+    """If this fails, improving a citation would invalidate stored studies."""
     now = {"title": "Another title"}
     points = (
         replace(point, profile=point.profile.model_copy(update=now)) for point in study().points
@@ -244,7 +250,9 @@ def test_descriptive_text_is_not_a_difference(tmp_path: Path) -> None:
 
 
 def test_the_runs_that_are_compared_are_few_and_spread() -> None:
-    """Resuming would take as long as starting over, or a design would go unchecked."""
+    """If this fails, resuming would take as long as starting over, or a design would go
+    unchecked.
+    """
     chunks = [Chunk(0, 0, 99), Chunk(1, 0, 99)]
     assert choose_runs(chunks, 45) == [(0, 0), (0, 50), (1, 0), (1, 50)]
     assert choose_runs(chunks, 3) == [(0, 0), (1, 0)]
@@ -260,7 +268,9 @@ def stored(**changed: object) -> dict[str, Any]:
 
 
 def test_an_option_added_later_has_its_default(tmp_path: Path) -> None:
-    """A new option of a design would make every study unreadable that was stored before."""
+    """If this fails, a new option of a design would make every study unreadable that was stored
+    before.
+    """
     document = stored()
     del document["designs"]["deck-redis"]["sentinel"]["foo"]["failover-timeout"]
     read = study_from(document, tmp_path)
@@ -284,14 +294,14 @@ def test_a_file_of_an_earlier_format_is_migrated(
 
 
 def test_format_3_has_no_provenance(tmp_path: Path) -> None:
-    """Studies that were stored before designs had a provenance would not open."""
+    """If this fails, studies that were stored before designs had a provenance would not open."""
     document = stored(format=3)
     del document["designs"]["deck-redis"]["provenance"]
     assert study_from(migrate(document, tmp_path), tmp_path) == study()
 
 
 def test_a_later_format_says_which_version_is_needed(tmp_path: Path) -> None:
-    """Users would be told that the study is damaged."""
+    """If this fails, users would be told that the study is damaged."""
     document = stored(format=spec_json.FORMAT + 1, version="9.1.0")
     (tmp_path / "spec.json").write_text(json.dumps(document))
     with pytest.raises(StudyRefused, match=r"has format 6.* upgrade to sengu 9\.1\.0 or later"):
@@ -299,7 +309,7 @@ def test_a_later_format_says_which_version_is_needed(tmp_path: Path) -> None:
 
 
 def test_a_column_added_later_is_filled_in(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    """A new metric would make every study unreadable that was stored before."""
+    """If this fails, a new metric would make every study unreadable that was stored before."""
     run_study(study(), directory=tmp_path)
     now = read_tables(tmp_path).runs
     now.drop(columns=["swaps"]).to_parquet(tmp_path / "runs.parquet")

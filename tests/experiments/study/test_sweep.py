@@ -65,7 +65,9 @@ def test_a_wrong_variation_is_one_line(capsys: pytest.CaptureFixture[str]) -> No
 
 
 def test_a_profile_without_operators_is_named(tmp_path, capsys: pytest.CaptureFixture[str]) -> None:
-    """After one failover nothing is restored, and the few failovers would look like a result."""
+    """If this fails, after one failover nothing is restored, and the few failovers would look like
+    a result.
+    """
     design, profile = tmp_path / "db.yaml", tmp_path / "unattended.yaml"
     design.write_text(
         "{hosts: [a, b, m], mysql: {db: [a, b]}, mysqlfailover: {monitor: m}, applications: {w: m}}"
@@ -80,7 +82,7 @@ def test_a_profile_without_operators_is_named(tmp_path, capsys: pytest.CaptureFi
 
 
 def test_few_years_are_no_evidence_of_no_difference(capsys: pytest.CaptureFixture[str]) -> None:
-    """Two runs would be quoted as showing that a value does not matter."""
+    """If this fails, two runs would be quoted as showing that a value does not matter."""
     words = ["--profile", "cloud-2015", "--years", "3", "--workers", "1"]
     vary = "hosts.a.boot=2min,3min"
     assert main(["sweep", "sentinel-3-hosts", *words, "--vary", vary]) == 0

@@ -60,17 +60,19 @@ def test_a_trade_off_names_both_sides() -> None:
 
 
 def test_a_minimum_in_the_middle_is_found() -> None:
-    """Equal ends would hide the best value."""
+    """If this fails, equal ends would hide the best value."""
     assert conclusion([30, 10, 30], [5, 5, 5]).startswith("From x=1 to 2, downtime falls")
 
 
 def test_noise_is_no_conclusion() -> None:
-    """The lowest of several equal points would be quoted as a finding."""
+    """If this fails, the lowest of several equal points would be quoted as a finding."""
     assert conclusion([30, 30.3, 29.8], [5, 5.05, 5]) == ""
 
 
 def test_a_trivial_change_is_no_conclusion() -> None:
-    """Paired years make 5 %, or half a second a year, significant; nobody would act on it."""
+    """If this fails, paired years make 5 %, or half a second a year, significant; nobody would act
+    on it.
+    """
     assert conclusion([30, 30, 30, 30, 30, 31.5], [0.1, 0.1, 0.1, 0.1, 0.1, 0.6]) == ""
 
 
@@ -131,7 +133,9 @@ def test_detection_time_follows_the_retries(pings: sengu.Results) -> None:
 
 
 def test_a_curve_has_a_line_for_each_second_value(pings: sengu.Results) -> None:
-    """The curve would mix the points of two lines, or draw other numbers than the table has."""
+    """If this fails, the curve would mix the points of two lines, or draw other numbers than the
+    table has.
+    """
     frame = pings.overview().frame
     slow = frame[(frame["metric"] == "detection_time_s") & (frame["ping-wait"] == 3)]
     (ax,) = pings.figure("curve", metric="detection-time").figure.axes
@@ -181,7 +185,7 @@ def test_a_curve_that_cannot_be_drawn_says_why(
     ],
 )
 def test_no_effect_has_the_reason_of_the_model(design: str, vary: str, reason: str) -> None:
-    """Equal rows would read as "simulate more years"."""
+    """If this fails, equal rows would read as "simulate more years"."""
     crashes = profile(fault="kill", on="redis", mtbf="1d")
     printed = words(sengu.sweep(design, crashes, [vary], years=1, **SHORT))
     assert "has no effect here" in printed

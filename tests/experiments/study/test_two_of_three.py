@@ -12,7 +12,7 @@ from tests.benchmarks.peers.sengu_incidents import ask
 
 
 def test_weighted_incidents_match_the_exact_share() -> None:
-    """The benchmark would estimate a different quantity, or report a wrong error.
+    """If this fails, the benchmark would estimate a different quantity, or report a wrong error.
 
     A year starts with all units up, so it lacks the warm-up of 1.5 repair times.
     """

@@ -42,7 +42,9 @@ def years(large: int) -> Years:
 
 
 def test_lucky_years_still_agree() -> None:
-    """Years that lack large incidents would disagree: their mean is 25 % low, with a 1 % error."""
+    """If this fails, years that lack large incidents would disagree: their mean is 25 % low, with a
+    1 % error.
+    """
     a_year = np.repeat([10.0, 0.004], EACH) / EACH
     estimate = replace(study(float(VALUES @ a_year)), a_year=a_year)
     result = agreement([estimate, estimate], years(large=1))
@@ -52,12 +54,12 @@ def test_lucky_years_still_agree() -> None:
 
 
 def test_a_bias_in_common_incidents_is_detected() -> None:
-    """Rare incidents would hide a 10 % bias."""
+    """If this fails, rare incidents would hide a 10 % bias."""
     assert agreement([study(1.1 * MEAN)], years(large=2)).errors > 3
 
 
 def test_missing_large_incidents_are_detected() -> None:
-    """Days of outage that incident mode misses would go unnoticed."""
+    """If this fails, days of outage that incident mode misses would go unnoticed."""
     assert agreement([study()], years(large=12)).chance < 0.001
 
 

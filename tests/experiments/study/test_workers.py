@@ -41,7 +41,9 @@ def manual_gc() -> Iterator[None]:
 
 @pytest.mark.usefixtures("manual_gc")
 def test_a_worker_collects_after_each_run() -> None:
-    """A worker's worlds would accumulate, or a notebook's heap would be scanned after each run."""
+    """If this fails, a worker's worlds would accumulate, or a notebook's heap would be scanned
+    after each run.
+    """
     left_alone = weakref.ref(Cycle())
     collect_after_run()
     assert left_alone() is not None
@@ -52,7 +54,7 @@ def test_a_worker_collects_after_each_run() -> None:
 
 @pytest.mark.usefixtures("manual_gc")
 def test_survivors_of_a_run_are_frozen() -> None:
-    """Each run would pay for the modules that the first one imported."""
+    """If this fails, each run would pay for the modules that the first one imported."""
     collect_between_runs()
     imported = Cycle()
     assert any(item is imported for item in gc.get_objects())
@@ -67,7 +69,7 @@ def sleep_forever(item: int) -> None:
 
 
 def test_workers_stop_when_the_study_is_interrupted() -> None:
-    """Ctrl-C would do nothing until the running years have finished."""
+    """If this fails, Ctrl-C would do nothing until the running years have finished."""
     with pytest.raises(KeyboardInterrupt), process_pool(2) as pool:
         # More than there are workers: some have not begun.
         work = [submit(pool, sleep_forever, item) for item in range(5)]
@@ -95,7 +97,9 @@ def blocks_in_a_finaliser(marker: Path) -> None:
 
 
 def test_a_stop_that_a_finaliser_swallows_is_retried(tmp_path: Path) -> None:
-    """Python ignores an exception in a finaliser, so the work would run to its end."""
+    """If this fails, Python ignores an exception in a finaliser, so the work would run to its
+    end.
+    """
     marker = tmp_path / "finalising"
     with process_pool(1) as pool:
         future = submit(pool, blocks_in_a_finaliser, marker)
@@ -106,7 +110,7 @@ def test_a_stop_that_a_finaliser_swallows_is_retried(tmp_path: Path) -> None:
 
 
 def test_a_script_needs_no_main_guard(tmp_path: Path) -> None:
-    """Each worker would run the script again, and start workers itself."""
+    """If this fails, each worker would run the script again, and start workers itself."""
     script = tmp_path / "analysis.py"
     script.write_text(
         "from sengu.experiments.study.workers import map_in_order, process_pool\n"
@@ -121,7 +125,9 @@ def test_a_script_needs_no_main_guard(tmp_path: Path) -> None:
 
 
 def test_a_worker_does_not_start_workers() -> None:
-    """Sixteen parallel studies would start 256 processes, or fail, as daemons cannot fork."""
+    """If this fails, sixteen parallel studies would start 256 processes, or fail, as daemons cannot
+    fork.
+    """
     with process_pool(1) as pool:
         assert submit(pool, processors).result() == 1
 
@@ -137,7 +143,7 @@ def wait_for_second_process(directory: Path, item: int) -> int:
 def test_short_tasks_are_shared_with_a_new_process(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    """This process would wait instead of working, or a task would run twice."""
+    """If this fails, this process would wait instead of working, or a task would run twice."""
     monkeypatch.setattr(worker_map, "_should_use_pool", lambda spent_s, done, left: done == 0)
     with worker_map.worker_map(2, short=True) as map_over:
         done = list(map_over(partial(wait_for_second_process, tmp_path), range(20)))
@@ -145,7 +151,7 @@ def test_short_tasks_are_shared_with_a_new_process(
 
 
 def test_a_small_job_stays_in_this_process() -> None:
-    """Processes would be started for work that finishes before they are ready."""
+    """If this fails, processes would be started for work that finishes before they are ready."""
     with worker_map.worker_map(2, short=True) as map_over:
         assert list(map_over(lambda item: os.getpid(), range(20))) == [os.getpid()] * 20
 
@@ -186,7 +192,7 @@ def test_the_limits_of_a_container_are_read(
 
 
 def test_a_small_container_gets_few_workers(monkeypatch: pytest.MonkeyPatch) -> None:
-    """A study in a small container would start too many workers and be killed."""
+    """If this fails, a study in a small container would start too many workers and be killed."""
     monkeypatch.setattr("os.sched_getaffinity", lambda _: range(64), raising=False)
     for allowed, number in (((inf, inf), 64), ((1.5, inf), 2), ((8, 512e6), 2), ((8, 1e8), 1)):
         monkeypatch.setattr("sengu.experiments.study.workers.limits", lambda a=allowed: Limits(*a))

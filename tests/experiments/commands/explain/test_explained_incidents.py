@@ -19,7 +19,9 @@ def difference_s(reported: str, truth: str) -> float:
 
 @pytest.mark.parametrize("name", one_in(3, ["killed-agent", "power-lost", "no-failover"]))
 def test_a_real_outage_is_reported_correctly(name: str) -> None:
-    """Users would look for the cause of their outage at the wrong time or on the wrong host."""
+    """If this fails, users would look for the cause of their outage at the wrong time or on the
+    wrong host.
+    """
     truth = json.loads((INCIDENTS / name / "truth.json").read_text())
     explanation = sengu.explain(INCIDENTS / name / "logs", INCIDENTS / name / "config", trials=2)
     (incident,) = explanation.incidents
@@ -42,7 +44,9 @@ def test_server_logs_alone_show_an_outage() -> None:
 
 
 def test_two_masters_are_named() -> None:
-    """A split brain would go unreported, and nobody would look for the lost writes."""
+    """If this fails, a split brain would go unreported, and nobody would look for the lost
+    writes.
+    """
     (report,) = sengu.explain(INCIDENTS / "killed-agent" / "logs").incidents
     ((start_s, end_s),) = report.incident.two_masters
     assert end_s - start_s == pytest.approx(55, abs=1)
@@ -51,7 +55,9 @@ def test_two_masters_are_named() -> None:
 
 @pytest.mark.slow
 def test_a_better_setting_is_simulated() -> None:
-    """The advice would disagree with the real rerun, in which ttl 20 gave 30 s instead of 39 s."""
+    """If this fails, the advice would disagree with the real rerun, in which ttl 20 gave 30 s
+    instead of 39 s.
+    """
     directory = INCIDENTS / "power-lost"
     (report,) = sengu.explain(directory / "logs", directory / "config").incidents
     assert report.advice[0].setting == "ttl"

@@ -27,14 +27,16 @@ LOGS = Path(__file__).parent / "lab-logs"
 def test_the_length_is_a_lower_bound_and_the_cause_is_right(
     name: str, pattern: str, kind: str, where: list[str], least_s: float, true_s: float
 ) -> None:
-    """A post-mortem would quote an outage that never was, or miss one without client errors."""
+    """If this fails, a post-mortem would quote an outage that never was, or miss one without client
+    errors.
+    """
     (row,) = sengu.explain(*(LOGS / name).glob(pattern)).rows
     assert (row["kind"], row["where"]) == (kind, where)
     assert least_s <= row["down_s"] <= true_s
 
 
 def test_every_line_of_the_timeline_is_where_it_is_cited() -> None:
-    """A reader who opens the file at that line would find something else."""
+    """If this fails, a reader who opens the file at that line would find something else."""
     (row,) = sengu.explain(LOGS / "two-masters-lost").rows
     assert len(row["timeline"]) > 20
     for line in row["timeline"]:
@@ -45,7 +47,7 @@ def test_every_line_of_the_timeline_is_where_it_is_cited() -> None:
 
 
 def test_overlapping_faults_are_each_diagnosed() -> None:
-    """The second one would be lost, or taken for part of the first."""
+    """If this fails, the second one would be lost, or taken for part of the first."""
     (row,) = sengu.explain(LOGS / "two-masters-lost").rows
     assert [(fault["kind"], fault["where"]) for fault in (*row["before"], row)] == [
         ("planned work", ["a"]),
@@ -65,7 +67,9 @@ def test_a_hypothesis_that_its_simulation_contradicts_is_not_offered() -> None:
 
 
 def test_one_servers_log_does_not_show_that_nobody_was_primary() -> None:
-    """A 10 s outage would be reported, although a server without a log took over after 4 s."""
+    """If this fails, a 10 s outage would be reported, although a server without a log took over
+    after 4 s.
+    """
     (row,) = sengu.explain(LOGS / "two-masters-lost" / "a" / "redis.log.xz").rows
     assert row["length"] == "unknown"
 
@@ -77,7 +81,9 @@ def test_a_stop_of_postgresql_alone_does_not_prove_planned_work() -> None:
 
 
 def test_an_uncertain_clock_is_named_first_and_orders_nothing(tmp_path: Path) -> None:
-    """The first start of a host whose clock is ahead would pass for a restart in the outage."""
+    """If this fails, the first start of a host whose clock is ahead would pass for a restart in the
+    outage.
+    """
     for file in (LOGS / "partition-without-outage").glob("[abw]/*"):
         text = lzma.decompress(file.read_bytes()).decode()
         if file.parent.name == "a":

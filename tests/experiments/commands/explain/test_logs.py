@@ -62,7 +62,7 @@ def test_every_form_of_a_time_is_the_same_time(text: str) -> None:
 
 
 def test_every_line_of_the_tables_can_be_found() -> None:
-    """A pattern whose words the prefilter misses would never match."""
+    """If this fails, a pattern whose words the prefilter misses would never match."""
     for program in PROGRAMS:
         for line, literal, pattern in program.patterns:
             assert len(literal) > 3
@@ -79,7 +79,7 @@ def test_every_line_of_the_tables_can_be_found() -> None:
     ],
 )
 def test_compressed_logs_are_read(tmp_path: Path, name: str, compress: object) -> None:
-    """Last night's outage is in rotated, compressed logs, and would be missed."""
+    """If this fails, last night's outage is in rotated, compressed logs, and would be missed."""
     file = tmp_path / name
     file.write_bytes(compress(error_log(60, 100).encode()))
     ((start, end),) = spans(file)
@@ -87,7 +87,9 @@ def test_compressed_logs_are_read(tmp_path: Path, name: str, compress: object) -
 
 
 def test_a_truncated_log_is_read_to_its_end(tmp_path: Path) -> None:
-    """The lines before a truncation, as after a full disk or a crash, would be lost."""
+    """If this fails, the lines before a truncation, as after a full disk or a crash, would be
+    lost.
+    """
     archive = gzip.compress(error_log(60, 100).encode())
     file = tmp_path / "shop.log.gz"
     file.write_bytes(archive[:-9])
@@ -95,7 +97,7 @@ def test_a_truncated_log_is_read_to_its_end(tmp_path: Path) -> None:
 
 
 def test_routine_errors_are_not_an_outage(tmp_path: Path) -> None:
-    """An occasional refused mail would be reported as a day-long outage."""
+    """If this fails, an occasional refused mail would be reported as a day-long outage."""
     file = tmp_path / "shop.log"
     file.write_text(
         "".join(
@@ -107,7 +109,7 @@ def test_routine_errors_are_not_an_outage(tmp_path: Path) -> None:
 
 
 def test_separate_incidents_stay_separate(tmp_path: Path) -> None:
-    """Two outages in one night would be reported as one of three hours."""
+    """If this fails, two outages in one night would be reported as one of three hours."""
     file = tmp_path / "shop.log"
     file.write_text(error_log(60, 100) + error_log(9000, 9030))
     explained = sengu.explain(file)
@@ -116,7 +118,9 @@ def test_separate_incidents_stay_separate(tmp_path: Path) -> None:
 
 
 def test_words_in_statements_are_no_events(tmp_path: Path) -> None:
-    """A logged SQL statement with "received promote request" would count as a failover."""
+    """If this fails, a logged SQL statement with "received promote request" would count as a
+    failover.
+    """
     file = tmp_path / "postgresql.log"
     message = "INSERT INTO notes VALUES ('LOG:  received promote request')"
     file.write_text(f"{at(1)} UTC [7] LOG:  duration: 1 ms  statement: {message}\n" * 3)
@@ -133,7 +137,7 @@ def test_words_in_statements_are_no_events(tmp_path: Path) -> None:
     ],
 )
 def test_any_prefix_of_postgresql_is_understood(tmp_path: Path, line: str) -> None:
-    """Logs with a custom log_line_prefix, or in CSV, would not be recognised."""
+    """If this fails, logs with a custom log_line_prefix, or in CSV, would not be recognised."""
     file = tmp_path / "postgresql.log"
     file.write_text(line.format(at(5, "%Y-%m-%d %H:%M:%S.000")) + "\n")
     (event,) = read_logs([file]).events
@@ -157,7 +161,9 @@ def test_a_clock_is_corrected_only_by_two_pairs_and_a_majority(
     ahead_s: dict[str, float],
     uncertain: set[str],
 ) -> None:
-    """One coincidence would shift correct clocks, and with them the length and the cause."""
+    """If this fails, one coincidence would shift correct clocks, and with them the length and the
+    cause.
+    """
     for host in hosts:
         message, skew_s = "6961 [term: 1] received a MsgVote message with higher term from 79c4", 0
         message += " [term: {}]"
@@ -174,7 +180,7 @@ def test_a_clock_is_corrected_only_by_two_pairs_and_a_majority(
 
 
 def test_the_year_comes_from_the_file(tmp_path: Path) -> None:
-    """Syslog has no year, so December's lines would be misdated in January."""
+    """If this fails, syslog has no year, so December's lines would be misdated in January."""
     file = tmp_path / "syslog"
     file.write_text(
         "Dec 31 23:59:58 db1 patroni[5]: INFO: no action. I am (db1), the leader with the lock\n"
@@ -186,7 +192,9 @@ def test_the_year_comes_from_the_file(tmp_path: Path) -> None:
 
 
 def test_the_journal_is_read_in_its_own_form(tmp_path: Path) -> None:
-    """Hosts without rsyslog, which have only `journalctl -o export`, would be unreadable."""
+    """If this fails, hosts without rsyslog, which have only `journalctl -o export`, would be
+    unreadable.
+    """
     entry = {
         "__REALTIME_TIMESTAMP": str(round((BEGAN.timestamp() + 7) * 1e6)),
         "_HOSTNAME": "db1",
@@ -267,7 +275,7 @@ def test_writes_that_wait_are_an_outage(tmp_path: Path) -> None:
 def test_forms_of_other_versions_are_understood(
     tmp_path: Path, line: str, expected: tuple[str, str, str]
 ) -> None:
-    """Logs of older versions or of containers would show no outage."""
+    """If this fails, logs of older versions or of containers would show no outage."""
     file = tmp_path / "syslog"
     file.write_text(line + "\n")
     changed = BEGAN.timestamp() + 60
@@ -278,7 +286,9 @@ def test_forms_of_other_versions_are_understood(
 
 
 def test_the_logs_of_patroni_are_enough(tmp_path: Path) -> None:
-    """A failover would be missed without other logs, or given a length that they do not show."""
+    """If this fails, a failover would be missed without other logs, or given a length that they do
+    not show.
+    """
     old, new = tmp_path / "db1" / "patroni.log", tmp_path / "db2" / "patroni.log"
     for file in (old, new):
         file.parent.mkdir()
@@ -298,7 +308,9 @@ def test_the_logs_of_patroni_are_enough(tmp_path: Path) -> None:
 
 
 def test_the_log_of_a_sentinel_is_enough(tmp_path: Path) -> None:
-    """A failover would be missed; its log starts at detection, so the length is a lower bound."""
+    """If this fails, a failover would be missed; its log starts at detection, so the length is a
+    lower bound.
+    """
     file = tmp_path / "sentinel.log"
     form = "7:X %d %b %Y %H:%M:%S.000 #"
     file.write_text(
@@ -312,7 +324,7 @@ def test_the_log_of_a_sentinel_is_enough(tmp_path: Path) -> None:
 
 
 def test_a_cluster_without_a_master_uses_its_design_as_is(tmp_path: Path) -> None:
-    """Adding Galera's configuration to the logs would make the command fail."""
+    """If this fails, adding Galera's configuration to the logs would make the command fail."""
     (tmp_path / "shop.log").write_text(error_log(5, 9))
     use = {"instances": ["x"], "stores": {"db": {"resolver": "hosts"}}}
     members = {"galera": {"db": ["a", "b", "c"]}, "applications": {"app": use}}
@@ -322,7 +334,9 @@ def test_a_cluster_without_a_master_uses_its_design_as_is(tmp_path: Path) -> Non
 
 
 def test_the_logs_of_galera_are_enough(tmp_path: Path) -> None:
-    """A cluster that stalled for 6 s would appear healthy, or to have had two masters."""
+    """If this fails, a cluster that stalled for 6 s would appear healthy, or to have had two
+    masters.
+    """
     peer = "8d85358c-84d3"
     for number, host in enumerate(("db2", "db3")):
         node = f"({number}dc45645-a3dc, 'tcp://0.0.0.0:4567')"
@@ -348,7 +362,7 @@ def test_the_logs_of_galera_are_enough(tmp_path: Path) -> None:
 
 
 def test_an_ongoing_outage_is_reported(tmp_path: Path) -> None:
-    """A disk that is still full would be reported as no outage."""
+    """If this fails, a disk that is still full would be reported as no outage."""
     file = tmp_path / "postgresql.log"
     message = 'could not write to file "pg_wal/xlogtemp.7": No space left on device'
     file.write_text(f"{at(1)} UTC [7] PANIC:  {message}\n")
@@ -358,7 +372,9 @@ def test_an_ongoing_outage_is_reported(tmp_path: Path) -> None:
 
 
 def test_an_application_may_write_as_patroni_does(tmp_path: Path) -> None:
-    """A Python application with the default log format would be taken for Patroni."""
+    """If this fails, a Python application with the default log format would be taken for
+    Patroni.
+    """
     file = tmp_path / "shop.log"
     lines = [
         f"{at(second)},123 ERROR: could not save: Connection refused" for second in range(10, 41)
@@ -384,7 +400,7 @@ def test_patroni_and_its_server_may_share_a_log(tmp_path: Path) -> None:
 
 
 def test_a_host_without_a_name_is_one_host(tmp_path: Path) -> None:
-    """The log of a single server would be attributed to several."""
+    """If this fails, the log of a single server would be attributed to several."""
     file = tmp_path / "postgresql.log"
     file.write_text(
         f"{at(5)} UTC [4] LOG:  server process (PID 7) was terminated by signal 9: Killed\n"
@@ -394,7 +410,9 @@ def test_a_host_without_a_name_is_one_host(tmp_path: Path) -> None:
 
 
 def test_requests_that_time_out_in_a_row_are_an_outage(tmp_path: Path) -> None:
-    """Sparse timeouts would be missed, or a bracketed time would be taken for a thread name."""
+    """If this fails, sparse timeouts would be missed, or a bracketed time would be taken for a
+    thread name.
+    """
     template = (
         "[{},186] ERROR in sessions: cannot store: TimeoutError: Timeout reading from 10.0.0.1\n"
     )
@@ -405,13 +423,13 @@ def test_requests_that_time_out_in_a_row_are_an_outage(tmp_path: Path) -> None:
 
 
 def test_service_between_evenly_spaced_outages_is_not_counted(tmp_path: Path) -> None:
-    """The pauses of a rolling restart would be taken for those of a retry loop."""
+    """If this fails, the pauses of a rolling restart would be taken for those of a retry loop."""
     (tmp_path / "shop.log").write_text(error_log(0, 9) + error_log(16, 25) + error_log(32, 41))
     assert spans(tmp_path / "shop.log") == [(0, 9), (16, 25), (32, 41)]
 
 
 def test_etcd_does_not_reveal_the_zone_of_its_host(tmp_path: Path) -> None:
-    """Patroni's local times would be read as UTC, which etcd logs on every host."""
+    """If this fails, Patroni's local times would be read as UTC, which etcd logs on every host."""
     etcd, patroni = tmp_path / "etcd.log", tmp_path / "patroni.log"
     etcd.write_text(
         f'{{"level":"warn","ts":"{at(0, "%Y-%m-%dT%H:%M:%S")}.0Z","caller":"etcdserver/raft.go",'

@@ -123,7 +123,7 @@ LINES: Mapping[str, tuple[str, str, str]] = {
 
 @pytest.mark.parametrize("name", LINES)
 def test_each_log_format_is_parsed(tmp_path: Path, name: str) -> None:
-    """Logs of another version or collector would show no outage."""
+    """If this fails, logs of another version or collector would show no outage."""
     file, line, expected = LINES[name]
     event = read_logs(write_logs(tmp_path, {file: [line]})).events[-1]
     assert f"{event.host} {program_of(event)} {event.line.means}" == expected
@@ -131,7 +131,7 @@ def test_each_log_format_is_parsed(tmp_path: Path, name: str) -> None:
 
 
 def test_containers_of_one_service_are_several_hosts(tmp_path: Path) -> None:
-    """Three servers would be one that is master and replica at once."""
+    """If this fails, three servers would be one that is master and replica at once."""
     names = ("db-1", "db-2", "redis-a-1", "sentinel-a-1", "redis-master-1")
     lines = [f"{name} | {postgres(7, 'received promote request')}" for name in names]
     hosts = [event.host for event in read_logs(write_logs(tmp_path, {"all.log": lines})).events]
@@ -158,7 +158,7 @@ QUIET: Mapping[str, Files] = {
 
 @pytest.mark.parametrize("name", QUIET)
 def test_harmless_lines_are_not_an_outage(tmp_path: Path, name: str) -> None:
-    """Users would investigate hours of downtime that never happened."""
+    """If this fails, users would investigate hours of downtime that never happened."""
     assert explain_logs(tmp_path, QUIET[name]).rows == []
 
 
@@ -173,7 +173,7 @@ def test_harmless_lines_are_not_an_outage(tmp_path: Path, name: str) -> None:
     ],
 )  # fmt: skip
 def test_the_errors_of_a_driver_are_found(tmp_path: Path, message: str) -> None:
-    """The outage would be missed, or backdated by an announced retry delay."""
+    """If this fails, the outage would be missed, or backdated by an announced retry delay."""
     lines = [f"{at(second)},000 ERROR {message}" for second in range(60, 101, 2)]
     (result,) = explain_logs(tmp_path, {"shop.log": lines}).incidents
     assert result.incident.start_s - BEGAN.timestamp() == pytest.approx(60, abs=1)
@@ -181,7 +181,7 @@ def test_the_errors_of_a_driver_are_found(tmp_path: Path, message: str) -> None:
 
 
 def test_requests_with_a_thread_each_fail_together(tmp_path: Path) -> None:
-    """The outage would be missed, because no thread of a large pool fails twice."""
+    """If this fails, the outage would be missed, because no thread of a large pool fails twice."""
     lines = [
         f"{at(second)} ERROR [exec-{second}] Communications link failure"
         for second in range(60, 81, 2)
@@ -190,7 +190,7 @@ def test_requests_with_a_thread_each_fail_together(tmp_path: Path) -> None:
 
 
 def test_a_go_application_is_not_taken_for_etcd(tmp_path: Path) -> None:
-    """Both write the same fields, and its errors would be lost."""
+    """If this fails, both write the same fields, and its errors would be lost."""
     line = zap("orders/save.go:12", "not saved", error="driver: bad connection")
     lines = [line.replace(":07.", f":{second}.") for second in range(10, 40)]
     assert len(explain_logs(tmp_path, {"shop.log": lines}).incidents) == 1
@@ -208,7 +208,7 @@ FAILOVER = [
 
 
 def test_unknown_errors_count_during_a_server_fault(tmp_path: Path) -> None:
-    """The errors of an unknown driver would be ignored during a failover."""
+    """If this fails, the errors of an unknown driver would be ignored during a failover."""
     failed = [f"{at(second)} ERROR cart: RedisTimeout: no answer" for second in range(60, 68)]
     (result,) = explain_logs(
         tmp_path, {"web1/shop.log": failed, "b/sentinel.log": FAILOVER}
@@ -219,7 +219,7 @@ def test_unknown_errors_count_during_a_server_fault(tmp_path: Path) -> None:
 
 
 def test_no_setting_is_guessed(tmp_path: Path) -> None:
-    """Advice would name a value that the user never had."""
+    """If this fails, advice would name a value that the user never had."""
     failed = [
         f"{at(second)} ERROR READONLY You can't write against a replica" for second in range(40, 68)
     ]
@@ -239,7 +239,7 @@ def test_an_unreachable_master_is_no_outage_of_known_length(tmp_path: Path) -> N
 
 
 def test_errors_of_the_first_start_are_no_part_of_an_outage(tmp_path: Path) -> None:
-    """They would lengthen it, and move its start away from its cause."""
+    """If this fails, they would lengthen it, and move its start away from its cause."""
     ready = "database system is ready to accept connections"
     killed = "server process (PID 9) was terminated by signal 9: Killed"
     server = {20: "starting PostgreSQL 15.1", 21: ready, 100: killed, 110: ready}
@@ -254,7 +254,9 @@ def test_errors_of_the_first_start_are_no_part_of_an_outage(tmp_path: Path) -> N
 
 
 def test_no_cause_is_named_without_server_evidence(tmp_path: Path) -> None:
-    """Any fault of the right duration would be accepted, since it fits the client errors."""
+    """If this fails, any fault of the right duration would be accepted, since it fits the client
+    errors.
+    """
     failed = [
         f"{at(second)} ERROR FATAL: the database system is starting up"
         for second in range(100, 160)
@@ -280,13 +282,13 @@ def test_a_server_without_a_connection_left_is_the_cause(tmp_path: Path) -> None
 
 
 def test_files_of_var_log_do_not_spoil_the_configuration(tmp_path: Path) -> None:
-    """A log without timestamps would be taken for invalid configuration."""
+    """If this fails, a log without timestamps would be taken for invalid configuration."""
     files = {"b/sentinel.log": FAILOVER, "b/apt/term.log": ["Log started: x: [", "a: b: c"]}
     assert not any("not used" in note for note in explain_logs(tmp_path, files).notes)
 
 
 def test_local_time_without_a_zone_is_that_of_postgresql(tmp_path: Path) -> None:
-    """The outage would be reported an hour late."""
+    """If this fails, the outage would be reported an hour late."""
     files = {
         "db1/postgresql.log": [f"{at(3600 + 590)} CET [7] LOG:  checkpoint starting: time"],
         "db1/patroni.log": leader_lines(range(3600, 4200, 10)),
@@ -295,14 +297,18 @@ def test_local_time_without_a_zone_is_that_of_postgresql(tmp_path: Path) -> None
 
 
 def test_one_sentinel_that_refuses_a_client_is_no_outage(tmp_path: Path) -> None:
-    """An outage would be reported, although the client simply asks the next Sentinel."""
+    """If this fails, an outage would be reported, although the client simply asks the next
+    Sentinel.
+    """
     message = "WARN Cannot reconnect to [10.0.5.33:26379]: Connection refused"
     files = {"web1/shop.log": [f"{at(second)} {message}" for second in range(0, 12, 2)]}
     assert not explain_logs(tmp_path, files).incidents
 
 
 def test_a_cause_named_by_server_and_clients_is_accepted(tmp_path: Path) -> None:
-    """A stated cause would be rejected because simulated pools keep their connections."""
+    """If this fails, a stated cause would be rejected because simulated pools keep their
+    connections.
+    """
     message = "remaining connection slots are reserved for non-replication superuser connections"
     files = {
         "db1/postgresql.log": [postgres(second, f"FATAL:  {message}") for second in range(45)],
@@ -315,7 +321,7 @@ def test_a_cause_named_by_server_and_clients_is_accepted(tmp_path: Path) -> None
 
 
 def test_the_proxy_is_updated_when_it_has_the_new_master(tmp_path: Path) -> None:
-    """An UP in the replicas' backend would be taken for the end of the failover."""
+    """If this fails, an UP in the replicas' backend would be taken for the end of the failover."""
     files = {
         "db2/patroni.log": [
             f"{at(0)},000 WARNING: Request failed to db1: GET http://db1:8008/patroni",
@@ -342,7 +348,7 @@ def test_clients_alone_may_name_the_cause(tmp_path: Path) -> None:
 
 
 def test_a_reload_after_which_no_server_is_left_is_the_cause(tmp_path: Path) -> None:
-    """A reload with a wrong check port would be blamed on the healthy servers."""
+    """If this fails, a reload with a wrong check port would be blamed on the healthy servers."""
     proxy = {
         0: "[NOTICE]   (56) : Reloading HAProxy",
         1: "[NOTICE]   (56) : New worker (76) forked",

@@ -102,7 +102,9 @@ def api_outage() -> Lines:
 def test_pod_logs_show_the_fault(
     lines: Callable[[], Lines], kind: str, down_s: float, tmp_path: Path
 ) -> None:
-    """Pod logs would go unrecognised, or be blamed on an etcd that the cluster does not have."""
+    """If this fails, pod logs would go unrecognised, or be blamed on an etcd that the cluster does
+    not have.
+    """
     (tmp_path / "pods.log").write_text("".join(f"{line}\n" for _, line in sorted(lines())))
     explanation = sengu.explain(tmp_path)
     (incident,) = (report.incident for report in explanation.incidents)

@@ -27,7 +27,9 @@ def proxy_log(backend: str, until_s: int) -> str:
 def test_no_server_until_the_next_up_is_an_outage(
     tmp_path: Path, backend: str, down_s: int
 ) -> None:
-    """The length would be unknown, or the loss of all readers would count as failed writes."""
+    """If this fails, the length would be unknown, or the loss of all readers would count as failed
+    writes.
+    """
     (tmp_path / "haproxy.log").write_text(proxy_log(backend, 200))
     reports = sengu.explain(tmp_path, trials=1).incidents
     assert sum(report.incident.down_s for report in reports) == down_s
@@ -35,7 +37,7 @@ def test_no_server_until_the_next_up_is_an_outage(
 
 @pytest.mark.parametrize(("pause_s", "end_s"), [(20, 70), (200, 500)])
 def test_clients_that_wait_do_not_split_an_outage(tmp_path: Path, pause_s: int, end_s: int) -> None:
-    """Errors before and after a silent wait would be reported as two outages."""
+    """If this fails, errors before and after a silent wait would be reported as two outages."""
     error = (
         "app1 shop[9]: ERROR psycopg2.OperationalError: server closed the connection unexpectedly"
     )

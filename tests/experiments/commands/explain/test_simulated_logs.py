@@ -55,7 +55,7 @@ def test_every_format_distinguishes_a_hang_from_a_crash(
 
 @pytest.mark.parametrize("system", SYSTEMS)
 def test_a_lost_primary_is_found_in_every_system(tmp_path: Path, system: str) -> None:
-    """A drill with `sengu inject --logs` would have no answer."""
+    """If this fails, a drill with `sengu inject --logs` would have no answer."""
     row, down_s = explain_fault(tmp_path, system, "down db1 at 60s for 130s", "syslog")
     assert (row["kind"], row["where"]) == ("host lost", ["db1"])
     assert row["down_s"] <= down_s

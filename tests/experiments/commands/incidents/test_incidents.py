@@ -44,7 +44,7 @@ def worst_ids(study: Path, by: str, limit: int) -> list[str]:
 
 @pytest.mark.parametrize("by", ["downtime", "split-brain", "writes-lost", "duration", "start"])
 def test_an_incident_is_replayed_as_it_was(study: Path, by: str) -> None:
-    """A post-mortem would be of something that never happened in the study."""
+    """If this fails, a post-mortem would be of something that never happened in the study."""
     (identity,) = worst_ids(study, by, 1)
     # Replaying compares the row column by column, and reports any difference.
     replayed = replay(study, identity)
@@ -60,7 +60,9 @@ def test_an_incident_is_replayed_as_it_was(study: Path, by: str) -> None:
 
 
 def test_the_incidents_of_a_year_lose_all_that_the_year_loses(study: Path) -> None:
-    """An old master drops its writes after service is back, so no incident would show them."""
+    """If this fails, an old master drops its writes after service is back, so no incident would
+    show them.
+    """
     tables = read_tables(study)
     run = ["design", "replication"]
     lost = tables.runs.set_index(run)["writes_lost"]
@@ -70,14 +72,14 @@ def test_the_incidents_of_a_year_lose_all_that_the_year_loses(study: Path) -> No
 
 
 def test_the_last_incident_of_a_run_is_replayed_up_to_its_horizon(study: Path) -> None:
-    """An incident that the end of the run cut short would be replayed as longer."""
+    """If this fails, an incident that the end of the run cut short would be replayed as longer."""
     table = read_tables(study).incidents
     last = table[table["design"] == "deck-full"].sort_values("end_s").iloc[-1]
     assert replay(study, str(last["id"])).incident["end_s"] == last["end_s"]
 
 
 def test_post_mortem_has_impact_causes_events_and_beliefs(study: Path) -> None:
-    """A reader would find a table of numbers and no story."""
+    """If this fails, a reader would find a table of numbers and no story."""
     worst = worst_incidents(study, "split-brain", 1, cause="path-outage")
     replayed = replay(study, str(worst["id"].iloc[0]))
     text = replayed.post_mortem()
@@ -110,7 +112,9 @@ def copy_with_changes(study: Path, place: Path, identity: str, **more: float) ->
 def test_differing_replay_is_shown_with_a_note(
     study: Path, tmp_path: Path, capsys: pytest.CaptureFixture[str]
 ) -> None:
-    """An earlier version's incident could not be inspected, or would pass for the current one."""
+    """If this fails, an earlier version's incident could not be inspected, or would pass for the
+    current one.
+    """
     (identity,) = worst_ids(study, "downtime", 1)
     same = replay(study, identity)
     other = copy_with_changes(study, tmp_path / "other", identity, downtime_s=1.0)
@@ -127,7 +131,7 @@ def test_differing_replay_is_shown_with_a_note(
 
 
 def test_a_post_mortem_takes_any_name(study: Path) -> None:
-    """Its commands would fail for `my design.yaml`, or execute part of a name."""
+    """If this fails, its commands would fail for `my design.yaml`, or execute part of a name."""
     replayed = replay(study, *worst_ids(study, "downtime", 1))
     name = "my `id` | *x* $(id).yaml"
     odd = {**replayed.incident, "design": name, "id": f"{name}/cloud-2015/1/0"}
@@ -139,7 +143,7 @@ def test_a_post_mortem_takes_any_name(study: Path) -> None:
 
 @pytest.mark.slow
 def test_longer_replay_is_followed_to_its_end(study: Path, tmp_path: Path) -> None:
-    """The trace would stop where the incident ended in the earlier version."""
+    """If this fails, the trace would stop where the incident ended in the earlier version."""
     (identity,) = worst_ids(study, "downtime", 1)
     same = replay(study, identity)
     shorter = 1.0 - same.incident["duration_s"]
@@ -152,7 +156,7 @@ def test_longer_replay_is_followed_to_its_end(study: Path, tmp_path: Path) -> No
 
 
 def test_an_incident_that_does_not_happen_any_more_is_refused(study: Path, tmp_path: Path) -> None:
-    """Another one would be shown in its place."""
+    """If this fails, another one would be shown in its place."""
     table = read_tables(study).incidents
     of_run = table[(table["design"] == "deck-redis") & (table["replication"] == 0)]
     gaps = of_run["start_s"].shift(-1) - of_run["end_s"]
@@ -166,7 +170,7 @@ def test_an_incident_that_does_not_happen_any_more_is_refused(study: Path, tmp_p
 
 @pytest.mark.slow
 def test_the_worst_incidents_shrink_to_what_they_need(study: Path) -> None:
-    """The user would have to read a hundred faults to find the one responsible."""
+    """If this fails, the user would have to read a hundred faults to find the one responsible."""
     for design in DESIGNS:
         for identity in worst_incidents(study, "downtime", 3, design=design)["id"]:
             shrunk = shrink(study, str(identity))
@@ -177,7 +181,7 @@ def test_the_worst_incidents_shrink_to_what_they_need(study: Path) -> None:
 
 @pytest.mark.slow
 def test_every_remaining_fault_is_needed(study: Path) -> None:
-    """Irrelevant faults would be reported as causes."""
+    """If this fails, irrelevant faults would be reported as causes."""
     from sengu.experiments.commands.incidents.shrinking import _SubsetRunner
 
     (identity,) = worst_ids(study, "split-brain", 1)
@@ -199,14 +203,14 @@ def test_every_remaining_fault_is_needed(study: Path) -> None:
 def test_invalid_shrink_options_are_rejected(
     study: Path, words: dict[str, Any], message: str
 ) -> None:
-    """A typo would cost a hundred runs."""
+    """If this fails, a typo would cost a hundred runs."""
     (identity,) = worst_ids(study, "downtime", 1)
     with pytest.raises(IncidentError, match=message):
         shrink(study, identity, **words)
 
 
 def test_an_incident_without_harm_is_not_shrunk(study: Path) -> None:
-    """Every set of faults, even the empty one, would count as causing it."""
+    """If this fails, every set of faults, even the empty one, would count as causing it."""
     table = read_tables(study).incidents
     harmless = table[(table[["downtime_s", "split_brain_s", "writes_lost"]] == 0).all(axis=1)]
     with pytest.raises(IncidentError, match="caused no downtime"):
@@ -214,7 +218,7 @@ def test_an_incident_without_harm_is_not_shrunk(study: Path) -> None:
 
 
 def test_id_prefix_must_be_unique(study: Path) -> None:
-    """A truncated id would select another incident."""
+    """If this fails, a truncated id would select another incident."""
     with pytest.raises(IncidentError, match="matches several ids"):
         find_incident(study, "deck-redis/cloud-2015/0/")
     with pytest.raises(IncidentError, match=r"no incident .*did you mean deck-redis/cloud-2015"):
@@ -223,14 +227,14 @@ def test_id_prefix_must_be_unique(study: Path) -> None:
 
 @given(st.sets(st.integers(0, 30), max_size=5), st.integers(1, 31))
 def test_ddmin_finds_exactly_the_needed_items(needed: set[int], size: int) -> None:
-    """An irrelevant fault would stay in the result."""
+    """If this fails, an irrelevant fault would stay in the result."""
     needed = {item for item in needed if item < size}
     assert ddmin(range(size), lambda part: needed <= set(part)) == sorted(needed)
 
 
 @given(st.lists(st.integers(1, 9), min_size=1, max_size=12), st.data())
 def test_ddmin_result_is_1_minimal(weights: list[int], data: st.DataObject) -> None:
-    """The result would not be minimal if several subsets satisfy the predicate."""
+    """If this fails, the result would not be minimal if several subsets satisfy the predicate."""
     least = data.draw(st.integers(1, sum(weights)))
     items = list(enumerate(weights))
 

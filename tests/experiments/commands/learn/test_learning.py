@@ -78,7 +78,7 @@ def outages(tmp_path: Path) -> Path:
 
 
 def test_unlucky_year_is_distinguished_from_a_worse_system(outages: Path) -> None:
-    """A team would rebuild a system that was only unlucky."""
+    """If this fails, a team would rebuild a system that was only unlucky."""
     learned = sengu.learn(outages, count=["hosts=5", "sites=3"], **WHOLE_YEARS)
     first, luck = learned.spec.description.splitlines()[:2]
     assert first == "12 outages in 3 years, from 2024-01-01 to 2027-01-01."
@@ -124,7 +124,9 @@ def _outages_a_year(fault: FaultSpec, effect: FaultEffect) -> float:
 
 
 def test_simulated_outages_match_the_records() -> None:
-    """Only one link in three causes outages, so an uncorrected rate would give a third of them."""
+    """If this fails, only one link in three causes outages, so an uncorrected rate would give a
+    third of them.
+    """
     effects = {
         "zone-cut": _effect(1800, 0, 0),
         "host-crash": _effect(35, 0, 0, 0, serving="by itself"),
@@ -142,7 +144,9 @@ def test_simulated_outages_match_the_records() -> None:
 
 @pytest.mark.parametrize(("outages", "one_in"), [(300, 2), (205, 3)])
 def test_moving_masters_add_no_extra_outages(outages: int, one_in: int) -> None:
-    """After a failover two links in three are critical, so there would be too many outages."""
+    """If this fails, after a failover two links in three are critical, so there would be too many
+    outages.
+    """
     effects = {"zone-cut": _effect(1800, 0, 0)}
     starts = [datetime(2024, 1, 2) + timedelta(days=90 * at) for at in range(12)]
     cuts = [Outage(start, start + timedelta(minutes=9), "cut between zones") for start in starts]
@@ -177,7 +181,9 @@ SELDOM = {
 
 @pytest.mark.slow
 def test_learned_profile_reproduces_the_outage_rate(outages: Path) -> None:
-    """An SLO would be rejected for outages that the team never had; it had 4 a year."""
+    """If this fails, an SLO would be rejected for outages that the team never had; it had 4 a
+    year.
+    """
     design = sengu.design(DESIGN)
     learned = sengu.learn(outages, design=design, profile=SELDOM, workers=1, **WHOLE_YEARS)
     years = 150
@@ -191,7 +197,7 @@ def test_learned_profile_reproduces_the_outage_rate(outages: Path) -> None:
 
 
 def test_a_design_that_would_have_survived_is_questioned() -> None:
-    """A team would keep using a design that does not match its real system."""
+    """If this fails, a team would keep using a design that does not match its real system."""
     effects = {"zone-cut": _effect(0, 0, 0), "host-crash": _effect(35, serving="by itself")}
     cuts = [Outage(datetime(2024 + at, 5, 1), None, "cut between zones") for at in range(3)]
     known = LearningContext(**{**vars(_context(effects)), "span": Span(datetime(2025, 1, 1))})
@@ -204,7 +210,7 @@ def test_a_design_that_would_have_survived_is_questioned() -> None:
 
 
 def test_overlong_outage_is_reported_as_a_failed_failover() -> None:
-    """A team would buy more hosts, while its failover stays broken."""
+    """If this fails, a team would buy more hosts, while its failover stays broken."""
     crashes = [
         Outage(datetime(2025, month, 1), datetime(2025, month, 1, 2), "host db1 crashed")
         for month in (1, 6, 11)
@@ -215,7 +221,7 @@ def test_overlong_outage_is_reported_as_a_failed_failover() -> None:
 
 
 def test_worsening_cause_is_reported() -> None:
-    """A failing link would be hidden in a total that looks normal."""
+    """If this fails, a failing link would be hidden in a total that looks normal."""
     links = [datetime(2025, 2, 1), *(datetime(2026, month, 1) for month in range(1, 9))]
     time = ObservationPeriod(datetime(2024, 1, 1), datetime(2026, 12, 23), assumed=False)
     trend = describe_trend("zone-cut", [Outage(start) for start in links], time)
@@ -224,7 +230,9 @@ def test_worsening_cause_is_reported() -> None:
 
 
 def test_outages_without_a_cause_are_shared_out() -> None:
-    """A vague record such as "elevated error rates" would have no effect on the rates."""
+    """If this fails, a vague record such as "elevated error rates" would have no effect on the
+    rates.
+    """
     expected = {"common": 0.9, "rare": 0.1}
     share = apportion_unclassified({}, expected, unclassified=5)
     assert share.never * sum(expected.values()) == pytest.approx(5, rel=0.1)
@@ -234,7 +242,7 @@ def test_outages_without_a_cause_are_shared_out() -> None:
 
 @pytest.mark.parametrize("years", [1, 3, 10])
 def test_interval_of_a_rate_covers_the_true_rate(years: int) -> None:
-    """An SLO would rest on rates that look more certain than they are."""
+    """If this fails, an SLO would rest on rates that look more certain than they are."""
     words = {
         "zone-cut": "cut between zones",
         "host-crash": "host crash",
@@ -279,7 +287,7 @@ def _range_of(fault: FaultSpec) -> tuple[float, float]:
 
 
 def test_host_records_count_faults_directly(tmp_path: Path) -> None:
-    """Three years without a crash would give no estimate, or a rate of zero."""
+    """If this fails, three years without a crash would give no estimate, or a rate of zero."""
     day = "Mon 2024-01-01 00:00:00 UTC"
     for host in ("db1", "db2"):
         boot = f" 0 {'0' * 32} {day} Fri 2027-01-01 00:00:00 UTC\n"
@@ -290,14 +298,16 @@ def test_host_records_count_faults_directly(tmp_path: Path) -> None:
 
 
 def test_files_of_the_same_machine_may_overlap() -> None:
-    """A year of Prometheus data in several files would be undercounted or counted twice."""
+    """If this fails, a year of Prometheus data in several files would be undercounted or counted
+    twice.
+    """
     months = [datetime(2026, month, 1) for month in range(1, 7)]
     spans = [Span(months[0], months[2]), Span(months[1], months[3]), Span(months[4], None)]
     assert merge_spans(spans) == [Span(months[0], months[3]), Span(months[4], None)]
 
 
 def test_several_alerts_are_one_outage() -> None:
-    """Ten pages in one night would count as ten outages."""
+    """If this fails, ten pages in one night would count as ten outages."""
     start = datetime(2026, 1, 1)
     alerts = [
         Outage(
@@ -325,13 +335,15 @@ def test_several_alerts_are_one_outage() -> None:
     ],
 )
 def test_keywords_map_to_faults(words: str, cause: str | None) -> None:
-    """Outages would have to be sorted by hand."""
+    """If this fails, outages would have to be sorted by hand."""
     causes = CauseClassifier(EVIDENCE.faults, {"Core Switch": "zone-network"}, EVIDENCE.faults)
     assert causes.classify(words) == cause
 
 
 def test_observation_period_extends_beyond_the_outages() -> None:
-    """The rate would be inflated by counting only the time between the first and last outage."""
+    """If this fails, the rate would be inflated by counting only the time between the first and
+    last outage.
+    """
     starts = [datetime(2024, 2, 1), datetime(2025, 1, 1), datetime(2025, 12, 1)]
     time = infer_period(starts, Span(), NOW)
     assert (time.since, time.until) == (datetime(2024, 1, 1), datetime(2026, 1, 1))
@@ -341,7 +353,7 @@ def test_observation_period_extends_beyond_the_outages() -> None:
 
 
 def test_tail_probabilities_of_counts_and_durations() -> None:
-    """An unlucky year would be judged against the wrong distribution."""
+    """If this fails, an unlucky year would be judged against the wrong distribution."""
     assert poisson_tail(7, 4) == pytest.approx(0.1107, abs=1e-4)
     # With a single duration, the total gives the same probability as the count.
     assert compound_poisson_tail(700, 4, [100]) == pytest.approx(poisson_tail(7, 4), abs=1e-3)
@@ -354,7 +366,9 @@ def test_tail_probabilities_of_counts_and_durations() -> None:
 
 @pytest.mark.parametrize(("where", "is_blamed"), [("hall1", True), ("PG1", True), ("hall2", False)])
 def test_a_failover_is_blamed_only_where_there_can_be_one(where: str, is_blamed: bool) -> None:
-    """A team would debug a failover that is impossible after the loss of its majority site."""
+    """If this fails, a team would debug a failover that is impossible after the loss of its
+    majority site.
+    """
     design = sengu.parse_design(
         "hosts: {db1: {site: hall1, also: pg1}, db2: hall2, witness: hall2, a: hall1, b: hall2}\n"
         "postgresql: {stock: [db1, db2]}\npatroni: [stock]\netcd: {members: [db1, db2, witness]}\n"

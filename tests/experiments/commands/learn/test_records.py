@@ -199,7 +199,9 @@ TABLES = {"pager": PAGER, "status page": STATUS_PAGE, "spreadsheet": SPREADSHEET
 def test_outages_are_the_same_however_a_table_is_saved(
     tmp_path: Path, source: str, encoding: str
 ) -> None:
-    """A team whose spreadsheet is German would get other rates from the same outages."""
+    """If this fails, a team whose spreadsheet is German would get other rates from the same
+    outages.
+    """
     for spelling, text in TABLES[source].items():
         outages = _read(tmp_path, text, encoding).outages
         parsed = sorted((outage.start, outage.lasted_s, outage.what) for outage in outages)
@@ -238,7 +240,7 @@ EXPORTS = {
 
 @pytest.mark.parametrize("product", EXPORTS)
 def test_columns_of_pagers_and_status_pages_are_known(product: str) -> None:
-    """A column of people, such as resolved_by, would be read as a time."""
+    """If this fails, a column of people, such as resolved_by, would be read as a time."""
     heads, roles = EXPORTS[product]
     assert detect_roles(heads.split(","), {}) == roles
 
@@ -280,13 +282,15 @@ RESPONSES = {
 
 @pytest.mark.parametrize("product", RESPONSES)
 def test_each_api_gives_one_outage(tmp_path: Path, product: str) -> None:
-    """Monitors, recoveries and incidents without impact would count as outages."""
+    """If this fails, monitors, recoveries and incidents without impact would count as outages."""
     (outage,) = _read(tmp_path, json.dumps(RESPONSES[product])).outages
     assert (outage.start, outage.lasted_s) == (datetime(2025, 3, 19, 9, 15), 300)
 
 
 def test_ambiguous_optional_columns_are_ignored(tmp_path: Path) -> None:
-    """An export would be rejected: Jira repeats columns, and ServiceNow has two durations."""
+    """If this fails, an export would be rejected: Jira repeats columns, and ServiceNow has two
+    durations.
+    """
     text = (
         "opened_at,resolved_at,calendar_duration,business_duration,Component/s,Component/s\n"
         "2025-03-19 09:15,2025-03-19 09:20,300,0,db,web\n"
@@ -309,7 +313,7 @@ def test_low_urgency_is_marked(tmp_path: Path) -> None:
 
 
 def test_a_german_list_has_sums_at_its_end(tmp_path: Path) -> None:
-    """The sum of all minutes would be the longest outage of all."""
+    """If this fails, the sum of all minutes would be the longest outage of all."""
     text = (
         "Ausfallliste;;;;;\nNr.;System;Beginn;Ende;Dauer (Min.);Ursache\n"
         "1;db1;19.03.2025 10:15;19.03.2025 10:20;5,0;host db1 crashed\n;;;Summe;1.350,8;\n"
@@ -320,7 +324,7 @@ def test_a_german_list_has_sums_at_its_end(tmp_path: Path) -> None:
 
 @pytest.mark.parametrize("spelling", LAST)
 def test_a_boot_without_a_shutdown_is_a_crash(tmp_path: Path, spelling: str) -> None:
-    """Reboots for a new kernel would count as failures."""
+    """If this fails, reboots for a new kernel would count as failures."""
     records = _read(tmp_path, LAST[spelling])
     (crash,) = records.outages
     assert (crash.start, crash.what) == (datetime(2026, 1, 14, 11, 25), "host crash")
@@ -330,7 +334,7 @@ def test_a_boot_without_a_shutdown_is_a_crash(tmp_path: Path, spelling: str) -> 
 
 @pytest.mark.parametrize("spelling", BOOTS)
 def test_gap_between_two_boots_is_downtime(tmp_path: Path, spelling: str) -> None:
-    """The downtime of a host and its observation period would be unknown."""
+    """If this fails, the downtime of a host and its observation period would be unknown."""
     records = _read(tmp_path, BOOTS[spelling])
     (outage,) = records.outages
     assert (outage.start, outage.lasted_s) == (datetime(2026, 1, 14, 11, 20), 300)
@@ -340,7 +344,9 @@ def test_gap_between_two_boots_is_downtime(tmp_path: Path, spelling: str) -> Non
 
 @pytest.mark.parametrize("spelling", UP)
 def test_a_host_is_down_when_nothing_on_it_answers(tmp_path: Path, spelling: str) -> None:
-    """A stopped exporter, or Prometheus without a network, would count as crashes of hosts."""
+    """If this fails, a stopped exporter, or Prometheus without a network, would count as crashes of
+    hosts.
+    """
     records = _read(tmp_path, UP[spelling])
     (down,) = records.outages
     assert (down.where, down.lasted_s) == ("db1", 120)
@@ -377,7 +383,7 @@ AMBIGUOUS: Mapping[str, tuple[str, str]] = {
 
 @pytest.mark.parametrize("doubt", AMBIGUOUS)
 def test_ambiguous_input_is_rejected_with_a_hint(tmp_path: Path, doubt: str) -> None:
-    """A wrong guess would give wrong rates, and nobody would notice."""
+    """If this fails, a wrong guess would give wrong rates, and nobody would notice."""
     text, question = AMBIGUOUS[doubt]
     with pytest.raises(SpecError) as caught:
         _read(tmp_path, text)
@@ -385,7 +391,7 @@ def test_ambiguous_input_is_rejected_with_a_hint(tmp_path: Path, doubt: str) -> 
 
 
 def test_suggested_options_resolve_the_ambiguity(tmp_path: Path) -> None:
-    """The option that an error suggests would not help."""
+    """If this fails, the option that an error suggests would not help."""
     text = "began,lasted\n01/02/2026 10:00,1:05\n"
     for dates, day in (("day-first", (2, 1)), ("month-first", (1, 2))):
         (outage,) = _read(tmp_path, text, dates=dates, unit="h").outages
@@ -395,21 +401,23 @@ def test_suggested_options_resolve_the_ambiguity(tmp_path: Path) -> None:
 
 
 def test_unrecognised_end_column_is_pointed_out(tmp_path: Path) -> None:
-    """Durations would come from public data, although the team has recorded its own."""
+    """If this fails, durations would come from public data, although the team has recorded its
+    own.
+    """
     records = _read(tmp_path, "start,Fin,cause\n2026-01-02 10:00,2026-01-02 10:05,x\n")
     assert records.notes == ("no end column; if 'Fin' is one, add --column 'end=Fin'",)
 
 
 @pytest.mark.parametrize("zone", ["", " -0500", " +0900"])
 def test_an_outage_over_midnight_ends_the_next_day(tmp_path: Path, zone: str) -> None:
-    """It would last a day more in some time zones."""
+    """If this fails, it would last a day more in some time zones."""
     text = f"date,start,end\n2026-01-02,23:50{zone},00:10{zone}\n"
     (outage,) = _read(tmp_path, text).outages
     assert outage.lasted_s == 1200
 
 
 def test_times_with_and_without_a_year() -> None:
-    """A date without a year would be taken for one of this year."""
+    """If this fails, a date without a year would be taken for one of this year."""
     assert read_date("Wed Jan 14 2026 11:20:00 GMT+0100 (CET)") == datetime(2026, 1, 14, 10, 20)
     assert read_date("1768389600") == datetime(2026, 1, 14, 11, 20)
     with pytest.raises(ValueError, match="is not a date"):

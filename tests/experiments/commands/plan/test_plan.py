@@ -65,7 +65,9 @@ def test_an_upgrade_of_sentinel_counts_the_restart_of_redis() -> None:
 
 
 def test_the_command_prints_the_plan(capsys: pytest.CaptureFixture[str]) -> None:
-    """Scripts would get no steps from --json, or a misspelt program would be accepted."""
+    """If this fails, scripts would get no steps from --json, or a misspelt program would be
+    accepted.
+    """
     words = ["plan", "patroni-haproxy", "--host", "b", "--repeat", "1"]
     assert main([*words, "--json"]) == 0
     output = json.loads(capsys.readouterr().out)
@@ -113,7 +115,7 @@ def test_the_command_prints_the_plan(capsys: pytest.CaptureFixture[str]) -> None
 def test_an_upgrade_names_units_and_packages_of_debian(
     design: str, process: str, commands: list[str]
 ) -> None:
-    """The unit would not exist, or a program would be down while apt downloads."""
+    """If this fails, the unit would not exist, or a program would be down while apt downloads."""
     assert [*upgrade_commands(sengu.design(design).spec, process)] == commands
 
 
@@ -126,7 +128,9 @@ def typed(design: str, store: str, *sets: str, fenced: str = " fenced") -> tuple
 
 
 def test_patronictl_gets_its_configuration_file() -> None:
-    """The command would find no configuration, or would not be installed on that host."""
+    """If this fails, the command would find no configuration, or would not be installed on that
+    host.
+    """
     (command,) = typed("patroni-3-hosts", "pg", fenced="")
     assert command.startswith("ssh b patronictl -c /etc/patroni/config.yml switchover pg ")
 
@@ -140,13 +144,13 @@ def test_each_sentinel_group_has_its_own_health_check() -> None:
 
 
 def test_a_redis_cluster_has_a_health_check() -> None:
-    """Operators would continue while a shard has no master."""
+    """If this fails, operators would continue while a shard has no master."""
     (check,) = list_health_checks(sengu.design("redis-cluster-3-hosts").spec)
     assert check.startswith("redis-cli --cluster call a:6379 INFO replication")
 
 
 def test_an_old_redis_gets_the_old_command_names() -> None:
-    """The runbook would have commands that the server does not know."""
+    """If this fails, the runbook would have commands that the server does not know."""
     commands = typed("deck-redis", "foo")
     assert commands[0] == "redis-cli -h a01 CONFIG SET min-slaves-to-write 100"
     asks = "redis-cli -h a01 -p 26379 SENTINEL get-master-addr-by-name foo"
@@ -154,7 +158,9 @@ def test_an_old_redis_gets_the_old_command_names() -> None:
 
 
 def test_a_manual_switchover_repoints_all_replicas() -> None:
-    """A third server would follow the old master, or a reboot would create two masters."""
+    """If this fails, a third server would follow the old master, or a reboot would create two
+    masters.
+    """
     sets = ("sentinel={}", "redis.shop.min-replicas-to-write=1")
     sets += ("applications.direct.stores.shop.resolver=fixed", "redis.shop.version=6.0.16")
     commands = typed(str(MEASURED), "shop", *sets)
@@ -166,7 +172,9 @@ def test_a_manual_switchover_repoints_all_replicas() -> None:
 
 
 def test_a_mysql_switchover_is_complete() -> None:
-    """A lagging replica would lose writes, or clients would stay with the old master."""
+    """If this fails, a lagging replica would lose writes, or clients would stay with the old
+    master.
+    """
     commands = typed("deck-mysql", "foo-db")
     words = (
         '-h db01 -e "SET GLOBAL read_only = 1',
@@ -185,7 +193,9 @@ def test_a_mysql_switchover_is_complete() -> None:
 
 
 def test_mysql_without_gtids_gets_a_binlog_position() -> None:
-    """MASTER_AUTO_POSITION would fail with error 1777 in the middle of the switchover."""
+    """If this fails, MASTER_AUTO_POSITION would fail with error 1777 in the middle of the
+    switchover.
+    """
     commands = typed("deck-mysql", "foo-db", "mysql.foo-db.gtid-mode=no", "mysqlfailover={}")
     assert not any("AUTO_POSITION" in command or "GTIDS" in command for command in commands)
     reads, lets_write, follows = (
@@ -230,7 +240,9 @@ def test_a_redis_master_behind_haproxy_is_handed_over_before_its_reboot() -> Non
 
 
 def test_a_directory_of_files_yields_a_runbook() -> None:
-    """A host would be missing, or the backup of a virtual IP would reboot after its holder."""
+    """If this fails, a host would be missing, or the backup of a virtual IP would reboot after its
+    holder.
+    """
     plan = sengu.plan(PATCH_NIGHT.parent / "hosts", hosts=["lb1", "lb2"], trials=1)
     assert [line.what for line in plan.steps] == ["reboot lb2", "reboot lb1"]
     assert "- [ ] `ssh lb2 systemctl reboot`\n" in plan.sheet()
@@ -247,7 +259,9 @@ ADDRESS = """vrrp_instance web {{
 
 
 def test_proxies_without_a_database_can_be_planned(tmp_path: Path) -> None:
-    """A user with only HAProxy and keepalived would be asked for a database's files."""
+    """If this fails, a user with only HAProxy and keepalived would be asked for a database's
+    files.
+    """
     lines = "".join(f"  server w{n} 192.0.2.{n}:80 check\n" for n in (1, 2))
     for host, priority in {"lb1": 101, "lb2": 100}.items():
         (tmp_path / host).mkdir()
@@ -262,7 +276,7 @@ def test_proxies_without_a_database_can_be_planned(tmp_path: Path) -> None:
 
 
 def test_commands_use_the_names_in_the_files() -> None:
-    """The commands would name a wrong file, member or systemd unit."""
+    """If this fails, the commands would name a wrong file, member or systemd unit."""
     design_input = DesignInput.of([PATCH_NIGHT.parent / "hosts"])
     design = design_input.design
     assert {"db1", "db2", "db3", "lb1", "lb2", "redis1"} < {*design.spec.hosts}
@@ -275,7 +289,7 @@ def test_commands_use_the_names_in_the_files() -> None:
 
 
 def test_a_managed_database_is_left_to_its_provider() -> None:
-    """Aurora's hosts have no shell, so no command of the runbook would work."""
+    """If this fails, Aurora's hosts have no shell, so no command of the runbook would work."""
     plan = sengu.plan("aurora", trials=1)
     assert {line.what for line in plan.steps} == {"reboot web1", "reboot web2"}
     assert "Skipped because their provider manages them: db1, db2." in " ".join(str(plan).split())
@@ -284,14 +298,16 @@ def test_a_managed_database_is_left_to_its_provider() -> None:
 
 
 def test_a_file_that_names_no_host_has_a_plan(tmp_path: Path) -> None:
-    """A my.cnf names no host; with nothing to reboot, sengu plan would crash."""
+    """If this fails, a my.cnf names no host; with nothing to reboot, sengu plan would crash."""
     (tmp_path / "my.cnf").write_text("[mysqld]\nserver-id = 1\nlog-bin = mysql-bin\n")
     plan = sengu.plan(tmp_path / "my.cnf", trials=1)
     assert {"reboot db1", "reboot db2"} <= {line.what for line in plan.steps}
 
 
 def test_an_upgrade_repeats_the_warning_of_its_guide() -> None:
-    """A rolling upgrade of PostgreSQL 14 to 17 would leave no standby and no rollback."""
+    """If this fails, a rolling upgrade of PostgreSQL 14 to 17 would leave no standby and no
+    rollback.
+    """
     plan = sengu.plan("patroni-3-hosts", upgrade="postgresql", hosts=["b"], trials=1)
     assert "pg_upgrade" in str(plan) and "pg_upgrade" in plan.sheet()
 
@@ -328,7 +344,9 @@ applications: {app: {instances: [web], stores: {shop: {resolver: keepalived}}}}
 
 
 def test_an_untracked_virtual_ip_is_moved_by_hand() -> None:
-    """Users would wait for a whole boot, or write to a server that was never promoted."""
+    """If this fails, users would wait for a whole boot, or write to a server that was never
+    promoted.
+    """
     plan = sengu.plan(sengu.parse_design(PAIR), hosts=["db1", "db2"], trials=1)
     _, switchover, _, back = plan.steps
     assert "ssh db1 systemctl stop keepalived" in switchover.commands
@@ -340,7 +358,7 @@ def test_an_untracked_virtual_ip_is_moved_by_hand() -> None:
 
 
 def test_a_helpful_setting_is_recommended_first() -> None:
-    """The setting would not be named, or would not have the predicted effect."""
+    """If this fails, the setting would not be named, or would not have the predicted effect."""
     design, hosts = sengu.parse_design(PAIR), ["db1", "db2"]
     plan = sengu.plan(design, hosts=hosts, trials=1)
     assert plan.beside.saving is not None
@@ -353,7 +371,9 @@ def test_a_helpful_setting_is_recommended_first() -> None:
 
 
 def test_each_store_gets_its_own_strategy() -> None:
-    """A store whose clients cannot fail over would dictate the strategy of the others."""
+    """If this fails, a store whose clients cannot fail over would dictate the strategy of the
+    others.
+    """
     design = sengu.parse_design("""
 hosts: {dc: [a, b, r1, r2, web]}
 postgresql: {orders: [a, b]}
@@ -366,7 +386,9 @@ applications:
 
 
 def test_consuls_leader_goes_last_and_failing_calls_count() -> None:
-    """Each server would cause an election, or the runbook would predict no impact."""
+    """If this fails, each server would cause an election, or the runbook would predict no
+    impact.
+    """
     plan = sengu.plan(
         MEASURED.parent.parent / "run-sheets/consul.yaml", upgrade="consul", masters="db2", trials=1
     )
@@ -377,7 +399,9 @@ def test_consuls_leader_goes_last_and_failing_calls_count() -> None:
 
 
 def test_a_consul_server_has_its_vote_again_before_the_next_one_stops() -> None:
-    """Autopilot removes a rebooting server; continuing at once would cost Patroni its quorum."""
+    """If this fails, Autopilot removes a rebooting server; continuing at once would cost Patroni
+    its quorum.
+    """
     design = sengu.parse_design("""
 hosts: {dc: [a, b, c, web]}
 postgresql: {orders: [a, b, c]}

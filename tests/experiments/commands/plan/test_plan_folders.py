@@ -51,7 +51,9 @@ LISTED = "| Member | Host | Role |\n| member_3 | 192.0.2.3 | Leader | running |\
 
 
 def test_the_runbook_uses_the_hosts_and_leader_of_the_directory(tmp_path: Path) -> None:
-    """A member's name would be used as a host, or the leader would reboot without a switchover."""
+    """If this fails, a member's name would be used as a host, or the leader would reboot without a
+    switchover.
+    """
     files = {"pg{n}/etc/patroni.yml": PATRONI, "list.txt": LISTED, "mail1/etc/motd": "Hello\n"}
     files["pg1/etc/systemd/system/patroni.service.d/override.conf"] = "[Service]\nRestart=no\n"
     plan = sengu.plan(folder(tmp_path, files), trials=1)
@@ -104,14 +106,16 @@ def test_etcd_gets_its_endpoint_and_is_upgraded_with_dnf(tmp_path: Path) -> None
 
 
 def test_file_contents_are_not_executed(tmp_path: Path) -> None:
-    """The local shell or the one behind ssh would run them."""
+    """If this fails, the local shell or the one behind ssh would run them."""
     files = {"pg{n}/etc/patroni.yml": PATRONI.replace("member_{n}", "a{n}; reboot")}
     command = names_of(folder(tmp_path, files))(f"ssh pg1 {PATRONICTL} switchover --candidate pg1 ")
     assert shlex.split(" ".join(shlex.split(command)))[-1] == "a1; reboot"
 
 
 def test_redis_hands_over_by_itself_at_its_own_port(tmp_path: Path) -> None:
-    """redis-cli would use the wrong port, or the runbook would contain the password."""
+    """If this fails, redis-cli would use the wrong port, or the runbook would contain the
+    password.
+    """
     for host in OWN_NAMES.iterdir():  # as people copy them, without etc
         shutil.copytree(host / "etc", tmp_path / host.name)
     plan = sengu.plan(tmp_path, hosts="db1", trials=1)
@@ -141,7 +145,7 @@ def test_each_node_of_a_cluster_has_its_port(tmp_path: Path) -> None:
 
 
 def test_postgresql_alone_is_planned_from_its_standbys(tmp_path: Path) -> None:
-    """Patroni would be assumed, or the delayed replica would be promoted."""
+    """If this fails, Patroni would be assumed, or the delayed replica would be promoted."""
     follows = "primary_conninfo = 'host=one user=copies port=5433'\nprimary_slot_name = '{}'\n"
     files = {
         f"{host}/var/lib/postgresql/16/shop/postgresql.auto.conf": follows.format(host)
@@ -157,7 +161,7 @@ def test_postgresql_alone_is_planned_from_its_standbys(tmp_path: Path) -> None:
 
 
 def test_consuls_leader_goes_last_of_the_servers(tmp_path: Path) -> None:
-    """The rollout would cause an unnecessary election."""
+    """If this fails, the rollout would cause an unnecessary election."""
     server = 'server = true\nbootstrap_expect = 3\nnode_name = "n{n}"\nbind_addr = "192.0.2.{n}"\n'
     peers = "Node ID Address State Voter\nn2 1-2-3 192.0.2.2:8300 leader true 3\n"
     top = folder(tmp_path, {"n{n}/consul.hcl": server, "peers.txt": peers})

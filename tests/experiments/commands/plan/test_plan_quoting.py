@@ -35,13 +35,15 @@ def _run(command: str) -> str:
     ],
 )
 def test_a_word_arrives_unchanged_in_any_quotes(template: str, text: str) -> None:
-    """The operator's shell would run text of a configuration file."""
+    """If this fails, the operator's shell would run text of a configuration file."""
     command = template.format(local=local_word(text), remote=remote_word(text))
     assert _run(expand_markers(command)) == text
 
 
 def test_a_runbook_of_odd_files(tmp_path: Path) -> None:
-    """A path would be executed, a directory name become a tag, or ssh get an unknown host."""
+    """If this fails, a path would be executed, a directory name become a tag, or ssh get an unknown
+    host.
+    """
     addresses = {"=1+1": "192.0.2.1", "db 2'": "192.0.2.2", "db3": "192.0.2.3"}
     files = {
         f"{host}/etc/patroni.yml": f"scope: shop\nname: m{address[-1]}\n"

@@ -124,7 +124,7 @@ CASES = {
 @pytest.mark.parametrize("name", CASES)
 @pytest.mark.parametrize("end", ["\n", "\r\n"])
 def test_only_the_values_change(tmp_path: Path, name: str, end: str) -> None:
-    """The user's comments, quotes, units, line endings or encoding would be lost."""
+    """If this fails, the user's comments, quotes, units, line endings or encoding would be lost."""
     text, changes, expected = CASES[name]
     before = text.replace("\n", end)
     assert not patched(tmp_path, {name: before}, changes).by_hand
@@ -134,7 +134,7 @@ def test_only_the_values_change(tmp_path: Path, name: str, end: str) -> None:
 
 
 def test_a_file_may_end_without_a_line_end(tmp_path: Path) -> None:
-    """`patch` would refuse the last hunk, or add a line end."""
+    """If this fails, `patch` would refuse the last hunk, or add a line end."""
     patched(
         tmp_path, {"s.conf": SENTINEL.rstrip()}, {"sentinel.shop.down-after-milliseconds": "5s"}
     )
@@ -143,7 +143,7 @@ def test_a_file_may_end_without_a_line_end(tmp_path: Path) -> None:
 
 @pytest.mark.parametrize("variable", ["{{ patroni_ttl }}", "${TTL:-30}", "$TTL", "@TTL@"])
 def test_placeholders_stay(tmp_path: Path, variable: str) -> None:
-    """The template of all hosts would lose its variable."""
+    """If this fails, the template of all hosts would lose its variable."""
     text = PATRONI.replace("'30'", f"'{variable}'")
     patch = patched(tmp_path, {"patroni.yml.j2": text}, {"patroni.shop.ttl": "20s"})
     assert not patch.text
@@ -151,7 +151,7 @@ def test_placeholders_stay(tmp_path: Path, variable: str) -> None:
 
 
 def test_values_keep_the_unit_of_the_file() -> None:
-    """A minute would become a millisecond."""
+    """If this fails, a minute would become a millisecond."""
     assert format_like("1min", "30s", "ms") == "60s"
     assert format_like("1500ms", "3s", "ms") == "1500ms"
     assert format_like("20s", "3000", "ms") == "20000"
@@ -195,7 +195,9 @@ def reached(**texts: str) -> list[str]:
 
 
 def test_every_sentinel_gets_the_command() -> None:
-    """One would wait 5 s and the others 30 s, so the failover would take as long as before."""
+    """If this fails, one would wait 5 s and the others 30 s, so the failover would take as long as
+    before.
+    """
     setting = "sentinel set my_shop parallel-syncs 2"
     others = [f"-h 192.0.2.12 -p 26379 {setting}", f"-h 192.0.2.13 -p 26380 {setting}"]
     assert reached(a=KNOWN) == [*others, "# on the host of a:", f"-p 5000 {setting}"]
@@ -210,7 +212,7 @@ def test_every_sentinel_gets_the_command() -> None:
 
 
 def test_changing_advert_int_needs_a_procedure() -> None:
-    """Two hosts would hold the address between the first reload and the second."""
+    """If this fails, two hosts would hold the address between the first reload and the second."""
     values = {("keepalived", "address", "advert-int"): "1s"}
     assert "stop keepalived where the address is not" in "".join(commands(values))
     files = parse_configs(f"global_defs {{\n vrrp_version 3\n}}\n{KEEPALIVED}", "keepalived.conf")
@@ -254,7 +256,7 @@ UNUSUAL = {
 
 @pytest.mark.parametrize("name", UNUSUAL)
 def test_unusual_files_are_patched_correctly(tmp_path: Path, name: str) -> None:
-    """The patch would apply, but the program would ignore it or fail to start."""
+    """If this fails, the patch would apply, but the program would ignore it or fail to start."""
     file, text, path, value, expected = UNUSUAL[name]
     assert not patched(tmp_path, {file: text}, {path: value}).by_hand
     assert lines_changed(tmp_path, file, text) == expected
@@ -280,7 +282,7 @@ UNPATCHABLE = {
 
 @pytest.mark.parametrize("name", UNPATCHABLE)
 def test_unpatchable_changes_are_left_to_the_operator(tmp_path: Path, name: str) -> None:
-    """The change would be written wrongly, or silently dropped."""
+    """If this fails, the change would be written wrongly, or silently dropped."""
     file, text, path, value = UNPATCHABLE[name]
     (tmp_path / file).write_text(text)
     deployment = Deployment(read_configs(str(tmp_path / file)))

@@ -34,7 +34,7 @@ SILENT = {
 
 @pytest.mark.usefixtures("few_trials")
 def test_the_known_best_value_is_found() -> None:
-    """The recommended value would cause needless failovers, or wait too long.
+    """If this fails, the recommended value would cause needless failovers, or wait too long.
 
     Each silence lasts 12 s, so 15 s is the shortest candidate without a failover.
     """
@@ -53,7 +53,9 @@ def test_the_known_best_value_is_found() -> None:
 
 
 def test_the_median_wait_is_reported_with_the_longest() -> None:
-    """A bare 38 s would seem to contradict the "35 s, up to 45 s" of other commands."""
+    """If this fails, a bare 38 s would seem to contradict the "35 s, up to 45 s" of other
+    commands.
+    """
     for waits_s, expected in {
         (35.0, 35.0, 40.0, 45.0): "38 s today, up to 45 s",
         (35.0, 35.0, 35.0): "35 s today",
@@ -65,7 +67,7 @@ def test_the_median_wait_is_reported_with_the_longest() -> None:
 
 
 def test_values_that_the_program_would_change_are_never_proposed() -> None:
-    """Patroni would run with other timers than the user configured."""
+    """If this fails, Patroni would run with other timers than the user configured."""
     chosen = sengu.design("patroni-3-hosts")
     timeouts = list_timeouts(chosen.spec)
     assert [timeout.key for timeout in timeouts] == ["ttl", "retry-timeout", "loop-wait"]
@@ -76,7 +78,7 @@ def test_values_that_the_program_would_change_are_never_proposed() -> None:
 
 @pytest.mark.usefixtures("few_trials")
 def test_current_values_that_patroni_adjusts_are_replaced() -> None:
-    """Values that Patroni does not accept would be reported as fine."""
+    """If this fails, values that Patroni does not accept would be reported as fine."""
     with pytest.warns(UserWarning, match="Patroni requires"):
         wrong = sengu.design("patroni-3-hosts").set("patroni.pg.ttl", "20s")
     deaths = {"death": {"fault": "down", "on": ["a"], "every": "1y", "lasts": "1h", "source": "-"}}
@@ -86,7 +88,7 @@ def test_current_values_that_patroni_adjusts_are_replaced() -> None:
 
 
 def test_one_option_of_several_blocks_is_one_choice() -> None:
-    """HAProxy's sections would get different values, or only one would change."""
+    """If this fails, HAProxy's sections would get different values, or only one would change."""
     timeouts = {
         timeout.names[1]: timeout for timeout in list_timeouts(sengu.design("deck-full").spec)
     }
@@ -97,7 +99,7 @@ def test_one_option_of_several_blocks_is_one_choice() -> None:
 
 
 def test_usual_values_are_tried() -> None:
-    """The user would be told to set 17.3 s."""
+    """If this fails, the user would be told to set 17.3 s."""
     assert steps_between("2s", "20s") == ("2s", "3s", "5s", "10s", "15s", "20s")
     assert steps_between("1", "5") == ("1", "2", "3", "5")
 
@@ -111,7 +113,7 @@ def test_usual_values_are_tried() -> None:
     ],
 )
 def test_invalid_arguments_are_rejected(arguments: dict[str, object], expected: str) -> None:
-    """A minute of search would answer a different question."""
+    """If this fails, a minute of search would answer a different question."""
     with pytest.raises(ValueError, match=expected):
         sengu.tune("patroni-3-hosts", workers=1, **arguments)
 
@@ -126,7 +128,7 @@ def test_any_other_value_can_be_varied() -> None:
 
 
 def test_several_designs_are_refused() -> None:
-    """One of them would be silently ignored."""
+    """If this fails, one of them would be silently ignored."""
     with pytest.raises(ValueError, match="either one design"):
         DesignInput.of(["deck-redis", "deck-mysql"], {}, {})
     with pytest.raises(SpecError, match="did you mean 'deck-redis'"):
@@ -135,7 +137,9 @@ def test_several_designs_are_refused() -> None:
 
 @pytest.mark.slow
 def test_the_estimate_agrees_with_simulated_years() -> None:
-    """The recommendation would apply to another system than `sengu run` simulates."""
+    """If this fails, the recommendation would apply to another system than `sengu run`
+    simulates.
+    """
     often = sengu.profile("cloud-2026").set("faults.zone-outage.every", "100000y")
     today = sengu.tune("patroni-haproxy", profile=often, vary="fall", workers=1).choices["today"]
     (years,) = sengu.run("patroni-haproxy", often, years=150, workers=1).summary().designs
