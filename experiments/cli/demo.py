@@ -94,7 +94,7 @@ def demo(
         show(
             [
                 _summarise_first_years(first),
-                f"Now {years} years of each, for narrower confidence intervals ...\n",
+                f"Simulating {years} years of each design, for narrower confidence intervals ...\n",
             ]
         )
         result, _ = simulate_designs(DESIGNS, PROFILE, execution, out, force=force, years=years)
@@ -134,11 +134,11 @@ def _summarise_first_years(result: StudyResult) -> str:
         f"\n  {summary.design}: {summary.numbers[DOWNTIME.number].ci(format_minutes) + ' a year'}"
         for summary in result.summaries()
     )
-    return f"A first look at {FIRST_YEARS} years, too few to rank the downtime:{''.join(lines)}"
+    return f"Downtime after {FIRST_YEARS} years, too few to rank the designs:{''.join(lines)}"
 
 
 def draw_conclusions(runs: pd.DataFrame, summaries: Sequence[DesignSummary] = ()) -> list[str]:
-    """Return a sentence for each metric of ``COMPARED``: which design is significantly better."""
+    """Return a sentence for each metric in ``COMPARED`` that says which design is better."""
     from sengu.experiments.results.metrics import metric_of
     from sengu.experiments.study.analysis.paired_comparison import ranking_by
     from sengu.experiments.study.analysis.verdict import verdicts

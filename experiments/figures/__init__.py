@@ -10,8 +10,8 @@ dns_names and load. They share:
     labels           titles, notes, legends and ticks
     bars             grouped horizontal bars
     text_table       a table with an estimate and its interval in each cell
-    metrics_table    the numbers of summaries
-    stored_study     a study on disk, and the selection to draw
+    metrics_table    the metrics of summaries, as a data frame
+    stored_study     reading the selected part of a study from disk
     timeline_layout  which lanes a timeline shows, and where labels go
     timeline_breaks  the bands that mark omitted time in a timeline
 """

@@ -1,4 +1,4 @@
-"""Grouped horizontal bars with a label at the end of each: a row a category, a bar a design."""
+"""Grouped horizontal bar charts, with one row per category and one labelled bar per design."""
 
 from __future__ import annotations
 
@@ -6,21 +6,21 @@ from collections.abc import Mapping, Sequence
 from typing import TYPE_CHECKING, Final, NamedTuple
 
 from sengu.experiments.figures.labels import (
-    SPACE,
+    PADDING_EMS,
     apply_layout,
     ensure_height,
     legend_below,
-    room_for_labels,
     wrap_name,
+    xlim_for_labels,
 )
 from sengu.experiments.figures.size import em, is_print
-from sengu.experiments.figures.style import series
+from sengu.experiments.figures.style import series_style
 
 if TYPE_CHECKING:
     from matplotlib.axes import Axes
 
 _HATCHES: Final = ("", "//", "..", "\\\\", "xx", "--")
-_FILLED: Final = 0.74
+_BAR_SHARE: Final = 0.74
 """The share of a row's height that its bars occupy."""
 _BAR_EMS: Final = 1.45
 """The minimum height of a bar and its gap for a legible label, in ems."""
@@ -39,7 +39,7 @@ Rows = Mapping[str, Sequence[Bar]]
 """The bars of each row, one for each design, keyed by the row's name."""
 
 
-def frame_bars(ax: Axes, rows: Rows, designs: Sequence[str], x_label: str) -> None:
+def set_up_bar_axes(ax: Axes, rows: Rows, designs: Sequence[str], x_label: str) -> None:
     """Label the axes and add the legend. Call this before the heading and footnote."""
     from matplotlib.patches import Patch
 
@@ -51,7 +51,7 @@ def frame_bars(ax: Axes, rows: Rows, designs: Sequence[str], x_label: str) -> No
     ax.set_ylim(len(rows) - 0.45, -0.55)
     if len(designs) > 1:
         handles = [
-            Patch(facecolor=series(number)[0], hatch=hatch_of(ax, number), edgecolor="white",
+            Patch(facecolor=series_style(number)[0], hatch=hatch_of(ax, number), edgecolor="white",
                   label=design)
             for number, design in enumerate(designs)
         ]  # fmt: skip
@@ -65,16 +65,16 @@ def draw_bars(ax: Axes, rows: Rows, *, grow: bool) -> None:
         ensure_height(ax, _BAR_EMS * max(len(bars), 1.6 * len(rows)))
     apply_layout(ax)
     ends = [bar.start + bar.length for bar in bars]
-    ax.set_xlim(0, room_for_labels(ends, [bar.label for bar in bars], 1.04 * max(ends), ax))
+    ax.set_xlim(0, xlim_for_labels(ends, [bar.label for bar in bars], 1.04 * max(ends), ax))
     for position, (name, row) in enumerate(rows.items()):
-        height = _FILLED / max(len(row), 1.3)
+        height = _BAR_SHARE / max(len(row), 1.3)
         for number, bar in enumerate(row):
             y = position + (number - (len(row) - 1) / 2) * height
-            colour = series(number)[0] if len(row) > 1 else bar.colour
+            colour = series_style(number)[0] if len(row) > 1 else bar.colour
             ax.barh(y, bar.length, 0.92 * height, left=bar.start, color=colour, linewidth=0,
                     edgecolor="white", hatch=hatch_of(ax, number),
                     gid=f"{name}/{number}")  # fmt: skip
-            ax.annotate(bar.label, (bar.start + bar.length, y), xytext=(SPACE * em(ax), 0),
+            ax.annotate(bar.label, (bar.start + bar.length, y), xytext=(PADDING_EMS * em(ax), 0),
                         textcoords="offset points", va="center", fontsize="small",
                         in_layout=False)  # fmt: skip
 

@@ -8,17 +8,17 @@ import numpy as np
 from numpy.typing import NDArray
 
 from sengu.experiments.figures.labels import (
+    describe_runs,
     ensure_height,
     legend_below,
-    log_ticks,
     point_names,
-    sample_of_runs,
     set_heading,
+    set_log_ticks,
 )
 from sengu.experiments.figures.palette import MUTED
 from sengu.experiments.figures.picture import NotDrawable
 from sengu.experiments.figures.size import em, is_narrow
-from sengu.experiments.figures.style import house_style, series
+from sengu.experiments.figures.style import house_style, series_style
 from sengu.experiments.results.formatting import format_minutes, format_percent
 from sengu.experiments.results.statistics.quantiles import quantile
 from sengu.sim.clock import YEAR_S
@@ -31,15 +31,16 @@ BAD_YEAR = 0.95
 """The percentile that defines a bad year."""
 
 _LOG_FROM_RUNS = 500
+"""The number of runs from which the y-axis is logarithmic."""
 
-MARKS = ((0.5, "o", "median"), (0.95, "s", "p95"), (0.99, "^", "p99"))
+MARKED_PERCENTILES = ((0.5, "o", "median"), (0.95, "s", "p95"), (0.99, "^", "p99"))
 NINES = ((1e-3, "99.9 %"), (1e-4, "99.99 %"), (1e-5, "99.999 %"), (1e-6, "99.9999 %"))
-"""Shares of a year that are downtime, each with the corresponding availability."""
+"""The availability levels that are marked, as (unavailability, label)."""
 
 Floats = NDArray[np.float64]
 
 
-class Runs(NamedTuple):
+class DowntimeSample(NamedTuple):
     """The downtime of finished runs.
 
     Attributes:
@@ -75,19 +76,19 @@ def plot_downtime_distribution(
     finished = runs[runs["status"] == "ok"] if "status" in runs.columns else runs
     if finished.empty:
         raise NotDrawable("no finished run to draw")
-    downtime = runs_of(finished)
+    downtime = downtime_sample(finished)
     with house_style(em(ax)):
         left, right = _limits(downtime.minutes)
         for number, (name, minutes) in enumerate(downtime.minutes.items()):
             _draw_series(ax, name, minutes, number, left, downtime.period)
         _format_axes(ax, downtime, left, right)
-        set_heading(ax, downtime_title(downtime), sample_of_runs(finished, seed))
+        set_heading(ax, downtime_title(downtime), describe_runs(finished, seed))
         if grow:
             ensure_height(ax)
     return ax
 
 
-def runs_of(finished: pd.DataFrame) -> Runs:
+def downtime_sample(finished: pd.DataFrame) -> DowntimeSample:
     """Return each run's downtime in minutes; one-year runs are scaled to exactly one year."""
     lengths = finished["horizon_s"].to_numpy(dtype=np.float64)
     is_year = bool((np.abs(lengths / YEAR_S - 1) < 0.01).all())
@@ -99,13 +100,13 @@ def runs_of(finished: pd.DataFrame) -> Runs:
         for name, rows in values.groupby("name", sort=False)
     }
     period, length_s = ("year", YEAR_S) if is_year else ("run", float(lengths.max()))
-    return Runs(series, period, length_s / 60.0)
+    return DowntimeSample(series, period, length_s / 60.0)
 
 
 def _draw_series(
     ax: Axes, name: str, minutes: Floats, number: int, left: float, period: str
 ) -> None:
-    colour, line = series(number)
+    colour, line = series_style(number)
     n = minutes.size
     positive = minutes[minutes > 0]
     zeros = n - positive.size
@@ -117,7 +118,7 @@ def _draw_series(
     above = (positive.size - np.arange(positive.size + 1)) / n
     ax.step(np.append(left, positive), above, where="post", color=colour, linestyle=line,
             linewidth=0.18 * em(ax), label=label)  # fmt: skip
-    for p, marker, _ in MARKS:
+    for p, marker, _ in MARKED_PERCENTILES:
         value = quantile(minutes, p).estimate
         if value > 0 and _is_resolved(p, n):
             ax.plot(value, 1 - p, marker, color=colour, markersize=0.8 * em(ax),
@@ -138,19 +139,19 @@ def _limits(series: dict[str, Floats]) -> tuple[float, float]:
     )
 
 
-def _format_axes(ax: Axes, downtime: Runs, left: float, right: float) -> None:
+def _format_axes(ax: Axes, downtime: DowntimeSample, left: float, right: float) -> None:
     largest_n = max(minutes.size for minutes in downtime.minutes.values())
     ax.set_xscale("log")
     ax.set_xlim(left, right)
-    log_ticks(ax.xaxis, unit_s=60)
+    set_log_ticks(ax.xaxis, unit_s=60)
     ax.set_ylim(0, 1.03)
     if largest_n >= _LOG_FROM_RUNS:
         ax.set_ylim(0.7 / largest_n, 1.3)
         ax.set_yscale("log")
-        log_ticks(ax.yaxis)
+        set_log_ticks(ax.yaxis)
     ax.yaxis.set_major_formatter(lambda share, _: format_percent(share))
     ax.set_xlabel(f"downtime in a {downtime.period}")
-    ax.set_ylabel(f"share of {downtime.period}s with more")
+    ax.set_ylabel(f"share of {downtime.period}s with more downtime")
     ax.grid(True, which="major")
     _draw_guides(ax, downtime.length_min, largest_n)
     legend_below(ax, ax.get_legend_handles_labels()[0], columns=2)
@@ -158,34 +159,38 @@ def _format_axes(ax: Axes, downtime: Runs, left: float, right: float) -> None:
 
 def _draw_guides(ax: Axes, length_min: float, largest_n: int) -> None:
     """Label the marked percentiles on the right edge, and the availability levels along the top."""
-    for p, marker, name in MARKS:
+    for p, marker, name in MARKED_PERCENTILES:
         if _is_resolved(p, largest_n):
             ax.axhline(1 - p, color=MUTED, linewidth=0.8, linestyle=":", zorder=1)
             symbol = {"o": "●", "s": "■", "^": "▲"}[marker]
             ax.annotate(f"{symbol} {name}", (1.005, 1 - p), xycoords=("axes fraction", "data"),
                         va="center", fontsize="small", annotation_clip=False)  # fmt: skip
     left, right = ax.get_xlim()
-    for down, share in NINES:
-        minutes = down * length_min
+    for unavailability, availability in NINES:
+        minutes = unavailability * length_min
         if left < minutes < right:
             ax.axvline(minutes, color=MUTED, linewidth=0.8, linestyle=":", zorder=1)
-            text = share if is_narrow(ax) else f"{share} uptime"
+            text = availability if is_narrow(ax) else f"{availability} uptime"
             ax.annotate(text, (minutes, 1.01), xycoords=("data", "axes fraction"), ha="center",
                         va="bottom", fontsize="small", color="#595959")  # fmt: skip
 
 
-def downtime_title(downtime: Runs) -> str:
+def downtime_title(downtime: DowntimeSample) -> str:
     """Return a title with the p95 downtime of the worst and the best design.
 
     With fewer than 20 years, the median is used instead.
     """
     p = BAD_YEAR if min(minutes.size for minutes in downtime.minutes.values()) >= 20 else 0.5
-    bad = {name: quantile(minutes, p).estimate for name, minutes in downtime.minutes.items()}
-    share = (
+    percentiles = {
+        name: quantile(minutes, p).estimate for name, minutes in downtime.minutes.items()
+    }
+    prefix = (
         f"1 {downtime.period} in 20 has"
         if p == BAD_YEAR
         else f"Half of the {downtime.period}s have"
     )
-    *better, worst = sorted(bad, key=bad.__getitem__)
-    title = f"{share} more than {format_minutes(bad[worst])} of downtime with {worst}"
-    return title + "".join(f", {format_minutes(bad[best])} with {best}" for best in better[:1])
+    *better, worst = sorted(percentiles, key=percentiles.__getitem__)
+    title = f"{prefix} more than {format_minutes(percentiles[worst])} of downtime with {worst}"
+    return title + "".join(
+        f", {format_minutes(percentiles[best])} with {best}" for best in better[:1]
+    )

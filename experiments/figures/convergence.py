@@ -10,20 +10,20 @@ import numpy as np
 from numpy.typing import NDArray
 
 from sengu.experiments.figures.labels import (
-    LINE,
-    SPACE,
+    LINE_EMS,
+    PADDING_EMS,
     apply_layout,
     ensure_height,
-    log_ticks,
+    format_tick,
     point_names,
     set_footnote,
     set_heading,
-    tick_text,
+    set_log_ticks,
     wrap_name,
 )
 from sengu.experiments.figures.picture import NotDrawable
 from sengu.experiments.figures.size import SMALL, dpi_of, em
-from sengu.experiments.figures.style import house_style, series
+from sengu.experiments.figures.style import house_style, series_style
 from sengu.experiments.results.formatting import Formatter, short_number
 from sengu.experiments.results.metrics import HARM
 from sengu.experiments.results.statistics.interval import Interval
@@ -47,12 +47,13 @@ LABELS: Final = {word: metric_title(number) for word, number in _NUMBERS.items()
 """Axis labels of the metrics that a stopping rule can use (`sengu.experiments.study.precision`)."""
 
 STEPS: Final = 28
+"""The maximum number of sample sizes at which the estimate is evaluated."""
 
 MAX_BANDS: Final = 3
 """With more designs the bands would hide each other, so only the final intervals are printed."""
 
 
-class End(NamedTuple):
+class LineEnd(NamedTuple):
     """The end of a line: its label, the final mean, and its colour."""
 
     label: str
@@ -140,17 +141,17 @@ def plot_convergence(
     if steps.empty:
         raise NotDrawable("no finished run to draw")
     points = zip(steps["design"], steps["profile"], strict=True)
-    named = steps.assign(name=point_names(steps), needed=[needed.get(point, 0) for point in points])
+    table = steps.assign(name=point_names(steps), needed=[needed.get(point, 0) for point in points])
     metric = str(steps["metric"].iloc[0])
     with house_style(em(ax)):
         ax.set_xscale("log")
-        groups = named.groupby("name", sort=False)
+        groups = table.groupby("name", sort=False)
         band = groups.ngroups <= MAX_BANDS
         ends = [
             _draw_line(ax, str(name), rows, number, band=band)
             for number, (name, rows) in enumerate(groups)
         ]
-        _set_limits(ax, named)
+        _set_limits(ax, table)
         if stopped_at is not None:
             label = f"stopped at {stopped_at:,} {period}s"
             label += f"\nwithin {100 * error_share:g} %" if error_share is not None else ""
@@ -160,21 +161,21 @@ def plot_convergence(
                         fontsize="small")  # fmt: skip
         ax.set_xlabel(f"simulated {period}s so far")
         ax.set_ylabel(LABELS.get(metric, metric))
-        log_ticks(ax.xaxis)
-        ax.yaxis.set_major_formatter(tick_text)
+        set_log_ticks(ax.xaxis)
+        ax.yaxis.set_major_formatter(format_tick)
         ax.grid(True)
         total = int(steps["years"].max())
         profiles = join_words(list(dict.fromkeys(map(str, steps["profile"]))))
         subtitle = f"Up to {total:,} simulated {period}s each under {profiles}"
         subtitle += "" if seed is None else f", seed {seed}"
-        set_heading(ax, convergence_title(named, period), subtitle)
-        set_footnote(ax, _notes(named, stopped_at, period))
+        set_heading(ax, convergence_title(table, period), subtitle)
+        set_footnote(ax, _footnote(table, stopped_at, period))
         _label_ends(ax, ends, grow=grow)
     return ax
 
 
-def _draw_line(ax: Axes, name: str, rows: pd.DataFrame, number: int, *, band: bool) -> End:
-    colour, line = series(number)
+def _draw_line(ax: Axes, name: str, rows: pd.DataFrame, number: int, *, band: bool) -> LineEnd:
+    colour, line = series_style(number)
     years, low, high, estimate = (
         rows[column].to_numpy(dtype=np.float64) for column in ("years", "low", "high", "estimate")
     )
@@ -189,37 +190,37 @@ def _draw_line(ax: Axes, name: str, rows: pd.DataFrame, number: int, *, band: bo
     mean = Interval(float(estimate[-1]), next(bounds), next(bounds), "", int(years[-1]), None,
                     bool(last["thin"]), needed=int(last["needed"]) or None)  # fmt: skip
     text = "\n".join(mean.text_parts(_formatter(last["metric"]), brief=True)).rstrip()
-    return End(f"{wrap_name(name, ax, 24)}\n{text}", mean.estimate, colour)
+    return LineEnd(f"{wrap_name(name, ax, 24)}\n{text}", mean.estimate, colour)
 
 
 def _formatter(metric: str) -> Formatter:
     return formatter_of(_NUMBERS[metric])
 
 
-def _set_limits(ax: Axes, named: pd.DataFrame) -> None:
+def _set_limits(ax: Axes, table: pd.DataFrame) -> None:
     """Fit the axes to all estimates and the last intervals; early intervals may be clipped."""
-    last = named.groupby("name", sort=False).tail(8)
-    top = max(float(named["estimate"].max()), float(last["high"].max(skipna=True) or 0.0))
-    largest = float(named["estimate"].max())
+    last = table.groupby("name", sort=False).tail(8)
+    top = max(float(table["estimate"].max()), float(last["high"].max(skipna=True) or 0.0))
+    largest = float(table["estimate"].max())
     ax.set_ylim(0, (min(top, 4 * largest) if largest > 0 else top or 1.0) * 1.06)
-    ax.set_xlim(float(named["years"].min()), float(named["years"].max()))
+    ax.set_xlim(float(table["years"].min()), float(table["years"].max()))
 
 
-def _label_ends(ax: Axes, ends: Sequence[End], *, grow: bool) -> None:
+def _label_ends(ax: Axes, ends: Sequence[LineEnd], *, grow: bool) -> None:
     """Label the right end of each line with its name and final interval, avoiding overlaps.
 
     A displaced label gets a leader line.
     """
     texts = [end.label for end in ends]
     em_px = em(ax) * dpi_of(ax) / 72
-    heights = [em_px * (LINE * SMALL * (text.count("\n") + 1) + SPACE) for text in texts]
+    heights = [em_px * (LINE_EMS * SMALL * (text.count("\n") + 1) + PADDING_EMS) for text in texts]
     if grow:
         ensure_height(ax, sum(heights) / em_px)
     apply_layout(ax)
     top = ax.get_ylim()[1]
-    wanted = [end.estimate / top * ax.bbox.height for end in ends]
-    places = spread(wanted, heights, float(ax.bbox.height))
-    for end, text, line_y, label_y in zip(ends, texts, wanted, places, strict=True):
+    line_ys = [end.estimate / top * ax.bbox.height for end in ends]
+    label_ys = spread_labels(line_ys, heights, float(ax.bbox.height))
+    for end, text, line_y, label_y in zip(ends, texts, line_ys, label_ys, strict=True):
         placement: dict[str, Any] = {"xycoords": "axes fraction", "textcoords": "offset points"}
         placement["xytext"] = (1.6 * em(ax), (label_y - line_y) * 72 / dpi_of(ax))
         anchor = (1.0, line_y / ax.bbox.height)
@@ -229,54 +230,52 @@ def _label_ends(ax: Axes, ends: Sequence[End], *, grow: bool) -> None:
         ax.annotate("", anchor, arrowprops=line, annotation_clip=False, **placement)
 
 
-def spread(wanted: Sequence[float], heights: Sequence[float], room: float) -> Floats:
-    """Return non-overlapping label centres that are as close as possible to ``wanted``.
+def spread_labels(preferred: Sequence[float], heights: Sequence[float], available: float) -> Floats:
+    """Return non-overlapping label centres that are as close as possible to ``preferred``.
 
-    The order is preserved, and all labels lie between 0 and ``room`` if they fit.
+    The order is preserved, and all labels lie between 0 and ``available`` if they fit.
     """
     from scipy.optimize import isotonic_regression
 
-    middles, sizes = np.asarray(wanted, dtype=float), np.asarray(heights, dtype=float)
+    middles, sizes = np.asarray(preferred, dtype=float), np.asarray(heights, dtype=float)
     order = np.argsort(middles, kind="stable")
     below = np.cumsum(sizes[order]) - sizes[order]
     # After subtracting the heights of the labels below, the lower edges must be non-decreasing.
     edges = isotonic_regression(middles[order] - sizes[order] / 2 - below).x
-    edges = np.clip(edges, 0.0, max(0.0, room - float(sizes.sum())))
+    edges = np.clip(edges, 0.0, max(0.0, available - float(sizes.sum())))
     centres = np.empty_like(middles)
     centres[order] = edges + below + sizes[order] / 2
     return centres
 
 
-def convergence_title(named: pd.DataFrame, period: str = "year") -> str:
+def convergence_title(table: pd.DataFrame, period: str = "year") -> str:
     """Return a title that states the relative upper bound of the widest final interval."""
-    last = named.groupby("name", sort=False).tail(1)
-    label = LABELS.get(str(named["metric"].iloc[0]), "").split(",")[0]
+    last = table.groupby("name", sort=False).tail(1)
+    label = LABELS.get(str(table["metric"].iloc[0]), "").split(",")[0]
     is_reliable = ~last["thin"].astype(bool) & (last["needed"] == 0)
     reliable = last[(last["estimate"] > 0) & last["high"].notna() & is_reliable]
     if len(reliable) < len(last):
         return f"After {last['years'].max():,} {period}s, the mean {label} is still rough"
-    reaches = ((reliable["high"] - reliable["estimate"]) / reliable["estimate"]).to_numpy(
+    margins = ((reliable["high"] - reliable["estimate"]) / reliable["estimate"]).to_numpy(
         dtype=np.float64
     )
-    reach, widest = float(reaches.max()), str(reliable["name"].iloc[int(reaches.argmax())])
-    number = int(last["years"].max())
-    percent = f"{short_number(100 * reach)} %"
+    margin, widest = float(margins.max()), str(reliable["name"].iloc[int(margins.argmax())])
+    count = int(last["years"].max())
+    percent = f"{short_number(100 * margin)} %"
     suffix = f" of {widest}" if len(last) > 1 else ""
-    return (
-        f"After {number:,} {period}s, the true mean {label}{suffix} may be up to {percent} higher"
-    )
+    return f"After {count:,} {period}s, the true mean {label}{suffix} may be up to {percent} higher"
 
 
-def _notes(named: pd.DataFrame, stopped_at: int | None, period: str) -> str:
+def _footnote(table: pd.DataFrame, stopped_at: int | None, period: str) -> str:
     notes = [f"Lines: mean of the {period}s so far."]
-    if named["name"].nunique() <= MAX_BANDS:
-        notes.append("Bands: its 95 % CI; clipped at the top.")
+    if table["name"].nunique() <= MAX_BANDS:
+        notes.append("Bands: 95 % CI, clipped at the top.")
     else:
         notes.append("Below each mean: its 95 % CI.")
     if stopped_at is None:
         notes.append(f"The number of {period}s was fixed in advance.")
-    unseen = named.groupby("name", sort=False).tail(1)
-    never = [str(name) for name in unseen.loc[~unseen["seen"].astype(bool), "name"]]
-    if never:
-        notes.append(f"None seen, so only an upper bound is known: {join_words(never)}.")
+    final_rows = table.groupby("name", sort=False).tail(1)
+    unobserved = [str(name) for name in final_rows.loc[~final_rows["seen"].astype(bool), "name"]]
+    if unobserved:
+        notes.append(f"None seen, so only an upper bound is known: {join_words(unobserved)}.")
     return " ".join(notes)

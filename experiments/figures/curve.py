@@ -6,17 +6,17 @@ from collections.abc import Sequence
 from typing import TYPE_CHECKING, Final
 
 from sengu.experiments.figures.labels import (
+    describe_summaries,
     finish_axis_labels,
+    format_tick,
     legend_below,
     mark_clipped,
-    sample_of_summaries,
     set_footnote,
     set_heading,
-    tick_text,
 )
 from sengu.experiments.figures.picture import NotDrawable, add_panel_below
 from sengu.experiments.figures.size import em
-from sengu.experiments.figures.style import harm_colour, house_style, series
+from sengu.experiments.figures.style import harm_colour, house_style, series_style
 from sengu.experiments.results.statistics.interval import Interval
 from sengu.experiments.study.analysis.sweep import as_numbers, lines_along, swept_values
 from sengu.experiments.study.analysis.sweep_metrics import shown_label, shown_value
@@ -29,7 +29,7 @@ if TYPE_CHECKING:
     from sengu.experiments.results.summary import DesignSummary
 
 MARKERS: Final = "osD^vPX*"
-"""One for each line; more lines could not be distinguished."""
+"""The marker of each line. More lines than this would be indistinguishable."""
 
 _LOG_FROM_RATIO: Final = 10.0
 """Chosen: the x-axis is logarithmic if its values span more than this ratio."""
@@ -60,7 +60,7 @@ def plot_curve(
         ax: the axes to draw on; returned.
         metrics: one, or two for a trade-off; the second gets its own panel below the first.
         along: the parameter on the x-axis.
-        title: the finding.
+        title: the title, which should state the result.
         x_label: the label of the x-axis; by default ``along``.
         seed: the seed of the study, for the subtitle.
 
@@ -69,12 +69,12 @@ def plot_curve(
     lines = lines_along(summaries, along)
     if len(lines) > len(MARKERS):
         raise NotDrawable(
-            f"{len(lines)} lines are too many for a curve, which has room for "
-            f"{len(MARKERS)}; choose points with --design, or another axis with --by"
+            f"{len(lines)} lines are too many for a curve; the limit is "
+            f"{len(MARKERS)}. Select points with --design, or another axis with --by"
         )
     for metric in metrics:
         if not any(shown_value(point, metric) for point in summaries):
-            raise NotDrawable(f"no point has {metric.word}")
+            raise NotDrawable(f"no point of the sweep has a value for {metric.word}")
     with house_style(em(ax)):
         panels = [ax, add_panel_below(ax)] if len(metrics) > 1 else [ax]
         texts = [*dict.fromkeys(swept_values(point.design)[along] for point in summaries)]
@@ -93,13 +93,13 @@ def plot_curve(
             _set_y_axis(panel, panel_values, shown_label(summaries[0], metric))
             handles = _draw_lines(panel, curves, metric, is_joined=is_numeric)
             for handle, line in zip(handles, lines, strict=True):
-                handle.set_label(_line_name(line[0], along))
+                handle.set_label(_legend_label(line[0], along))
             values += panel_values
         finish_axis_labels(panels[-1])
         if len(handles) > 1:
             legend_below(panels[-1], handles)
-        set_heading(ax, title, sample_of_summaries(summaries, seed))
-        set_footnote(panels[-1], _note(values, panels))
+        set_heading(ax, title, describe_summaries(summaries, seed))
+        set_footnote(panels[-1], _footnote(values, panels))
     return ax
 
 
@@ -127,7 +127,7 @@ def _set_y_axis(ax: Axes, values: Sequence[Interval], label: str) -> None:
     largest = max(value.estimate for value in values)
     highest = max(largest, *(value.high or 0.0 for value in values))
     ax.set_ylim(0, 1.06 * min(highest, _MAX_HEADROOM * largest or highest) or 1.0)
-    ax.yaxis.set_major_formatter(tick_text)
+    ax.yaxis.set_major_formatter(format_tick)
     ax.set_ylabel(label)
     ax.grid(True, axis="y")
 
@@ -141,27 +141,34 @@ def _draw_lines(
     handles: list[Artist] = []
     size = 0.6 * em(ax)
     for number, curve in enumerate(curves):
-        colour, dashes = series(number) if len(curves) > 1 else (harm_colour(metric.number), "-")
+        colour, dashes = (
+            series_style(number) if len(curves) > 1 else (harm_colour(metric.number), "-")
+        )
         shift = (number - (len(curves) - 1) / 2) * _SHIFT_EMS * em(ax)
-        moved = offset_copy(ax.transData, ax.get_figure(root=True), shift, 0, "points")
-        style = {"color": colour, "transform": moved, "marker": MARKERS[number], "markersize": size}
+        shifted = offset_copy(ax.transData, ax.get_figure(root=True), shift, 0, "points")
+        style = {
+            "color": colour,
+            "transform": shifted,
+            "marker": MARKERS[number],
+            "markersize": size,
+        }
         xs = sorted(curve)
         handles += ax.plot(xs, [curve[x].estimate for x in xs], linewidth=size / 4,
                            linestyle=dashes if is_joined else "none", clip_on=False, gid="curve",
                            **style)  # type: ignore[arg-type]  # fmt: skip
         for x, value in curve.items():
             if value.low is not None and value.high is not None:
-                ax.plot([x, x], [value.low, value.high], color=colour, transform=moved,
+                ax.plot([x, x], [value.low, value.high], color=colour, transform=shifted,
                         marker="_", markersize=size, linewidth=size / 6,
                         gid="interval")  # fmt: skip
-                mark_clipped(ax, x, value.high, colour, transform=moved)
+                mark_clipped(ax, x, value.high, colour, transform=shifted)
             if _is_rough(value):
                 ax.plot([x], [value.estimate], markerfacecolor="white", clip_on=False,
                         zorder=3, **style)  # type: ignore[arg-type]  # fmt: skip
     return handles
 
 
-def _line_name(point: DesignSummary, along: str) -> str:
+def _legend_label(point: DesignSummary, along: str) -> str:
     values = swept_values(point.design)
     return ", ".join(f"{key}={text}" for key, text in values.items() if key != along)
 
@@ -170,7 +177,7 @@ def _is_rough(value: Interval) -> bool:
     return not value.has_mean or value.p_any_high is not None
 
 
-def _note(values: Sequence[Interval], panels: Sequence[Axes]) -> str:
+def _footnote(values: Sequence[Interval], panels: Sequence[Axes]) -> str:
     is_clipped = any(line.get_gid() == "clipped" for panel in panels for line in panel.lines)
     notes = {
         "Bars: 95 % CI.": True,

@@ -5,9 +5,9 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import TYPE_CHECKING, Final
 
-from sengu.experiments.figures.bars import Bar, draw_bars, frame_bars
+from sengu.experiments.figures.bars import Bar, draw_bars, set_up_bar_axes
 from sengu.experiments.figures.labels import (
-    sample_of_summaries,
+    describe_summaries,
     set_footnote,
     set_heading,
     summary_names,
@@ -15,7 +15,7 @@ from sengu.experiments.figures.labels import (
 from sengu.experiments.figures.metrics_table import intervals_of
 from sengu.experiments.figures.picture import NotDrawable
 from sengu.experiments.figures.size import em
-from sengu.experiments.figures.style import house_style, look
+from sengu.experiments.figures.style import house_style, state_style
 from sengu.experiments.results.formatting import format_seconds
 from sengu.experiments.spec.phrases import join_words
 
@@ -46,24 +46,24 @@ def plot_name_states(
     seconds = {state: intervals_of(summaries, f"name_{state}_s_per_year") for state in _STATES}
     rows = {
         _STATES[state]: [
-            Bar(0.0, mean.estimate / 60, mean.text(format_seconds), look("name", state).face)
+            Bar(0.0, mean.estimate / 60, mean.text(format_seconds), state_style("name", state).face)
             for mean in means
         ]
         for state, means in seconds.items()
     }
     worst = max(seconds, key=lambda state: max(mean.estimate for mean in seconds[state]))
     if not any(mean.estimate for mean in seconds[worst]):
-        raise NotDrawable("no name was ever empty, wrong or double; or no design publishes one")
+        raise NotDrawable("no design publishes a DNS name, or all names were always correct")
     names = summary_names(summaries)
     ranked = sorted(zip(seconds[worst], names, strict=True), key=lambda pair: -pair[0].estimate)
-    ends = [
+    extremes = [
         f"{'roughly ' * (not mean.has_mean)}{format_seconds(mean.estimate)} a year with {name}"
         for mean, name in (ranked[0], *ranked[1:][-1:])
     ]
     with house_style(em(ax)):
-        frame_bars(ax, rows, names, "time in this state, min/year")
-        title = f"DNS has {_STATES[worst]} for {join_words(ends)}"
-        set_heading(ax, title, sample_of_summaries(summaries, seed))
+        set_up_bar_axes(ax, rows, names, "time in this state, min/year")
+        title = f"DNS has {_STATES[worst]} for {join_words(extremes)}"
+        set_heading(ax, title, describe_summaries(summaries, seed))
         set_footnote(
             ax, "No master: the name has no address. Wrong: it has the address of another host."
         )

@@ -26,11 +26,11 @@ def use_system_fonts(figure: Figure) -> None:
 
     Warns once about characters that no installed font has.
     """
-    texts = {text: _missing_letters(text.get_text()) for text in _texts(figure)}
+    texts = {text: _missing_characters(text.get_text()) for text in _all_texts(figure)}
     letters = frozenset("".join(texts.values()))
     if not letters:
         return
-    fonts, missing = _fonts_with(letters)
+    fonts, missing = _find_covering_fonts(letters)
     # Many of these fonts have no bold face, and matplotlib would log a warning for each.
     logging.getLogger("matplotlib.font_manager").setLevel(logging.ERROR)
     for text, lacking in texts.items():
@@ -44,7 +44,7 @@ def use_system_fonts(figure: Figure) -> None:
         )
 
 
-def _texts(figure: Figure) -> Iterable[Text]:
+def _all_texts(figure: Figure) -> Iterable[Text]:
     from matplotlib.text import Text
 
     for ax in figure.axes:
@@ -54,7 +54,7 @@ def _texts(figure: Figure) -> Iterable[Text]:
     return figure.findobj(Text)
 
 
-def _missing_letters(text: str) -> str:
+def _missing_characters(text: str) -> str:
     return "" if text.isascii() else "".join(letter for letter in text if _is_missing(letter))
 
 
@@ -67,12 +67,12 @@ def _is_missing(letter: str) -> bool:
     return is_drawn and not get_font(findfont(FONT)).get_char_index(ord(letter))
 
 
-def _fonts_with(letters: frozenset[str]) -> tuple[list[str], set[str]]:
+def _find_covering_fonts(letters: frozenset[str]) -> tuple[list[str], set[str]]:
     """Return the fonts that together cover the characters, and the characters that none covers."""
     from matplotlib.font_manager import get_font
 
     names, missing = [], set(letters)
-    for name, path in chain(_fonts(), _newly_installed()):
+    for name, path in chain(_upright_fonts(), _rescan_fonts()):
         font = get_font(path)
         covered = {letter for letter in missing if font.get_char_index(ord(letter))}
         if covered:
@@ -83,7 +83,7 @@ def _fonts_with(letters: frozenset[str]) -> tuple[list[str], set[str]]:
     return names, missing
 
 
-def _newly_installed() -> Iterator[tuple[str, str]]:
+def _rescan_fonts() -> Iterator[tuple[str, str]]:
     """Rescan the system and yield all fonts; matplotlib's cache misses newly installed ones."""
     from matplotlib.font_manager import findSystemFonts, fontManager
 
@@ -91,10 +91,10 @@ def _newly_installed() -> Iterator[tuple[str, str]]:
         # Skip bitmap fonts and damaged files, as matplotlib's own scan does.
         with suppress(OSError, RuntimeError, ValueError):
             fontManager.addfont(path)
-    yield from _fonts()
+    yield from _upright_fonts()
 
 
-def _fonts() -> Iterator[tuple[str, str]]:
+def _upright_fonts() -> Iterator[tuple[str, str]]:
     """Yield the name and file of each upright system font, sans-serif fonts first."""
     from matplotlib.font_manager import fontManager
 

@@ -8,8 +8,8 @@ from typing import TYPE_CHECKING, Any, Final, NamedTuple
 import numpy as np
 
 from sengu.experiments.figures.labels import (
+    describe_summaries,
     interval_note,
-    sample_of_summaries,
     set_footnote,
     set_heading,
 )
@@ -29,7 +29,7 @@ if TYPE_CHECKING:
     from sengu.experiments.results.summary import DesignSummary
 
 _MAX_WITH_BOUNDS: Final = 6
-"""With more rows or columns than this, a cell has no room for its interval."""
+"""The maximum number of rows or columns at which a cell has room for its interval."""
 
 
 class _Grid(NamedTuple):
@@ -57,14 +57,14 @@ def plot_heat(
     Args:
         summaries: the points of the sweep, named ``name=value, name=value``.
         ax: the axes to draw on; returned.
-        title: the finding.
+        title: the title, which should state the result.
         metric: a key of `DesignSummary.numbers`.
         seed: the seed of the study, for the subtitle.
 
     Raises:
         NotDrawable: if the points do not vary two parameters, or lack the metric.
     """
-    grid = _grid_of(summaries, metric)
+    grid = _build_grid(summaries, metric)
     with house_style(em(ax)):
         _draw_cells(ax, grid, metric)
         ax.set_xticks(range(len(grid.columns)), grid.columns)
@@ -73,24 +73,24 @@ def plot_heat(
         ax.set_xlabel(grid.x)
         ax.set_ylabel(grid.y)
         ax.spines[:].set_visible(False)
-        set_heading(ax, title, sample_of_summaries(summaries, seed))
+        set_heading(ax, title, describe_summaries(summaries, seed))
         note = interval_note("Below each estimate", grid.cells.values())
         set_footnote(ax, f"Darker is worse. All cells have the same faults. {note}")
     return ax
 
 
-def _grid_of(summaries: Sequence[DesignSummary], metric: str) -> _Grid:
+def _build_grid(summaries: Sequence[DesignSummary], metric: str) -> _Grid:
     if len({summary.profile for summary in summaries}) > 1:
-        raise NotDrawable("a map needs one profile; there are several")
+        raise NotDrawable("a heat map needs a single profile; select one with --profile")
     varied = [swept_values(summary.design) for summary in summaries]
     names = sorted({tuple(values) for values in varied})
     if len(names) != 1 or len(names[0]) != 2:
         present = join_words(list(names[0])) if len(names) == 1 and names[0] else "none"
-        raise NotDrawable(f"a map needs a sweep over two values; varied here: {present}")
+        raise NotDrawable(f"a heat map needs a sweep over two parameters; varied here: {present}")
     x, y = names[0]
     columns, rows = ([*dict.fromkeys(values[name] for values in varied)] for name in (x, y))
-    places = [(values[y], values[x]) for values in varied]
-    cells = dict(zip(places, intervals_of(summaries, metric), strict=True))
+    positions = [(values[y], values[x]) for values in varied]
+    cells = dict(zip(positions, intervals_of(summaries, metric), strict=True))
     return _Grid(x, y, columns, rows, cells)
 
 
@@ -103,8 +103,8 @@ def _draw_cells(ax: Axes, grid: _Grid, metric: str) -> None:
         estimates[grid.rows.index(row), grid.columns.index(column)] = value.estimate * (
             not value.needed
         )
-    seen = estimates[estimates > 0]
-    low, high = (float(seen.min()), float(seen.max())) if seen.size else (0.1, 1.0)
+    positive = estimates[estimates > 0]
+    low, high = (float(positive.min()), float(positive.max())) if positive.size else (0.1, 1.0)
     norm = LogNorm(low / 2, high) if high > 10 * low else Normalize(0, high)
     shades = LinearSegmentedColormap.from_list("", [WHITE, harm_colour(metric)])
     colours = shades.with_extremes(bad=PALE)

@@ -10,7 +10,7 @@ from itertools import chain
 from typing import TYPE_CHECKING, Any
 from unicodedata import east_asian_width
 
-from sengu.experiments.figures.size import SMALL, cell_of, dpi_of, em, is_narrow, is_slide
+from sengu.experiments.figures.size import SMALL, cell_bbox, dpi_of, em, is_narrow, is_slide
 from sengu.experiments.figures.style import FONT, house_style
 from sengu.experiments.results.formatting import format_range, format_seconds, short_number
 from sengu.experiments.results.number_table import ROUGH_NOTE
@@ -27,20 +27,21 @@ if TYPE_CHECKING:
     from sengu.experiments.results.statistics.interval import Interval
     from sengu.experiments.results.summary import DesignSummary
 
-QUIET = "#595959"
+SECONDARY_TEXT = "#595959"
 """The colour of secondary text, with a contrast of 7:1 on white (WCAG 2.1 requires 4.5:1)."""
 
 TITLE_LINES = 3
 """The maximum number of lines of a title; a longer title is truncated."""
 
-LINE = 1.45
+LINE_EMS = 1.45
+"""The line height, in ems."""
 
 _LOG_SCALE = re.compile(r"\blog(arithmic)?\s+scale", re.IGNORECASE)
 
 _DURATIONS_S = (0.01, 0.1, 1, 3, 10, 30, 60, 180, 600, 1800, 3600, 10_800, 36_000, 86_400, 864_000)
 """Tick positions for a logarithmic time axis."""
 
-SPACE = 0.4
+PADDING_EMS = 0.4
 """The padding around a label, in ems."""
 
 LARGE = 1.2
@@ -56,13 +57,13 @@ def set_heading(ax: Axes, title: str, subtitle: str = "") -> None:
     left, room_px = _text_column(ax)
     lines = wrap_text(subtitle, room_px, ax)
     base = _height_above(ax) + 0.8 * points
-    wrapped = wrap_title(title, count_fitting_letters(title, room_px, ax, LARGE, "bold"))
-    heading = ax.set_title(wrapped, pad=base + len(lines) * points * LINE, gid="title")
+    wrapped = wrap_title(title, count_fitting_characters(title, room_px, ax, LARGE, "bold"))
+    heading = ax.set_title(wrapped, pad=base + len(lines) * points * LINE_EMS, gid="title")
     figure = ax.get_figure(root=True)
     heading.set_transform(offset_copy(heading.get_transform(), figure, left, units="points"))
     if lines:
         ax.annotate("\n".join(lines), (0, 1), xycoords="axes fraction", xytext=(left, base),
-                    textcoords="offset points", ha="left", va="bottom", color=QUIET,
+                    textcoords="offset points", ha="left", va="bottom", color=SECONDARY_TEXT,
                     annotation_clip=False, gid="sample")  # fmt: skip
 
 
@@ -89,7 +90,7 @@ def relabel(panels: Sequence[Axes], title: str, x_label: str, y_labels: Sequence
     with house_style(em(top)):
         for heading in top.findobj(Text) if title else ():
             if heading.get_gid() == "title":
-                letters = count_fitting_letters(title, _text_column(top)[1], top, LARGE, "bold")
+                letters = count_fitting_characters(title, _text_column(top)[1], top, LARGE, "bold")
                 heading.set_text(wrap_title(title, letters))
         if x_label:
             panels[-1].xaxis.label.set_text(x_label)
@@ -101,7 +102,7 @@ def relabel(panels: Sequence[Axes], title: str, x_label: str, y_labels: Sequence
 
 def _text_column(ax: Axes) -> tuple[float, float]:
     """Return the left edge of titles and notes (points from the axes) and their width (pixels)."""
-    cell, margin_px = cell_of(ax), 0.8 * em(ax) * dpi_of(ax) / 72
+    cell, margin_px = cell_bbox(ax), 0.8 * em(ax) * dpi_of(ax) / 72
     left_px = min(0.0, float(cell.x0 + margin_px - ax.bbox.x0))
     return left_px * 72 / dpi_of(ax), float(cell.x1 - margin_px - ax.bbox.x0) - left_px
 
@@ -123,10 +124,10 @@ def _height_below(ax: Axes) -> float:
     return max(0.0, *(float(ax.bbox.y0 - end) for end in ends)) * 72 / dpi_of(ax) if ends else 0.0
 
 
-def count_fitting_letters(
+def count_fitting_characters(
     text: str, room_px: float, ax: Axes, size: float = 1.0, weight: str = "normal"
 ) -> int:
-    """Return how many characters of this text fit into one line.
+    """Return the number of characters of this text that fit into ``room_px`` pixels.
 
     ``size`` is the font size relative to that of the axis labels.
     """
@@ -162,7 +163,7 @@ def set_footnote(ax: Axes, note: str) -> None:
     if lines := wrap_text(note, room_px, ax, SMALL):
         ax.annotate("\n".join(lines), (0, 0), xycoords="axes fraction", ha="left",
                     xytext=(left, -_height_below(ax) - 0.6 * em(ax)), textcoords="offset points",
-                    va="top", fontsize="small", color=QUIET, annotation_clip=False,
+                    va="top", fontsize="small", color=SECONDARY_TEXT, annotation_clip=False,
                     gid="notes")  # fmt: skip
 
 
@@ -172,22 +173,22 @@ def legend_below(ax: Axes, handles: Sequence[Artist], columns: int = 5) -> None:
     from matplotlib.transforms import ScaledTranslation
 
     apply_layout(ax)
-    cell, dpi, points = cell_of(ax), dpi_of(ax), em(ax)
+    cell, dpi, points = cell_bbox(ax), dpi_of(ax), em(ax)
     left, room_px = _text_column(ax)
-    move = ScaledTranslation(
+    offset = ScaledTranslation(
         left / 72,
         -(_height_below(ax) + 0.6 * points) / 72,
         ax.get_figure(root=True).dpi_scale_trans,  # type: ignore[union-attr]
     )
     # Long dash patterns need a long handle to be distinguishable.
-    length = 1.3 if all(isinstance(handle, Patch) for handle in handles) else 3.5
-    room_px -= (length + 1.5) * points * dpi / 72
+    handle_length = 1.3 if all(isinstance(handle, Patch) for handle in handles) else 3.5
+    room_px -= (handle_length + 1.5) * points * dpi / 72
     names = [str(handle.get_label()) for handle in handles]
     labels = ["\n".join(wrap_text(name, room_px, ax, SMALL)) for name in names]
     for number in range(min(columns, len(handles)), 0, -1):
         legend = ax.legend(handles=handles, labels=labels, loc="upper left", ncols=number,
-                           bbox_to_anchor=(0, 0), bbox_transform=ax.transAxes + move,
-                           borderaxespad=0, handlelength=length, handleheight=1.3,
+                           bbox_to_anchor=(0, 0), bbox_transform=ax.transAxes + offset,
+                           borderaxespad=0, handlelength=handle_length, handleheight=1.3,
                            columnspacing=1.4, handletextpad=0.5)  # fmt: skip
         # Exclude the legend from the layout until it fits, or it would displace the axes.
         legend.set_in_layout(False)
@@ -198,24 +199,24 @@ def legend_below(ax: Axes, handles: Sequence[Artist], columns: int = 5) -> None:
     apply_layout(ax)
 
 
-def sample_of_runs(runs: pd.DataFrame, seed: int | None = None) -> str:
+def describe_runs(runs: pd.DataFrame, seed: int | None = None) -> str:
     """Describe the sample behind the finished rows of `results.RUNS`.
 
     Requires the columns design, profile and horizon_s.
     """
     points = runs.groupby(["design", "profile"], sort=False)
     counts = [len(rows) for _, rows in points]
-    return sample(counts, period_of(runs), list(runs["profile"]), seed)
+    return describe_sample(counts, period_of(runs), list(runs["profile"]), seed)
 
 
-def sample_of_summaries(summaries: Sequence[DesignSummary], seed: int | None = None) -> str:
+def describe_summaries(summaries: Sequence[DesignSummary], seed: int | None = None) -> str:
     """Describe the sample behind the summaries of a study."""
     counts, profiles = zip(*((point.runs, point.profile) for point in summaries), strict=True)
-    return sample(counts, summaries[0].period, profiles, seed)
+    return describe_sample(counts, summaries[0].period, profiles, seed)
 
 
 def interval_note(where: str, values: Iterable[Interval]) -> str:
-    """Return a footnote on ``where`` the intervals are shown, explaining "rough" if it is used."""
+    """Return a footnote that says where the intervals are, and explains "rough" if necessary."""
     is_rough = any(value.is_rough for value in values)
     return f"{where}: its 95 % CI.{f' {ROUGH_NOTE}' * is_rough}"
 
@@ -226,7 +227,7 @@ def period_of(runs: pd.DataFrame) -> str:
     return "year" if bool((abs(years - 1) < 0.01).all()) else "run"
 
 
-def sample(
+def describe_sample(
     counts: Sequence[int], period: str, profiles: Sequence[object], seed: int | None = None
 ) -> str:
     """Describe a sample, such as "100 simulated years each under cloud-2015, seed 0".
@@ -286,15 +287,15 @@ def log_tick_values(low: float, high: float, unit_s: float | None, limit: int = 
     return ticks[:: math.ceil(len(ticks) / limit)] if ticks else [low, high]
 
 
-def log_ticks(axis: Axis, unit_s: float | None = None) -> None:
+def set_log_ticks(axis: Axis, unit_s: float | None = None) -> None:
     """Set the ticks of a logarithmic axis from its current limits."""
     low, high = axis.get_view_interval()
     ticks = log_tick_values(low, high, unit_s)
     axis.set_ticks([], minor=True)
-    axis.set_ticks(ticks, [format_seconds(t * unit_s) if unit_s else tick_text(t) for t in ticks])
+    axis.set_ticks(ticks, [format_seconds(t * unit_s) if unit_s else format_tick(t) for t in ticks])
 
 
-def tick_text(value: float, _position: float = 0) -> str:
+def format_tick(value: float, _position: float = 0) -> str:
     """Format a tick value, such as ``1,250`` or ``2.5 million``."""
     return short_number(round(value, 12), digits=4)
 
@@ -325,7 +326,7 @@ def wrap_text(
     text: str, room_px: float, ax: Axes, size: float = 1.0, weight: str = "normal"
 ) -> list[str]:
     """Wrap a text into lines of at most ``room_px`` pixels."""
-    return wrap(text, count_fitting_letters(text, room_px, ax, size, weight))
+    return wrap(text, count_fitting_characters(text, room_px, ax, size, weight))
 
 
 def wrap_name(name: str, ax: Axes, letters: int = 26) -> str:
@@ -341,10 +342,10 @@ def text_width_px(text: str, ax: Axes, size: float = SMALL, weight: str = "norma
 
 def space_px(ax: Axes) -> float:
     """Return the padding around a label in pixels."""
-    return SPACE * em(ax) * dpi_of(ax) / 72
+    return PADDING_EMS * em(ax) * dpi_of(ax) / 72
 
 
-def room_for_labels(starts: Sequence[float], labels: Sequence[str], end: float, ax: Axes) -> float:
+def xlim_for_labels(starts: Sequence[float], labels: Sequence[str], end: float, ax: Axes) -> float:
     """Return the smallest right axis limit, at least ``end``, at which all labels fit."""
     # Pad each label on both sides.
     width_px, space = float(ax.bbox.width), 2 * space_px(ax)

@@ -8,17 +8,17 @@ from typing import TYPE_CHECKING, Final
 import numpy as np
 
 from sengu.experiments.figures.bars import hatch_of
-from sengu.experiments.figures.labels import sample, set_footnote, set_heading
+from sengu.experiments.figures.labels import describe_sample, set_footnote, set_heading
 from sengu.experiments.figures.picture import NotDrawable
 from sengu.experiments.figures.size import em
-from sengu.experiments.figures.style import house_style, series
+from sengu.experiments.figures.style import house_style, series_style
 from sengu.experiments.results.formatting import format_seconds, short_number
 
 if TYPE_CHECKING:
     import pandas as pd
     from matplotlib.axes import Axes
 
-BAR: Final = 0.6
+BAR_HEIGHT: Final = 0.6
 
 
 def plot_loads(
@@ -39,18 +39,18 @@ def plot_loads(
         NotDrawable: if there are no rows, because no application is called by another.
     """
     if loads.empty:
-        raise NotDrawable("no application is called by others, so there is no load to share")
+        raise NotDrawable("no application is called by another, so there is no load to plot")
     table = load_shares(loads)
     with house_style(em(ax)):
-        rows, labels = _positions(table), list(table["backend"])
+        rows, labels = _row_positions(table), list(table["backend"])
         ax.set_ylim(max(rows) + 0.7, -1.0)
         ax.set_xlim(0, 101)
         ax.set_yticks(rows, labels)
         groups = list(table.groupby(["design", "profile", "application"], sort=False))
         row_of = dict(zip(table.index, rows, strict=True))
         for number, ((design, profile, application), group) in enumerate(groups):
-            several = table["profile"].nunique() > 1
-            title = f"{design}{f', {profile}' if several else ''}: {application}"
+            has_profiles = table["profile"].nunique() > 1
+            title = f"{design}{f', {profile}' if has_profiles else ''}: {application}"
             _draw_group(ax, title, group, [row_of[index] for index in group.index], number)
         ax.tick_params(axis="y", length=0)
         ax.spines["left"].set_visible(False)
@@ -59,9 +59,11 @@ def plot_loads(
         ax.grid(True, axis="x")
         counts = loads.groupby(["design", "profile"])["replication"].nunique()
         set_heading(
-            ax, load_title(table), sample(list(counts), period, list(loads["profile"]), seed)
+            ax,
+            load_title(table),
+            describe_sample(list(counts), period, list(loads["profile"]), seed),
         )
-        set_footnote(ax, _note(table))
+        set_footnote(ax, _footnote(table))
     return ax
 
 
@@ -73,11 +75,11 @@ def load_shares(loads: pd.DataFrame) -> pd.DataFrame:
     run).
     """
     keys = ["design", "profile", "application"]
-    plain = loads.astype({"requests": float, "share": float, "overloaded_s": float})
-    of_run = plain.groupby([*keys, "replication"], sort=False)["requests"].transform("sum")
-    plain = plain[of_run > 0]
+    numeric = loads.astype({"requests": float, "share": float, "overloaded_s": float})
+    run_requests = numeric.groupby([*keys, "replication"], sort=False)["requests"].transform("sum")
+    numeric = numeric[run_requests > 0]
     table = (
-        plain.groupby([*keys, "backend"], sort=False)
+        numeric.groupby([*keys, "backend"], sort=False)
         .agg(
             requests=("requests", "sum"),
             least=("share", "min"),
@@ -93,14 +95,14 @@ def load_shares(loads: pd.DataFrame) -> pd.DataFrame:
     )
 
 
-def _positions(table: pd.DataFrame) -> list[float]:
+def _row_positions(table: pd.DataFrame) -> list[float]:
     """Return the y position of each row, leaving space for a heading above each application."""
-    rows, row, before = [], -1.0, None
+    rows, row, previous = [], -1.0, None
     for design, profile, application in zip(
         table["design"], table["profile"], table["application"], strict=True
     ):
-        row += 1.0 if before in (None, (design, profile, application)) else 2.0
-        before = (design, profile, application)
+        row += 1.0 if previous in (None, (design, profile, application)) else 2.0
+        previous = (design, profile, application)
         rows.append(row)
     return rows
 
@@ -108,7 +110,7 @@ def _positions(table: pd.DataFrame) -> list[float]:
 def _draw_group(
     ax: Axes, title: str, group: pd.DataFrame, rows: Sequence[float], number: int
 ) -> None:
-    colour = series(number)[0]
+    colour = series_style(number)[0]
     ax.annotate(title, (0, rows[0] - 0.42), xytext=(0, 0), textcoords="offset points",
                 va="bottom", weight="bold")  # fmt: skip
     fair = 100 * float(group["fair"].iloc[0])
@@ -116,7 +118,7 @@ def _draw_group(
             linewidth=1.6, zorder=4, gid="fair")  # fmt: skip
     for row, (_, backend) in zip(rows, group.iterrows(), strict=True):
         share, least, most = (100 * float(backend[name]) for name in ("share", "least", "most"))
-        ax.barh(row, share, BAR, color=colour, alpha=0.55, edgecolor=colour, linewidth=1.2,
+        ax.barh(row, share, BAR_HEIGHT, color=colour, alpha=0.55, edgecolor=colour, linewidth=1.2,
                 hatch=hatch_of(ax, number), gid=str(backend["backend"]))  # fmt: skip
         ax.plot([least, most], [row, row], color="black", linewidth=1.6, marker="|",
                 markersize=9, zorder=5, gid=f"{backend['backend']}/runs")  # fmt: skip
@@ -147,7 +149,9 @@ def load_title(table: pd.DataFrame) -> str:
     )
 
 
-def _note(table: pd.DataFrame) -> str:
+def _footnote(table: pd.DataFrame) -> str:
     is_overloaded = bool(np.any(table["overloaded_s"] > 0))
-    tail = "" if is_overloaded else " No instance was ever overloaded."
-    return f"Bars: mean share. Lines: the range over all runs. Dotted: an even share.{tail}"
+    overload_note = "" if is_overloaded else " No instance was ever overloaded."
+    return (
+        f"Bars: mean share. Lines: the range over all runs. Dotted: an even share.{overload_note}"
+    )

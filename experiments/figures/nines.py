@@ -6,8 +6,8 @@ from collections.abc import Sequence
 from typing import TYPE_CHECKING, Final
 
 from sengu.experiments.figures.labels import (
+    describe_summaries,
     interval_note,
-    sample_of_summaries,
     set_footnote,
     set_heading,
     summary_names,
@@ -16,7 +16,7 @@ from sengu.experiments.figures.labels import (
 from sengu.experiments.figures.metrics_table import intervals_of
 from sengu.experiments.figures.size import em
 from sengu.experiments.figures.style import house_style
-from sengu.experiments.figures.text_table import Column, write_table
+from sengu.experiments.figures.text_table import Column, draw_table
 from sengu.experiments.results.formatting import format_minutes, format_range
 from sengu.experiments.results.metrics import DOWNTIME
 from sengu.experiments.results.wording import formatter_of
@@ -26,8 +26,8 @@ if TYPE_CHECKING:
 
     from sengu.experiments.results.summary import DesignSummary
 
-_SIDE_BY_SIDE: Final = 3
-"""Up to this many designs are shown as columns; more are shown as rows."""
+_MAX_DESIGN_COLUMNS: Final = 3
+"""The maximum number of designs that are shown as columns; more are shown as rows."""
 
 _HEADINGS: Final = {
     "uptime": "availability\n(of time)",
@@ -52,7 +52,7 @@ def plot_nines(
     Args:
         summaries: one for each design and profile.
         ax: the axes to draw on, which are hidden; returned.
-        title: the finding; by default the range of the downtime.
+        title: the title; by default it states the range of the downtime.
         seed: the seed of the study, for the subtitle.
         grow: fit the figure to the table.
 
@@ -66,18 +66,16 @@ def plot_nines(
         for metric in _HEADINGS
     ]
     names = summary_names(summaries)
-    if len(names) <= _SIDE_BY_SIDE:
+    if len(names) <= _MAX_DESIGN_COLUMNS:
         names, headings = headings, [wrap_name(name, ax) for name in names]
         cells = [[*column] for column in zip(*cells, strict=True)]
     columns = [Column(*column) for column in zip(headings, cells, strict=True)]
     with house_style(em(ax)):
         ax.set_axis_off()
-        set_heading(
-            ax, title or _describe_downtime(summaries), sample_of_summaries(summaries, seed)
-        )
-        every = [value for column in values.values() for value in column]
-        set_footnote(ax, interval_note("Below each estimate", every))
-        write_table(ax, names, columns, grow=grow)
+        set_heading(ax, title or _describe_downtime(summaries), describe_summaries(summaries, seed))
+        all_values = [value for column in values.values() for value in column]
+        set_footnote(ax, interval_note("Below each estimate", all_values))
+        draw_table(ax, names, columns, grow=grow)
     return ax
 
 

@@ -8,17 +8,17 @@ import numpy as np
 from numpy.typing import NDArray
 
 from sengu.experiments.figures.labels import (
+    describe_sample,
     legend_below,
     log_tick_values,
     period_of,
-    sample,
     set_footnote,
     set_heading,
 )
 from sengu.experiments.figures.palette import INK, MUTED
 from sengu.experiments.figures.picture import NotDrawable
 from sengu.experiments.figures.size import em
-from sengu.experiments.figures.style import house_style, series
+from sengu.experiments.figures.style import house_style, series_style
 from sengu.experiments.results.metrics import Metric
 from sengu.experiments.results.statistics.differences import gaps
 from sengu.experiments.study.analysis.paired_comparison import paired_years
@@ -31,7 +31,7 @@ if TYPE_CHECKING:
 Floats = NDArray[np.float64]
 
 _MAX_RATIO: Final = 1e4
-"""The logarithmic part of an axis spans at most this ratio; below it, the axis is linear."""
+"""The maximum ratio that the logarithmic part of an axis spans; below it, the axis is linear."""
 
 
 def plot_paired(
@@ -59,8 +59,8 @@ def plot_paired(
     excess = gaps(ys, xs)
     period, designs = period_of(runs), list(dict.fromkeys(runs["design"]))
     groups = [
-        (first, f"{first} has more", excess > 0, series(designs.index(first))[0], "^"),
-        (second, f"{second} has more", excess < 0, series(designs.index(second))[0], "v"),
+        (first, f"{first} has more", excess > 0, series_style(designs.index(first))[0], "^"),
+        (second, f"{second} has more", excess < 0, series_style(designs.index(second))[0], "v"),
         ("equal", "equal", excess == 0, MUTED, "o"),
     ]
     with house_style(em(ax)):
@@ -73,7 +73,9 @@ def plot_paired(
         ax.set_xlabel(f"{metric.name} in a {period}, {second}")
         ax.set_ylabel(f"{metric.name} in a {period},\n{first}")
         legend_below(ax, ax.get_legend_handles_labels()[0], columns=3)
-        set_heading(ax, verdict.text(), sample([xs.size], period, list(runs["profile"]), seed))
+        set_heading(
+            ax, verdict.text(), describe_sample([xs.size], period, list(runs["profile"]), seed)
+        )
         note = f"Each point is one {period}, with the same faults for both designs."
         set_footnote(ax, f"{note} Dashed: no difference.")
     return ax
@@ -88,12 +90,12 @@ def paired_values(
         raise NotDrawable("a paired comparison needs one profile; choose one with --profile")
     years = paired_years(selected, metric)
     if years is None or len(years) < 2:
-        raise NotDrawable(f"no year that both {first} and {second} have finished")
+        raise NotDrawable(f"{first} and {second} have no finished year in common")
     return years[first], years[second]
 
 
 def _set_axes(ax: Axes, values: Floats, metric: Metric) -> None:
-    """Give both axes the same log scale, extended linearly to zero if a year has none."""
+    """Give both axes the same log scale, extended linearly to zero if any value is below it."""
     positive = values[values > 0] if values.any() else np.ones(1)
     high = 1.5 * float(positive.max())
     low = max(float(positive.min()) / 1.5, high / _MAX_RATIO)

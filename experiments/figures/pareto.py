@@ -7,10 +7,10 @@ from typing import TYPE_CHECKING, Final, NamedTuple
 
 from sengu.experiments.figures.labels import (
     apply_layout,
+    describe_summaries,
     legend_below,
     log_tick_values,
     mark_clipped,
-    sample_of_summaries,
     set_footnote,
     set_heading,
     summary_names,
@@ -20,7 +20,7 @@ from sengu.experiments.figures.metrics_table import intervals_of
 from sengu.experiments.figures.palette import MUTED, WHITE
 from sengu.experiments.figures.picture import NotDrawable
 from sengu.experiments.figures.size import em, is_narrow
-from sengu.experiments.figures.style import house_style, series
+from sengu.experiments.figures.style import house_style, series_style
 from sengu.experiments.results.metrics import DOWNTIME, SPLIT_BRAIN, Metric
 from sengu.experiments.spec.phrases import join_words
 from sengu.experiments.study.analysis.pareto import TRADED
@@ -33,30 +33,30 @@ if TYPE_CHECKING:
     from sengu.experiments.results.summary import DesignSummary
 
 CLIP_FACTOR: Final = 30.0
-"""A bound beyond this multiple of the largest estimate is clipped, or it would dominate the axis.
-"""
+"""Bounds are clipped at this multiple of the largest estimate, or they would dominate the axis."""
 
-_GAP: Final = 6.0
+_ZERO_GAP: Final = 6.0
+"""The factor by which an axis is extended downwards to make room for zero estimates."""
 _ZERO_POSITION: Final = 1.35
-"""The lowest value, and the position of zero estimates, as multiples of the lower axis limit."""
+"""The position of zero estimates, as a multiple of the lower axis limit."""
 
 MARKERS: Final = "osD^vPX*"
 MAX_NAMED: Final = 6
-"""With more designs than this, the markers are numbered instead of named."""
+"""The maximum number of designs whose markers are named; more are numbered instead."""
 
 
-class Trade(NamedTuple):
-    """A design's host count and the (estimate, low, high) of both metrics; bounds may be None.
+class DesignPoint(NamedTuple):
+    """A design in the plot: its host count, and (estimate, low, high) for both metrics.
 
-    A metric that was never observed has the estimate 0 and an upper bound. ``beaten`` is true if
-    another design significantly dominates this one.
+    Bounds may be None. A metric that was never observed has the estimate 0 and an upper bound.
+    ``is_dominated`` is true if another design significantly dominates this one.
     """
 
     name: str
     hosts: int
     downtime: tuple[float, float | None, float | None]
     split_brain: tuple[float, float | None, float | None]
-    beaten: bool = False
+    is_dominated: bool = False
 
 
 def plot_pareto(
@@ -77,144 +77,150 @@ def plot_pareto(
         hosts: the number of hosts, by design name.
         ax: the axes to draw on; returned.
         dominated: the (design, profile) pairs that another design significantly dominates.
-        title: the finding; by default that no design is best.
+        title: the title; by default it says that no design is best.
         seed: the seed of the study, for the subtitle.
 
     Raises:
         NotDrawable: if a design is missing from ``hosts``.
     """
-    trades = trades_of(summaries, hosts, dominated)
+    designs = design_points(summaries, hosts, dominated)
     with house_style(em(ax)):
         ax.set_xscale("log")
         ax.set_yscale("log")
-        limits = [_limits([getattr(trade, axis) for trade in trades]) for axis in AXES]
+        limits = [_limits([getattr(design, axis) for design in designs]) for axis in AXES]
         ax.set_xlim(*limits[0])
         ax.set_ylim(*limits[1])
-        for number, trade in enumerate(trades):
+        for number, design in enumerate(designs):
             _draw_error_bars(
                 ax,
-                trade,
-                "." if is_numbered(trades, ax) else MARKERS[number % len(MARKERS)],
+                design,
+                "." if is_numbered(designs, ax) else MARKERS[number % len(MARKERS)],
                 limits,
-                series(number)[0],
+                series_style(number)[0],
             )
         ax.set_xlabel("downtime a year")
         ax.set_ylabel("split brain a year")
         for axis, name, metric in zip((ax.xaxis, ax.yaxis), AXES, TRADED, strict=True):
-            _set_ticks(axis, metric, any(getattr(trade, name)[0] == 0 for trade in trades))
+            _set_ticks(axis, metric, any(getattr(design, name)[0] == 0 for design in designs))
         ax.grid(True)
-        set_heading(ax, title or _default_title(trades), sample_of_summaries(summaries, seed))
-        set_footnote(ax, _notes(trades, ax))
+        set_heading(ax, title or _default_title(designs), describe_summaries(summaries, seed))
+        set_footnote(ax, _footnote(designs, ax))
         if is_narrow(ax):
             legend_below(ax, ax.get_legend_handles_labels()[0])
         else:
-            _label_markers(ax, trades, limits)
+            _label_markers(ax, designs, limits)
     return ax
 
 
 def _set_ticks(axis: Axis, metric: Metric, has_unseen: bool) -> None:
     """Label a logarithmic axis; the position of zero estimates gets the tick "none"."""
     low, high = axis.get_view_interval()
-    ticks = log_tick_values(low * (_GAP / 2 if has_unseen else 1), high, metric.unit_s)
+    ticks = log_tick_values(low * (_ZERO_GAP / 2 if has_unseen else 1), high, metric.unit_s)
     labels = {tick: metric.format(tick) for tick in ticks}
     labels |= {low * _ZERO_POSITION: "none"} if has_unseen else {}
     axis.set_ticks([], minor=True)
     axis.set_ticks([*labels], [*labels.values()])
 
 
-def is_numbered(trades: Sequence[Trade], ax: Axes) -> bool:
+def is_numbered(designs: Sequence[DesignPoint], ax: Axes) -> bool:
     """Return whether the markers are numbered; narrow figures use a legend instead."""
-    return len(trades) > MAX_NAMED and not is_narrow(ax)
+    return len(designs) > MAX_NAMED and not is_narrow(ax)
 
 
 AXES: Final = ("downtime", "split_brain")
 
 
-def trades_of(
+def design_points(
     summaries: Sequence[DesignSummary],
     hosts: Mapping[str, int],
     dominated: Collection[tuple[str, str]],
-) -> list[Trade]:
+) -> list[DesignPoint]:
     """Return each design's host count and metrics, and whether it is dominated."""
     if unknown := sorted({point.design for point in summaries} - set(hosts)):
-        raise NotDrawable(f"no number of hosts for {join_words(unknown)}")
-    trades = []
+        raise NotDrawable(f"the number of hosts is unknown for {join_words(unknown)}")
+    designs = []
     for name, point in zip(summary_names(summaries), summaries, strict=True):
         downtime, split_brain = (
             (mean.estimate, None, None) if mean.needed else (mean.estimate, mean.low, mean.high)
             for metric in TRADED
             for mean in intervals_of([point], metric.number)
         )
-        beaten = (point.design, point.profile) in dominated
-        trades.append(Trade(name, hosts[point.design], downtime, split_brain, beaten))
-    return trades
+        is_dominated = (point.design, point.profile) in dominated
+        designs.append(DesignPoint(name, hosts[point.design], downtime, split_brain, is_dominated))
+    return designs
 
 
 def _limits(harms: Sequence[tuple[float, float | None, float | None]]) -> tuple[float, float]:
     """Return the limits of a logarithmic axis, with space below the data for zero estimates."""
-    seen = [harm[0] for harm in harms if harm[0] > 0]
-    if not seen:
+    observed = [harm[0] for harm in harms if harm[0] > 0]
+    if not observed:
         return 0.01, 100.0
     lows = [low for estimate, low, _ in harms if estimate > 0 and low]
-    highs = [min(high, CLIP_FACTOR * max(seen)) for estimate, _, high in harms if estimate and high]
-    smallest, largest = min([*seen, *lows]), max([*seen, *highs])
-    smallest = max(smallest, min(seen) / CLIP_FACTOR)
-    unseen = any(estimate == 0 for estimate, _, _ in harms)
-    return smallest / (_GAP if unseen else 1.6), largest * 2.2
+    highs = [
+        min(high, CLIP_FACTOR * max(observed)) for estimate, _, high in harms if estimate and high
+    ]
+    smallest, largest = min([*observed, *lows]), max([*observed, *highs])
+    smallest = max(smallest, min(observed) / CLIP_FACTOR)
+    has_zero = any(estimate == 0 for estimate, _, _ in harms)
+    return smallest / (_ZERO_GAP if has_zero else 1.6), largest * 2.2
 
 
 def _draw_error_bars(
-    ax: Axes, trade: Trade, marker: str, limits: Sequence[tuple[float, float]], colour: str
+    ax: Axes, design: DesignPoint, marker: str, limits: Sequence[tuple[float, float]], colour: str
 ) -> None:
-    position = marker_position(trade, limits)
+    position = marker_position(design, limits)
     for number, axis in enumerate(AXES):
-        estimate, low, high = getattr(trade, axis)
+        estimate, low, high = getattr(design, axis)
         ends = [low or limits[number][0] / 2, high or 2 * limits[number][1]]
         if estimate == 0:
             continue
         line = [tuple(end if n == number else position[n] for n in (0, 1)) for end in ends]
         ax.plot([x for x, _ in line], [y for _, y in line], color=colour, linewidth=1.6,
-                linestyle="--" if trade.beaten else "-", alpha=0.8, zorder=2,
-                gid=f"{trade.name}/{axis}")  # fmt: skip
+                linestyle="--" if design.is_dominated else "-", alpha=0.8, zorder=2,
+                gid=f"{design.name}/{axis}")  # fmt: skip
         for x, y in line:
             mark_clipped(ax, x, y, colour)
-    ax.plot(*position, marker, markersize=em(ax), color=WHITE if trade.beaten else colour,
-            markeredgecolor=colour, markeredgewidth=2.2, zorder=4, gid=trade.name,
-            label=f"{trade.name}, {trade.hosts} hosts")  # fmt: skip
+    ax.plot(*position, marker, markersize=em(ax), color=WHITE if design.is_dominated else colour,
+            markeredgecolor=colour, markeredgewidth=2.2, zorder=4, gid=design.name,
+            label=f"{design.name}, {design.hosts} hosts")  # fmt: skip
 
 
-def marker_position(trade: Trade, limits: Sequence[tuple[float, float]]) -> tuple[float, float]:
+def marker_position(
+    design: DesignPoint, limits: Sequence[tuple[float, float]]
+) -> tuple[float, float]:
     """Return the position of a design's marker; a zero estimate is placed just inside the edge."""
     x, y = (
-        getattr(trade, axis)[0] or limits[number][0] * _ZERO_POSITION
+        getattr(design, axis)[0] or limits[number][0] * _ZERO_POSITION
         for number, axis in enumerate(AXES)
     )
     return x, y
 
 
 def _label_markers(
-    ax: Axes, trades: Sequence[Trade], limits: Sequence[tuple[float, float]]
+    ax: Axes, designs: Sequence[DesignPoint], limits: Sequence[tuple[float, float]]
 ) -> None:
     """Label each marker in free space; with many designs, use numbers and a key on the right."""
-    many = is_numbered(trades, ax)
-    if many:
-        _add_key(ax, trades)
+    has_key = is_numbered(designs, ax)
+    if has_key:
+        _add_key(ax, designs)
     apply_layout(ax)
-    taken = [_marker_box(ax, marker_position(trade, limits)) for trade in trades]
-    crosses = [line.get_window_extent() for line in ax.get_lines() if line.get_marker() == "None"]
-    for trade in sorted(trades, key=lambda trade: marker_position(trade, limits)):
-        position = marker_position(trade, limits)
-        text = f"{wrap_name(trade.name, ax)}\n{trade.hosts} hosts"
-        if many:
-            text = str(trades.index(trade) + 1)
-        tries = [(offset, [*taken, *crosses]) for offset in _OFFSETS]
-        for offset, others in [*tries, *((offset, taken) for offset in _OFFSETS)]:
+    occupied = [_marker_box(ax, marker_position(design, limits)) for design in designs]
+    error_bars = [
+        line.get_window_extent() for line in ax.get_lines() if line.get_marker() == "None"
+    ]
+    for design in sorted(designs, key=lambda design: marker_position(design, limits)):
+        position = marker_position(design, limits)
+        text = f"{wrap_name(design.name, ax)}\n{design.hosts} hosts"
+        if has_key:
+            text = str(designs.index(design) + 1)
+        candidates = [(offset, [*occupied, *error_bars]) for offset in _OFFSETS]
+        for offset, obstacles in [*candidates, *((offset, occupied) for offset in _OFFSETS)]:
             label = ax.annotate(text, position, xytext=offset, textcoords="offset points",
                                 ha="left" if offset[0] > 0 else "right", linespacing=1.15,
                                 va="bottom" if offset[1] > 0 else "top", zorder=5,
                                 fontsize="small")  # fmt: skip
             box = label.get_window_extent()
-            if _is_inside(box, ax) and not any(box.overlaps(other) for other in others):
+            if _is_inside(box, ax) and not any(box.overlaps(other) for other in obstacles):
                 break
             label.remove()
         else:
@@ -225,14 +231,14 @@ def _label_markers(
         if max(map(abs, offset)) > LEADER_POINTS:
             line = {"arrowstyle": "-", "color": MUTED, "linewidth": 0.8}
             ax.annotate("", position, xytext=offset, textcoords="offset points", arrowprops=line)
-        taken.append(box)
+        occupied.append(box)
 
 
-def _add_key(ax: Axes, trades: Sequence[Trade]) -> None:
+def _add_key(ax: Axes, designs: Sequence[DesignPoint]) -> None:
     """Add the key to the numbered markers on the right."""
     lines = [
-        f"{number} {wrap_name(trade.name, ax, 30)}, {trade.hosts} hosts"
-        for number, trade in enumerate(trades, start=1)
+        f"{number} {wrap_name(design.name, ax, 30)}, {design.hosts} hosts"
+        for number, design in enumerate(designs, start=1)
     ]
     ax.annotate("\n".join(lines), (1, 1), xycoords="axes fraction", xytext=(12, 0),
                 textcoords="offset points", va="top", fontsize="small", linespacing=1.35,
@@ -251,7 +257,7 @@ _OFFSETS: Final = tuple(
     )
 )
 LEADER_POINTS: Final = 20.0
-"""A label that is further than this from its marker gets a leader line."""
+"""The distance from its marker beyond which a label gets a leader line."""
 
 
 def _is_inside(box: Bbox, ax: Axes) -> bool:
@@ -266,20 +272,22 @@ def _marker_box(ax: Axes, position: tuple[float, float]) -> Bbox:
     return Bbox([[x - 12, y - 12], [x + 12, y + 12]])
 
 
-def _default_title(trades: Sequence[Trade]) -> str:
-    if len(trades) > 1:
+def _default_title(designs: Sequence[DesignPoint]) -> str:
+    if len(designs) > 1:
         return "No design is significantly best in downtime or split brain"
-    downtime, split_brain = trades[0].downtime[0], trades[0].split_brain[0]
+    downtime, split_brain = designs[0].downtime[0], designs[0].split_brain[0]
     harms = f"{DOWNTIME.format(downtime)} of downtime and {SPLIT_BRAIN.format(split_brain)}"
-    return f"{trades[0].name} has {harms} of split brain a year"
+    return f"{designs[0].name} has {harms} of split brain a year"
 
 
-def _notes(trades: Sequence[Trade], ax: Axes) -> str:
+def _footnote(designs: Sequence[DesignPoint], ax: Axes) -> str:
     notes = {
-        "Better is left and down. Lines: 95 % CI.": True,
-        "Hollow: another design is significantly better.": any(trade.beaten for trade in trades),
+        "Lower left is better. Lines: 95 % CI.": True,
+        "Hollow: another design is significantly better.": any(
+            design.is_dominated for design in designs
+        ),
         "None: not seen in the simulated years, which does not rule it out.": any(
-            0 in (trade.downtime[0], trade.split_brain[0]) for trade in trades
+            0 in (design.downtime[0], design.split_brain[0]) for design in designs
         ),
         "Arrow: the interval extends beyond the axis.": any(
             line.get_gid() == "clipped" for line in ax.lines

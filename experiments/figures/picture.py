@@ -13,7 +13,15 @@ from pathlib import Path
 from typing import TYPE_CHECKING, Final, cast
 
 from sengu.experiments.figures.fonts import use_system_fonts
-from sengu.experiments.figures.size import SLIDE, SMALL, Size, dots_for, em, points_for, size_of
+from sengu.experiments.figures.size import (
+    SLIDE,
+    SMALL,
+    Size,
+    dpi_for,
+    em,
+    font_size_for,
+    parse_size,
+)
 from sengu.experiments.figures.style import house_style
 from sengu.models.base.errors import SenguError
 from sengu.sim.process_lock import Exclusive
@@ -25,17 +33,17 @@ if TYPE_CHECKING:
 MARGIN: Final = 0.8
 """The margin around a figure, in ems."""
 
-SHOWN_DOTS_PER_EM: Final = 16.0
+NOTEBOOK_DOTS_PER_EM: Final = 16.0
 """The resolution in Jupyter: a slide is then 1,060 pixels wide, which fits a notebook."""
 
 _LOWER_PANEL: Final = "lower-panel"
 
-COLOURS: Final = 64
+PNG_COLOURS: Final = 64
 """The size of the PNG palette: ten colours plus antialiasing. It cuts the file to a third."""
 
 
 class NotDrawable(SenguError, ValueError):
-    """The data lacks something that the figure needs; the one-line message names it."""
+    """The data is insufficient for the requested figure; the message says what is missing."""
 
 
 def new_figure(size: Size = SLIDE) -> tuple[Figure, Axes]:
@@ -44,11 +52,11 @@ def new_figure(size: Size = SLIDE) -> tuple[Figure, Axes]:
     from matplotlib.figure import Figure
     from matplotlib.layout_engine import ConstrainedLayoutEngine
 
-    points = points_for(size.width_inches)
+    points = font_size_for(size.width_inches)
     margin = MARGIN * points / 72
     with house_style(points):
         layout = ConstrainedLayoutEngine(w_pad=margin, h_pad=margin)
-        figure = Figure(figsize=size, dpi=dots_for(size.width_inches), layout=layout)
+        figure = Figure(figsize=size, dpi=dpi_for(size.width_inches), layout=layout)
         FigureCanvasAgg(figure)
         ax = figure.add_subplot()
         _set_ticks(ax)
@@ -56,12 +64,12 @@ def new_figure(size: Size = SLIDE) -> tuple[Figure, Axes]:
 
 
 def _set_ticks(ax: Axes) -> None:
-    """Fix the tick label size, because ticks are created lazily, under the caller's style."""
+    """Set the tick label size now, as ticks are created lazily, under the caller's style."""
     ax.tick_params(labelsize=SMALL * em(ax))
 
 
 @dataclass(frozen=True)
-class Place:
+class PlotTarget:
     """The target of a plot: a new figure, or the caller's axes."""
 
     size: Size = SLIDE
@@ -69,7 +77,7 @@ class Place:
 
     @property
     def grows(self) -> bool:
-        """Whether the figure may be resized, which is never true of the caller's own figure."""
+        """Whether the figure may be resized; a figure supplied by the caller never is."""
         return self.ax is None
 
     def axes(self) -> Axes:
@@ -109,7 +117,7 @@ def add_panel_below(ax: Axes) -> Axes:
 
 
 def added_panels(ax: Axes) -> list[Axes]:
-    """Return the axes that `add_panel_below` has split off these."""
+    """Return the panels that `add_panel_below` has added below ``ax``."""
     siblings = ax.get_shared_x_axes().get_siblings(ax)
     return [panel for panel in siblings if panel is not ax and panel.get_gid() == _LOWER_PANEL]
 
@@ -136,18 +144,18 @@ def save(fig: Figure, path: Path | str) -> Path:
 
     target.parent.mkdir(parents=True, exist_ok=True)
     use_system_fonts(fig)
-    with _style_of(fig), atomic_write(target) as temporary:
+    with _style_context(fig), atomic_write(target) as temporary:
         fig.savefig(temporary, format=suffix, metadata=metadata[suffix])
     return target
 
 
-def _style_of(figure: Figure) -> AbstractContextManager[None]:
-    return house_style(points_for(figure.get_figwidth()))
+def _style_context(figure: Figure) -> AbstractContextManager[None]:
+    return house_style(font_size_for(figure.get_figwidth()))
 
 
-def place_of(ax: Axes | None, size: str | tuple[float, float]) -> Place:
+def make_target(ax: Axes | None, size: str | tuple[float, float]) -> PlotTarget:
     """Return the target of a plot: the caller's axes, or a new figure of the given size."""
-    return Place(size_of(size), ax)
+    return PlotTarget(parse_size(size), ax)
 
 
 class Picture(Exclusive):
@@ -172,11 +180,11 @@ class Picture(Exclusive):
 
         original, reduced = BytesIO(), BytesIO()
         use_system_fonts(self.figure)
-        with _style_of(self.figure):
+        with _style_context(self.figure):
             self.figure.savefig(original, format="png", dpi=dpi, metadata={"Software": None})
         with Image.open(original) as image:
             # Median cut would merge a colour that covers few pixels into its neighbour.
-            indexed = image.convert("RGB").quantize(COLOURS, Image.Quantize.FASTOCTREE)
+            indexed = image.convert("RGB").quantize(PNG_COLOURS, Image.Quantize.FASTOCTREE)
             # The octree averages each colour, which would tint the white background.
             colours, start = indexed.getpalette() or [], 3 * cast("int", indexed.getpixel((0, 0)))
             colours[start : start + 3] = image.convert("RGB").crop((0, 0, 1, 1)).tobytes()
@@ -191,13 +199,13 @@ class Picture(Exclusive):
         """
         if self.figure.canvas.manager is not None:
             return None
-        dpi = SHOWN_DOTS_PER_EM * 72 / points_for(self.figure.get_figwidth())
+        dpi = NOTEBOOK_DOTS_PER_EM * 72 / font_size_for(self.figure.get_figwidth())
         return self.png(dpi), {"alt": f"Picture of {self.about}"}
 
     def __repr__(self) -> str:
         return f"<picture of {self.about}>"
 
 
-def picture_on(ax: Axes, about: str) -> Picture:
+def to_picture(ax: Axes, about: str) -> Picture:
     """Wrap the figure of these axes in a `Picture`."""
     return Picture(cast("Figure", ax.get_figure(root=True)), about)

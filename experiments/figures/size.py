@@ -50,7 +50,7 @@ MAX_MM: Final = 2000.0
 _MILLIMETRES: Final = re.compile(r"([\d.]+) ?[x×] ?([\d.]+) ?mm")
 
 
-def size_of(size: str | tuple[float, float]) -> Size:
+def parse_size(size: str | tuple[float, float]) -> Size:
     """Parse a size: a name, a text such as "160x90mm", or (width, height) in inches.
 
     Raises ValueError for anything else, and for a size that is out of range.
@@ -75,12 +75,12 @@ def size_of(size: str | tuple[float, float]) -> Size:
     return Size(width, height)
 
 
-def points_for(width_inches: float) -> float:
+def font_size_for(width_inches: float) -> float:
     """Return the font size for a figure of this width, interpolated between document and slide."""
     return _interpolate(width_inches, DOCUMENT_POINTS, SLIDE_POINTS)
 
 
-def dots_for(width_inches: float) -> float:
+def dpi_for(width_inches: float) -> float:
     """Return the raster resolution for a figure of this width, in dots per inch."""
     return _interpolate(width_inches, DOCUMENT_DPI, SLIDE_DPI)
 
@@ -89,23 +89,23 @@ def _interpolate(width_inches: float, document: float, slide: float) -> float:
     return float(np.interp(width_inches, (DOCUMENT[0], SLIDE[0]), (document, slide)))
 
 
-def cell_of(ax: Axes) -> Bbox:
+def cell_bbox(ax: Axes) -> Bbox:
     """Return the figure's column that holds the axes and their labels, in pixels."""
     from matplotlib.transforms import Bbox
 
     # Inside a subfigure, this is the subfigure's bounding box.
-    whole, place = ax.get_figure(root=False).bbox, ax.get_subplotspec()  # type: ignore[union-attr]
-    if place is None:
-        return Bbox(whole.get_points())
-    place = place.get_topmost_subplotspec()
-    share = whole.width / place.get_gridspec().ncols
-    left, right = place.colspan.start * share, place.colspan.stop * share
-    return Bbox([[whole.x0 + left, whole.y0], [whole.x0 + right, whole.y1]])
+    bounds, spec = ax.get_figure(root=False).bbox, ax.get_subplotspec()  # type: ignore[union-attr]
+    if spec is None:
+        return Bbox(bounds.get_points())
+    spec = spec.get_topmost_subplotspec()
+    column_px = bounds.width / spec.get_gridspec().ncols
+    left, right = spec.colspan.start * column_px, spec.colspan.stop * column_px
+    return Bbox([[bounds.x0 + left, bounds.y0], [bounds.x0 + right, bounds.y1]])
 
 
 def em(ax: Axes) -> float:
     """Return the font size of labels on these axes, in points."""
-    return points_for(float(cell_of(ax).width) / dpi_of(ax))
+    return font_size_for(float(cell_bbox(ax).width) / dpi_of(ax))
 
 
 def dpi_of(ax: Axes) -> float:
@@ -127,4 +127,4 @@ def is_slide(ax: Axes) -> bool:
 
 def is_narrow(ax: Axes) -> bool:
     """Return whether the axes are narrower than `NARROW_EMS`."""
-    return float(cell_of(ax).width) * 72 / dpi_of(ax) < NARROW_EMS * em(ax)
+    return float(cell_bbox(ax).width) * 72 / dpi_of(ax) < NARROW_EMS * em(ax)

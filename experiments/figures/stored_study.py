@@ -20,8 +20,8 @@ if TYPE_CHECKING:
 
 
 @dataclass(frozen=True)
-class Choice:
-    """The selection of a study to plot.
+class PlotOptions:
+    """The options that select the part of a study to plot, and how to label it.
 
     Attributes:
         designs: the design names; empty selects all.
@@ -52,7 +52,7 @@ class StoredStudy:
     Raises NotDrawable if the study is missing or incomplete, or lacks a selected name.
     """
 
-    def __init__(self, directory: Path, choice: Choice) -> None:
+    def __init__(self, directory: Path, choice: PlotOptions) -> None:
         from sengu.experiments.study.errors import StudyRefused
         from sengu.experiments.study.storage import read_document, require_complete
 
@@ -106,9 +106,9 @@ class StoredStudy:
     @cached_property
     def sample(self) -> str:
         """A description of the sample, for subtitles."""
-        from sengu.experiments.figures.labels import sample_of_runs
+        from sengu.experiments.figures.labels import describe_runs
 
-        return sample_of_runs(self.runs(), self.seed)
+        return describe_runs(self.runs(), self.seed)
 
     @cached_property
     def summaries(self) -> list[DesignSummary]:
@@ -118,7 +118,7 @@ class StoredStudy:
         return read_summaries(self.directory, self.choice.long_split_brain_s)
 
     @property
-    def chosen_summaries(self) -> list[DesignSummary]:
+    def selected_summaries(self) -> list[DesignSummary]:
         """The summaries of the selected designs under the selected profile."""
         choice = self.choice
         return [
@@ -137,24 +137,24 @@ class StoredStudy:
 
     @property
     def finished_summaries(self) -> list[DesignSummary]:
-        """The chosen summaries that have finished runs, in the order of the choice."""
+        """The selected summaries that have finished runs, in the order of the selection."""
         order = self.choice.designs
-        finished = [summary for summary in self.chosen_summaries if summary.numbers]
+        finished = [summary for summary in self.selected_summaries if summary.numbers]
         if not finished:
             raise NotDrawable(f"{self.directory}: no selected run finished")
         return sorted(finished, key=lambda summary: order.index(summary.design) if order else 0)
 
-    def one_profile(self) -> str:
+    def require_single_profile(self) -> str:
         """Return the selected or only profile; raise NotDrawable if there are several."""
         names = list(dict.fromkeys(str(point["profile"]) for point in self.document["points"]))
         if self.choice.profile is not None:
             return self.choice.profile
         if len(names) > 1:
-            raise NotDrawable(f"there are several profiles: choose {' or '.join(names)}")
+            raise NotDrawable(f"the study has several profiles; choose {' or '.join(names)}")
         return names[0]
 
 
-def parts_of(study: StoredStudy) -> tuple[By, pd.DataFrame]:
+def downtime_parts(study: StoredStudy) -> tuple[By, pd.DataFrame]:
     """Return the selected breakdown of the downtime, and its parts for `plot_waterfall`.
 
     Raises NotDrawable if the study lacks the table.
@@ -171,7 +171,7 @@ def parts_of(study: StoredStudy) -> tuple[By, pd.DataFrame]:
 
 
 def full_path(document: Mapping[str, Any], name: str) -> str:
-    """Return the design key that a sweep's parameter abbreviates; ``name`` if it is ambiguous."""
+    """Expand a sweep's parameter to its full design path; return ``name`` if that is ambiguous."""
     first, *others = (dict(_flatten(spec)) for spec in document["designs"].values())
     varied = [
         path
@@ -188,7 +188,7 @@ def _flatten(tree: Mapping[str, Any], prefix: str = "") -> Iterator[tuple[str, o
             yield from _flatten(value, f"{prefix}{key}.")
 
 
-def hosts_of(document: Mapping[str, Any]) -> dict[str, int]:
+def count_hosts(document: Mapping[str, Any]) -> dict[str, int]:
     """Return the number of hosts of each design, from a study's ``spec.json``."""
     designs = document["designs"]
     return {

@@ -97,14 +97,14 @@ _LINES: Final[tuple[LineStyle, ...]] = (
 )
 
 
-def series(number: int) -> tuple[str, LineStyle]:
+def series_style(number: int) -> tuple[str, LineStyle]:
     """Return the colour and line style of the design with this index; 64 pairs are distinct."""
-    turn, place = divmod(number, len(palette.DESIGNS))
-    return palette.DESIGNS[place], _LINES[(place + turn) % len(_LINES)]
+    cycle, index = divmod(number, len(palette.DESIGNS))
+    return palette.DESIGNS[index], _LINES[(index + cycle) % len(_LINES)]
 
 
 def harm_colour(metric: str) -> str:
-    """Return the colour of a summary metric; metrics that measure no harm are neutral."""
+    """Return the colour of a summary metric; neutral unless it measures an impact on users."""
     harms = {
         "split_brain": palette.SPLIT_BRAIN,
         "writes_lost": palette.LOST_WRITES,
@@ -113,7 +113,7 @@ def harm_colour(metric: str) -> str:
     return next((colour for part, colour in harms.items() if part in metric), palette.INK)
 
 
-def look(kind: str, state: str) -> Style:
+def state_style(kind: str, state: str) -> Style:
     """Return the style of a state in a lane of this kind, or `UNKNOWN`."""
     return LOOKS.get(kind, {}).get(state, UNKNOWN)
 

@@ -20,9 +20,9 @@ from sengu.experiments.figures.labels import (
     space_px,
     text_width_px,
 )
-from sengu.experiments.figures.picture import NotDrawable, Picture, Place, picture_on
+from sengu.experiments.figures.picture import NotDrawable, Picture, PlotTarget, to_picture
 from sengu.experiments.figures.size import SMALL, dpi_of, em, is_print
-from sengu.experiments.figures.style import house_style, look
+from sengu.experiments.figures.style import house_style, state_style
 from sengu.experiments.figures.timeline_breaks import BREAK_NOTE, break_axis
 from sengu.experiments.figures.timeline_layout import (
     HARM_KINDS,
@@ -49,7 +49,7 @@ if TYPE_CHECKING:
 MAX_ROWS: Final = 8
 
 _UNITS: Final = ((2 * 86_400, 86_400, "days"), (3 * 3600, 3600, "h"), (600, 60, "min"), (0, 1, "s"))
-"""For each minimum time span in seconds: the size and name of the axis unit."""
+"""The axis units, as (minimum span of the timeline in seconds, seconds per unit, name)."""
 
 _LINE_EMS: Final = 1.3 * SMALL
 _LANE_LINES: Final = 1.5
@@ -61,8 +61,8 @@ _MAX_LEVELS: Final = 9
 _BACKGROUND: Final = {"facecolor": palette.WHITE, "edgecolor": "none", "pad": 0}
 """The box behind a label, which keeps it legible on a hatched band."""
 
-_HARMS: Final = ("down", "split-brain", "degraded")
-_STATE_WORDS: Final = {
+_HARMFUL_STATES: Final = ("down", "split-brain", "degraded")
+_STATE_LABELS: Final = {
     "good": "served",
     "unprotected": "served, no redundancy",
     "split-brain": "split brain",
@@ -104,7 +104,7 @@ def plot_timeline(
         marks: the columns lane, time_s and label (such as `+switch-master`); may be empty.
         ax: the axes to draw on; returned.
         origin_s: the time of the fault, shown as 0; by default the first start_s.
-        title: the finding.
+        title: the title, which should state the result.
         subtitle: a description of the incident.
         rows: the maximum number of lanes. A footnote counts the omitted ones.
         grow: enlarge the figure if the lanes need it.
@@ -118,10 +118,10 @@ def plot_timeline(
         raise NotDrawable(f"marks on lanes without intervals: {', '.join(unknown)}")
     start_s, end_s = float(intervals["start_s"].min()), float(intervals["end_s"].max())
     origin_s = start_s if origin_s is None else origin_s
-    unit_s, unit = next((size, name) for least, size, name in _UNITS if end_s - start_s >= least)
+    unit_s, unit = next((size, name) for min_s, size, name in _UNITS if end_s - start_s >= min_s)
     marks = merge_repeats(marks)
     lanes = [
-        _lane(name, intervals, marks, origin_s, unit_s)
+        _build_lane(name, intervals, marks, origin_s, unit_s)
         for name in select_lanes(intervals, marks, rows)
     ]
     names = ["users" if lane.kind == USERS_KIND else lane.name for lane in lanes]
@@ -135,18 +135,18 @@ def plot_timeline(
         bands = _shorten_axis(ax, lanes, unit_s) if shorten else []
         _add_legend(ax, lanes)
         set_heading(ax, title, subtitle)
-        left_out = intervals["lane"].nunique() - len(lanes)
-        omitted = f"{pluralise(left_out, 'more row')} not shown. " * (left_out > 0)
-        crowded = "Log events are labelled where there is room." * (not marks.empty)
-        set_footnote(ax, f"{BREAK_NOTE} " * bool(bands) + omitted + crowded)
+        hidden_lanes = intervals["lane"].nunique() - len(lanes)
+        omitted = f"{pluralise(hidden_lanes, 'more row')} not shown. " * (hidden_lanes > 0)
+        label_note = "Log events are labelled where there is room." * (not marks.empty)
+        set_footnote(ax, f"{BREAK_NOTE} " * bool(bands) + omitted + label_note)
         if grow:
-            ensure_height(ax, _height_ems(lanes))
+            ensure_height(ax, _min_height_ems(lanes))
         apply_layout(ax)
         ax.set_yticks(_draw_lanes(ax, lanes, bands, unit_s), names)
     return ax
 
 
-def _lane(
+def _build_lane(
     name: str, intervals: pd.DataFrame, marks: pd.DataFrame, origin_s: float, unit_s: float
 ) -> _Lane:
     rows, lane_marks = intervals[intervals["lane"] == name], marks[marks["lane"] == name]
@@ -159,7 +159,7 @@ def _lane(
 
 
 def _harm_bars(lane: _Lane) -> list[_Bar]:
-    return [bar for bar in lane.bars if lane.kind in HARM_KINDS and bar[0] in _HARMS]
+    return [bar for bar in lane.bars if lane.kind in HARM_KINDS and bar[0] in _HARMFUL_STATES]
 
 
 def _shorten_axis(ax: Axes, lanes: Sequence[_Lane], unit_s: float) -> list[Span]:
@@ -178,30 +178,33 @@ def _shorten_axis(ax: Axes, lanes: Sequence[_Lane], unit_s: float) -> list[Span]
 def _draw_lanes(
     ax: Axes, lanes: Sequence[_Lane], bands: Sequence[Span], unit_s: float
 ) -> list[float]:
-    """Draw with as many lines of labels as fit, and return the middle of each bar.
+    """Draw the lanes with as many lines of labels as fit; return the y position of each bar.
 
-    The y axis counts lines of labels from the top.
+    The y-axis counts lines of labels from the top.
     """
     height = ax.bbox.height * 72 / dpi_of(ax) / (_LINE_EMS * em(ax))
     ax.set_ylim(height, 0)
     for levels in range(_MAX_LEVELS, -1, -1):
         labels = [place_labels(lane.marks, ax, levels) for lane in lanes]
-        lines = [max((label.level + 1 for label in own), default=0) for own in labels]
-        # One line below each lane of harm is reserved for the lengths of short outages.
+        lines = [
+            max((label.level + 1 for label in lane_labels), default=0) for lane_labels in labels
+        ]
+        # One line below the users' and the split-brain lane is reserved for labels of short
+        # outages.
         lane_lines = (height - sum(lines) - _count_harm_lanes(lanes)) / len(lanes)
         if lane_lines >= _LANE_LINES - 1e-6:
             break
     thickness = 0.8 * min(lane_lines, _MAX_LANE_LINES)
     middles, y = [], 0.0
-    for lane, own, above in zip(lanes, labels, lines, strict=True):
-        middles.append(y + above + lane_lines / 2)
+    for lane, lane_labels, lines_above in zip(lanes, labels, lines, strict=True):
+        middles.append(y + lines_above + lane_lines / 2)
         _draw_bars(ax, lane, bands, middles[-1], thickness, unit_s)
-        _draw_marks(ax, own, middles[-1] - thickness / 2)
-        y += above + lane_lines + (lane.kind in HARM_KINDS)
+        _draw_marks(ax, lane_labels, middles[-1] - thickness / 2)
+        y += lines_above + lane_lines + (lane.kind in HARM_KINDS)
     return middles
 
 
-def _height_ems(lanes: Sequence[_Lane]) -> float:
+def _min_height_ems(lanes: Sequence[_Lane]) -> float:
     lines = sum(_LANE_LINES + bool(lane.marks) for lane in lanes)
     return _LINE_EMS * (_count_harm_lanes(lanes) + lines)
 
@@ -219,7 +222,7 @@ def _draw_bars(
     for bar in lane.bars:
         state, start, end = bar
         left_px, right_px = _widest_part_px(ax, (start, end), bands)
-        style, width_px = look(lane.kind, state), right_px - left_px
+        style, width_px = state_style(lane.kind, state), right_px - left_px
         hatch = style.hatch if is_print(ax) else ""
         # An outline in its own colour keeps a bar of a fraction of a pixel visible.
         is_narrow = width_px < space_px(ax)
@@ -227,18 +230,20 @@ def _draw_bars(
                 edgecolor=style.face if is_narrow else style.hatch_colour,
                 linewidth=1.2 * is_narrow, zorder=1 + is_narrow + (bar in outages),
                 gid=f"{lane.name}/{state}")  # fmt: skip
-        text, weight = _STATE_WORDS.get(state, state), "bold" if bar in outages else "normal"
+        text, weight = _STATE_LABELS.get(state, state), "bold" if bar in outages else "normal"
         if bar in outages:
             text += f" {format_elapsed((end - start) * unit_s)}"
         if text_width_px(text, ax, weight=weight) + 2 * space_px(ax) <= width_px:
-            back = {"facecolor": style.face, "edgecolor": "none", "pad": 0.5} if hatch else None
+            background = (
+                {"facecolor": style.face, "edgecolor": "none", "pad": 0.5} if hatch else None
+            )
             centre = ax.transData.inverted().transform((left_px + width_px / 2, 0))[0]
             ax.text(centre, middle, text, ha="center", va="center_baseline", zorder=4,
-                    fontsize="small", weight=weight, color=style.text, bbox=back)  # fmt: skip
+                    fontsize="small", weight=weight, color=style.text, bbox=background)  # fmt: skip
         elif bar in outages:
             unlabelled.setdefault(state, []).append((start, end))
     totals = [
-        (spans[0][0], _describe_total(state, spans, unit_s), look(lane.kind, state).face)
+        (spans[0][0], _describe_total(state, spans, unit_s), state_style(lane.kind, state).face)
         for state, spans in unlabelled.items()
     ]
     _label_below(ax, totals, middle + thickness / 2 + 0.15)
@@ -258,17 +263,17 @@ def _describe_total(state: str, spans: Sequence[Span], unit_s: float) -> str:
     """Describe the outages that are too narrow for their own labels."""
     total = format_elapsed(sum(end - start for start, end in spans) * unit_s)
     count = f" in {len(spans)} intervals" * (len(spans) > 1)
-    return f"{_STATE_WORDS.get(state, state)} {total}{count}"
+    return f"{_STATE_LABELS.get(state, state)} {total}{count}"
 
 
 def _label_below(ax: Axes, labels: Sequence[tuple[float, str, str]], y: float) -> None:
-    """Write each (time, text, colour) in one line, moved as far as needed to fit."""
+    """Draw the (time, text, colour) labels on one line, shifting them so that none overlap."""
     right_px = ax.bbox.x1 + 2 * space_px(ax)
     widths_px = [text_width_px(text, ax, weight="bold") + 2 * space_px(ax) for _, text, _ in labels]
     x_px = ax.bbox.x0
     for number, (time, text, colour) in enumerate(labels):
-        wanted_px = ax.transData.transform((time, y))[0]
-        x_px = max(x_px, min(wanted_px, right_px - sum(widths_px[number:])))
+        preferred_px = ax.transData.transform((time, y))[0]
+        x_px = max(x_px, min(preferred_px, right_px - sum(widths_px[number:])))
         x = ax.transData.inverted().transform((x_px, 0))[0]
         ax.text(x, y, text, va="top", fontsize="small", weight="bold", color=colour,
                 bbox=_BACKGROUND)  # fmt: skip
@@ -290,7 +295,7 @@ def _add_legend(ax: Axes, lanes: Sequence[_Lane]) -> None:
     """Add a legend of the colours in use; each has the same meaning in every figure."""
     from matplotlib.patches import Patch
 
-    styles = [look(lane.kind, state) for lane in lanes for state, _, _ in lane.bars]
+    styles = [state_style(lane.kind, state) for lane in lanes for state, _, _ in lane.bars]
     by_fill = {style.face: style for style in styles}
     handles = [
         Patch(facecolor=fill, edgecolor=style.hatch_colour, linewidth=0,
@@ -303,23 +308,23 @@ def _add_legend(ax: Axes, lanes: Sequence[_Lane]) -> None:
 
 def draw_timeline(
     timeline: Timeline,
-    place: Place,
+    place: PlotTarget,
     *,
     title: str = "",
     subtitle: str = "",
     rows: int = MAX_ROWS,
     shorten: bool = False,
 ) -> Axes:
-    """Draw a `Timeline` at a `Place`; see `plot_timeline`."""
+    """Draw a `Timeline` on the axes of ``place``; see `plot_timeline` for the options."""
     return plot_timeline(timeline.intervals, timeline.marks, place.axes(), title=title,
                          origin_s=timeline.origin_s, subtitle=subtitle, rows=rows,
                          grow=place.grows, shorten=shorten)  # fmt: skip
 
 
 def harm_title(down_s: float, split_brain_s: float, writes_lost: float) -> str:
-    """Describe the harm: ``users down for 34 s, split brain for 5 min and 1,000 writes lost``.
+    """Describe the impact: ``users down for 34 s, split brain for 5 min and 1,000 writes lost``.
 
-    A short split brain that loses no write is left to its lane.
+    A short split brain that loses no writes is omitted; it still appears in its lane.
     """
     is_harmful = split_brain_s > (0 if writes_lost >= 1 else LONG_SPLIT_BRAIN_S)
     harms = {
@@ -333,24 +338,24 @@ def harm_title(down_s: float, split_brain_s: float, writes_lost: float) -> str:
 
 
 def draw_trial(
-    order: TrialConfig, design_title: str, place: Place, rows: int = MAX_ROWS
+    config: TrialConfig, design_title: str, place: PlotTarget, rows: int = MAX_ROWS
 ) -> Picture:
-    """Run a trial and draw it. The title is its harm, the subtitle its faults."""
-    trial, timeline = trial_timeline(order)
+    """Run a trial and draw its timeline, titled with its impact and its faults."""
+    trial, timeline = trial_timeline(config)
     seconds, lost = trial.class_seconds(), sum(harm.lost for harm in harm_of(trial))
     title = capital(harm_title(trial.unserved_s, seconds.get("split-brain", 0.0), lost))
     if trial.world.service.second in ("down", "split-brain"):
         title += "; not recovered when the trial ends"
     from_fault = Timeline(timeline.intervals, timeline.marks, to_seconds(trial.fault_ns))
-    subtitle = f"{design_title}: {_describe_faults(order)}"
+    subtitle = f"{design_title}: {_describe_faults(config)}"
     ax = draw_timeline(from_fault, place, title=title, subtitle=subtitle, rows=rows, shorten=True)
-    return picture_on(ax, subtitle)
+    return to_picture(ax, subtitle)
 
 
-def _describe_faults(order: TrialConfig) -> str:
+def _describe_faults(config: TrialConfig) -> str:
     """Describe the faults of a trial, in the syntax of ``--fault``."""
     return "; ".join(
         f"{fault.kind} {fault.target} at {format_duration(fault.at_ns)}"
         + (f" for {format_duration(fault.lasts_ns)}" if fault.lasts_ns else "")
-        for fault in order.faults
+        for fault in config.faults
     )

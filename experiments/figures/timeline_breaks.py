@@ -10,7 +10,7 @@ from typing import TYPE_CHECKING, Final
 import numpy as np
 
 from sengu.experiments.figures import palette
-from sengu.experiments.figures.labels import QUIET, apply_layout, space_px, text_width_px
+from sengu.experiments.figures.labels import SECONDARY_TEXT, apply_layout, space_px, text_width_px
 from sengu.experiments.figures.timeline_layout import Span
 from sengu.experiments.results.formatting import format_elapsed
 
@@ -61,7 +61,7 @@ def _draw_bands(ax: Axes, bands: Sequence[Span], unit_s: float) -> None:
     for time, text in _drop_overlapping(labels, ax).items():
         ax.annotate(text, (time, 1), xycoords=("data", "axes fraction"), xytext=(0, 2),
                     textcoords="offset points", ha="center", va="bottom", fontsize="small",
-                    color=QUIET, gid="omitted")  # fmt: skip
+                    color=SECONDARY_TEXT, gid="omitted")  # fmt: skip
 
 
 def _drop_overlapping(labels: dict[float, str], ax: Axes) -> dict[float, str]:

@@ -17,7 +17,7 @@ if TYPE_CHECKING:
 
 USERS_KIND: Final = "class"
 HARM_KINDS: Final = (USERS_KIND, "split-brain")
-"""The kinds of the lanes that are always shown, on top and in this order."""
+"""The lane kinds that are always shown, on top and in this order."""
 
 Span = tuple[float, float]
 """The start and end of an interval, in the unit of the axis."""
@@ -28,7 +28,7 @@ _MAX_BREAKS: Final = 5
 
 _SERVER_KINDS: Final = ("process", "postgresql", "galera", "group-replication")
 _MAX_SERVERS: Final = 6
-"""This many data servers take priority over other lanes, because they show who was master."""
+"""The number of data servers that get priority, because their lanes show which was master."""
 _MAX_REPEATS: Final = 4
 """A mark that occurs more often than this in one lane is drawn once, with its count."""
 
@@ -48,36 +48,36 @@ def select_lanes(intervals: pd.DataFrame, marks: pd.DataFrame, limit: int) -> li
     Data servers, the first faulty host and the lane with the most marks have priority. The other
     lane kinds are served round-robin, starting with the lanes that were unhealthy the longest.
     """
-    marked = Counter(marks["lane"])
-    dead = intervals["lane"][(intervals["kind"] == "host") & (intervals["state"] == "down")]
-    on_dead_host = tuple(f"@{lane.removeprefix('host ')}" for lane in dead)
+    mark_counts = Counter(marks["lane"])
+    dead_hosts = intervals["lane"][(intervals["kind"] == "host") & (intervals["state"] == "down")]
+    on_dead_host = tuple(f"@{lane.removeprefix('host ')}" for lane in dead_hosts)
     lanes = []
     for name, rows in intervals.groupby("lane", sort=False):
         kind = str(rows["kind"].iloc[0])
-        looks = rows["state"].map(dict(STATES.get(kind, {})))
-        trouble_s = float((rows["end_s"] - rows["start_s"])[~looks.isin(HEALTHY_STYLES)].sum())
-        is_quiet = rows["state"].nunique() == 1 and not trouble_s and not marked[name]
+        styles = rows["state"].map(dict(STATES.get(kind, {})))
+        unhealthy_s = float((rows["end_s"] - rows["start_s"])[~styles.isin(HEALTHY_STYLES)].sum())
+        is_quiet = rows["state"].nunique() == 1 and not unhealthy_s and not mark_counts[name]
         # A monitor or client that dies with its host adds no information.
         is_quiet |= kind not in _SERVER_KINDS and str(name).endswith(on_dead_host)
-        lanes.append((is_quiet, -trouble_s, -marked[name], kind, str(name)))
+        lanes.append((is_quiet, -unhealthy_s, -mark_counts[name], kind, str(name)))
     # Consul logs each member that fails, which says little about the failover.
     monitors = (name for *_, kind, name in lanes if kind not in (*HARM_KINDS, "consul"))
-    busiest = max(filter(marked.get, monitors), key=marked.__getitem__, default="")
-    turns: Counter[str] = Counter()
+    busiest = max(filter(mark_counts.get, monitors), key=mark_counts.__getitem__, default="")
+    kind_counts: Counter[str] = Counter()
     rank = {}
     for is_quiet, *_, kind, name in sorted(lanes, key=lambda lane: lane[:3]):
-        turns[kind] += 1
+        kind_counts[kind] += 1
         if kind in HARM_KINDS:
             rank[name] = HARM_KINDS.index(kind) - 3
-        elif kind in _SERVER_KINDS and turns[kind] <= _MAX_SERVERS:
+        elif kind in _SERVER_KINDS and kind_counts[kind] <= _MAX_SERVERS:
             rank[name] = 0
-        elif name == busiest or (kind == "host" and turns[kind] == 1 and not is_quiet):
+        elif name == busiest or (kind == "host" and kind_counts[kind] == 1 and not is_quiet):
             rank[name] = -1
         else:
-            rank[name] = turns[kind] + len(lanes) * is_quiet
-    chosen = sorted(rank, key=rank.__getitem__)[:limit]
+            rank[name] = kind_counts[kind] + len(lanes) * is_quiet
+    selected = sorted(rank, key=rank.__getitem__)[:limit]
     return sorted(
-        (name for *_, name in lanes if name in chosen), key=lambda name: min(rank[name], -1)
+        (name for *_, name in lanes if name in selected), key=lambda name: min(rank[name], -1)
     )
 
 
@@ -107,20 +107,22 @@ def merge_repeats(marks: pd.DataFrame) -> pd.DataFrame:
     if marks.empty:
         return marks
     ordered = marks.sort_values("time_s", kind="stable")
-    same = ordered.groupby(["lane", "label"], sort=False)
-    count = same["time_s"].transform("size")
-    often = count > _MAX_REPEATS
+    groups = ordered.groupby(["lane", "label"], sort=False)
+    count = groups["time_s"].transform("size")
+    is_frequent = count > _MAX_REPEATS
     label = ordered["label"].astype(str)
-    counted = label + ", " + count.astype(str) + " times"
-    return ordered.assign(label=label.where(~often, counted))[~often | (same.cumcount() == 0)]
+    label_with_count = label + ", " + count.astype(str) + " times"
+    return ordered.assign(label=label.where(~is_frequent, label_with_count))[
+        ~is_frequent | (groups.cumcount() == 0)
+    ]
 
 
 def place_labels(marks: Sequence[tuple[float, str]], ax: Axes, levels: int) -> list[Label]:
-    """Put each (time, text) on the lowest of ``levels`` lines with room; omit those that have none.
+    """Assign each (time, text) to the lowest free of ``levels`` lines; omit those that do not fit.
 
-    The last mark is placed first, so a stack reads downwards in the order of time, and the outcome
-    of a burst of events survives. A label is right of its tick, or left of it at the right edge.
-    No tick crosses a label.
+    The last mark is placed first, so a stack reads downwards in chronological order, and the
+    outcome of a burst of events is never omitted. A label is drawn to the right of its tick, or to
+    the left at the right edge. No tick crosses a label.
     """
     placed = []
     starts_px = [float("inf")] * levels

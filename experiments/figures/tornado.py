@@ -1,4 +1,4 @@
-"""Tornado chart: the effect of each value, alone, from its low to its high end."""
+"""Tornado chart: the effect of varying one parameter at a time between a low and a high value."""
 
 from __future__ import annotations
 
@@ -9,9 +9,9 @@ import numpy as np
 
 from sengu.experiments.figures.labels import (
     ensure_height,
+    format_tick,
     set_footnote,
     set_heading,
-    tick_text,
     wrap_name,
 )
 from sengu.experiments.figures.palette import MUTED
@@ -26,7 +26,7 @@ if TYPE_CHECKING:
     from matplotlib.axes import Axes
 
 MAX_BARS: Final = 12
-BAR: Final = 0.62
+BAR_HEIGHT: Final = 0.62
 ROW_EMS: Final = 2.6
 """The height of a row, including its wrapped name, in ems."""
 COLUMNS: Final = ("parameter", "low", "high", "at_low", "at_high", "base", "metric")
@@ -54,7 +54,7 @@ def plot_tornado(
     """
     missing = [column for column in COLUMNS if column not in sensitivity.columns]
     if missing:
-        raise NotDrawable(f"the table of sensitivities lacks {', '.join(missing)}")
+        raise NotDrawable(f"the sensitivity table lacks the columns {', '.join(missing)}")
     if sensitivity.empty:
         raise NotDrawable("no parameter was varied")
     table = sort_by_width(sensitivity)
@@ -65,7 +65,7 @@ def plot_tornado(
         _set_limits(ax, shown, base)
         for row, effect in enumerate(shown.to_dict("records")):
             for end in ("low", "high"):
-                _draw_half(ax, row, base, effect, end)
+                _draw_half_bar(ax, row, base, effect, end)
         ax.axvline(base, color="black", linewidth=1.6, gid="base")
         ax.annotate(f"baseline: {formatter_of(metric)(base)}", (base, 1), xytext=(0, 4),
                     xycoords=("data", "axes fraction"), textcoords="offset points", ha="center",
@@ -78,10 +78,10 @@ def plot_tornado(
         ax.tick_params(axis="y", length=0, labelsize=em(ax))
         ax.spines["left"].set_visible(False)
         ax.set_xlabel(metric_title(metric))
-        ax.xaxis.set_major_formatter(lambda value, _: tick_text(value) if value >= 0 else "")
+        ax.xaxis.set_major_formatter(lambda value, _: format_tick(value) if value >= 0 else "")
         ax.grid(True, axis="x")
         set_heading(ax, tornado_title(table, metric), sample)
-        set_footnote(ax, _note(table))
+        set_footnote(ax, _footnote(table))
         if grow:
             ensure_height(ax, ROW_EMS * len(shown))
     return ax
@@ -99,11 +99,11 @@ def _set_limits(ax: Axes, shown: pd.DataFrame, base: float) -> None:
     names = [f"at_{end}{bound}" for end in ("low", "high") for bound in ("", "_low", "_high")]
     bounds = shown[[name for name in names if name in shown.columns]].to_numpy(dtype=float)
     low, high = min(base, float(np.nanmin(bounds))), max(base, float(np.nanmax(bounds)))
-    room = 0.16 * (high - low or abs(base) or 1.0)
-    ax.set_xlim(low - room, high + room)
+    margin = 0.16 * (high - low or abs(base) or 1.0)
+    ax.set_xlim(low - margin, high + margin)
 
 
-def _draw_half(
+def _draw_half_bar(
     ax: Axes, row: int, base: float, effect: Mapping[Hashable, object], end: str
 ) -> None:
     """Draw the half of a bar that belongs to one end of the range, labelled with that value."""
@@ -111,36 +111,36 @@ def _draw_half(
     other = float(str(effect["at_high" if end == "low" else "at_low"]))
     # If both ends move the metric in the same direction, each gets half the height.
     same_side = (value - base) * (other - base) > 0
-    height = BAR / 2 if same_side else BAR
-    middle = row + (0.0 if not same_side else -BAR / 4 if end == "low" else BAR / 4)
+    height = BAR_HEIGHT / 2 if same_side else BAR_HEIGHT
+    middle = row + (0.0 if not same_side else -BAR_HEIGHT / 4 if end == "low" else BAR_HEIGHT / 4)
     colour = harm_colour(str(effect["metric"])) if value > base else MUTED
     ax.barh(
         middle, value - base, height, left=base, color=colour, gid=f"{effect['parameter']}/{end}"
     )
-    far = value
-    left = value < base or (value == base and end == "low")
+    label_x = value
+    is_left = value < base or (value == base and end == "low")
     bounds = [effect.get(f"at_{end}_{bound}") for bound in ("low", "high")]
     if all(isinstance(bound, float) and bound == bound for bound in bounds):  # noqa: PLR0124
         ends = [float(str(bound)) for bound in bounds]
         middle += 0.0 if same_side else -0.14 if end == "low" else 0.14
         ax.plot(ends, [middle, middle], color="black", linewidth=1.2, marker="|", markersize=8,
                 gid=f"{effect['parameter']}/{end}/interval")  # fmt: skip
-        far = min(ends) if left else max(ends)
-    ax.annotate(str(effect[end]), (far, middle), xytext=(-7 if left else 7, 0),
-                textcoords="offset points", ha="right" if left else "left", va="center",
+        label_x = min(ends) if is_left else max(ends)
+    ax.annotate(str(effect[end]), (label_x, middle), xytext=(-7 if is_left else 7, 0),
+                textcoords="offset points", ha="right" if is_left else "left", va="center",
                 fontsize="small")  # fmt: skip
 
 
 def tornado_title(table: pd.DataFrame, metric: str) -> str:
     """Return a title that names the most important significant parameter and its effect."""
     effects = {
-        str(record["parameter"]): _effect(record)
+        str(record["parameter"]): _effect_bounds(record)
         for record in table.to_dict("records")
         if "low_less_base" in table.columns
     }
     name = metric_name(metric)
     if not effects:
-        return f"{capital(name)}, with each parameter low and high"
+        return f"{capital(name)} at the low and high value of each parameter"
     # The widest bar may be noise, so name the widest significant one.
     first = next((parameter for parameter, (least, _) in effects.items() if least), "")
     others = [parameter for parameter in effects if parameter != first]
@@ -161,7 +161,7 @@ def short_path(path: str) -> str:
     return f"MTBF of {path.removesuffix('.every')}" if path.endswith(".every") else path
 
 
-def _effect(record: Mapping[Hashable, object]) -> tuple[float, float]:
+def _effect_bounds(record: Mapping[Hashable, object]) -> tuple[float, float]:
     """Return lower and upper bounds on a parameter's effect; the lower is 0 if not significant."""
     lower, upper = 0.0, 0.0
     for end in ("low", "high"):
@@ -177,8 +177,9 @@ def _effect(record: Mapping[Hashable, object]) -> tuple[float, float]:
     return lower, upper
 
 
-def _note(table: pd.DataFrame) -> str:
+def _footnote(table: pd.DataFrame) -> str:
     omitted = len(table) - MAX_BARS
-    left_out = f" {omitted} more parameters change it less." if omitted > 0 else ""
-    lines = " Thin lines: 95 % CI." if "at_low_low" in table.columns else ""
-    return f"Each bar sets one parameter to the value at its end; grey is better.{lines}{left_out}"
+    omitted_note = f" {omitted} parameters with smaller effects are omitted." if omitted > 0 else ""
+    interval_note = " Thin lines: 95 % CI." if "at_low_low" in table.columns else ""
+    note = "Each bar changes one parameter to the labelled value; grey is better."
+    return f"{note}{interval_note}{omitted_note}"

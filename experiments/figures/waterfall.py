@@ -4,17 +4,17 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, Final, Literal
 
-from sengu.experiments.figures.bars import Bar, Rows, draw_bars, frame_bars, hatch_of
+from sengu.experiments.figures.bars import Bar, Rows, draw_bars, hatch_of, set_up_bar_axes
 from sengu.experiments.figures.labels import (
-    SPACE,
+    PADDING_EMS,
     apply_layout,
     ensure_height,
     legend_below,
     point_names,
-    room_for_labels,
     set_heading,
     space_px,
     text_width_px,
+    xlim_for_labels,
 )
 from sengu.experiments.figures.palette import DESIGNS, DOWN, INK, MUTED, text_colour
 from sengu.experiments.figures.picture import NotDrawable
@@ -37,11 +37,11 @@ TOTAL: Final = "total"
 _X_LABEL: Final = "mean downtime, min a year"
 _MINUTES: Final = "downtime_min_per_year"
 _MAX_PARTS: Final = 6
-"""Smaller parts are merged into one."""
+"""The number of parts that are shown separately; the remaining ones are merged."""
 
 _PART_COLOURS: Final = [colour for colour in DESIGNS if colour not in (INK, MUTED)] + [INK]
 _MIN_STACKED_SHARE: Final = 0.01
-"""A smaller part would be invisible in a stacked bar."""
+"""The smallest share that is visible in a stacked bar."""
 
 _ROW_EMS: Final = 3.0
 """The height of a design's stacked bar and its gap."""
@@ -71,18 +71,18 @@ def plot_waterfall(
     shown = _shown_parts(parts, by)
     others = pluralise(parts["part"].nunique() - len(shown), f"other {by}")
     names = [*shown, *[others] * (len(shown) < parts["part"].nunique())]
-    steps = {point: _steps(rows, names, others) for point, rows in points.items()}
+    steps = {point: _waterfall_bars(rows, names, others) for point, rows in points.items()}
     with house_style(em(ax)):
         if len(points) == 1:
             (bars,) = steps.values()
             rows = {name: [bar] for name, bar in zip([*names, TOTAL], bars, strict=True)}
-            frame_bars(ax, rows, (), _X_LABEL)
+            set_up_bar_axes(ax, rows, (), _X_LABEL)
             set_heading(ax, _title(points), sample)
             draw_bars(ax, rows, grow=grow)
         else:
             colours = dict(zip(shown, _PART_COLOURS, strict=False)) | {others: MUTED}
             styles = {name: (colours[name], hatch_of(ax, n)) for n, name in enumerate(names)}
-            frame_bars(ax, steps, (), _X_LABEL)
+            set_up_bar_axes(ax, steps, (), _X_LABEL)
             _add_legend(ax, styles)
             set_heading(ax, _title(points), sample)
             _draw_stacks(ax, steps, styles, grow=grow)
@@ -107,7 +107,7 @@ def _draw_stacks(ax: Axes, steps: Rows, styles: _Styles, *, grow: bool) -> None:
     totals = [bars[-1] for bars in steps.values()]
     labels = [total.label.replace(" (", "\n(") for total in totals]
     ends, widest = [total.length for total in totals], [max(t.split("\n"), key=len) for t in labels]
-    ax.set_xlim(0, room_for_labels(ends, widest, max(ends), ax))
+    ax.set_xlim(0, xlim_for_labels(ends, widest, max(ends), ax))
     px_per_minute = ax.bbox.width / ax.get_xlim()[1]
     for row, (point, bars) in enumerate(steps.items()):
         for (name, (colour, hatch)), bar in zip(styles.items(), bars[:-1], strict=True):
@@ -120,7 +120,7 @@ def _draw_stacks(ax: Axes, steps: Rows, styles: _Styles, *, grow: bool) -> None:
             ):
                 ax.text(bar.start + bar.length / 2, row, text, ha="center", va="center",
                         fontsize="small", color=text_colour(colour))  # fmt: skip
-        ax.annotate(labels[row], (ends[row], row), xytext=(SPACE * em(ax), 0), va="center",
+        ax.annotate(labels[row], (ends[row], row), xytext=(PADDING_EMS * em(ax), 0), va="center",
                     textcoords="offset points", fontsize="small", in_layout=False)  # fmt: skip
 
 
@@ -142,15 +142,17 @@ def _shown_parts(parts: pd.DataFrame, by: By) -> list[str]:
     return sorted(shown, key=order.index)
 
 
-def _steps(rows: pd.DataFrame, names: list[str], others: str) -> list[Bar]:
+def _waterfall_bars(rows: pd.DataFrame, names: list[str], others: str) -> list[Bar]:
     """Return one design's bars: each starts where the previous one ends, and the total is last."""
     bars, start = [], 0.0
     for name in names:
-        own = rows[~rows["part"].isin(names)] if name == others else rows[rows["part"] == name]
-        minutes = float(own[_MINUTES].sum())
-        label = format_minutes(minutes) + " (rough)" * bool(own["thin"].all())
-        if name != others and not own.empty:
-            label = str(own["said"].iloc[0]) or label
+        part_rows = (
+            rows[~rows["part"].isin(names)] if name == others else rows[rows["part"] == name]
+        )
+        minutes = float(part_rows[_MINUTES].sum())
+        label = format_minutes(minutes) + " (rough)" * bool(part_rows["thin"].all())
+        if name != others and not part_rows.empty:
+            label = str(part_rows["said"].iloc[0]) or label
         colour = DOWN if minutes == rows[_MINUTES].max() else MUTED
         bars.append(Bar(start, minutes, label, colour))
         start += minutes

@@ -6,7 +6,7 @@ server.py      the loopback HTTP server and its access checks
 routes.py      the handlers of the page's requests
 state.py       the design file, its unsaved variants, the profile and the prices
 view.py        the drawing of a design, its editable parts and its problems
-edits.py       drag, add, rename and remove, as changes to the design's text
+edits.py       the page's edits (drag, add, rename, remove), applied to the design's text
 rewriting.py   round-trip YAML editing that preserves comments
 simulator.py   the worker processes and the cache of their results
 table.py       the table of faults, before and after a change

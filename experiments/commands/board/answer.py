@@ -23,7 +23,7 @@ class Board(Answer):
     def parts(self) -> Iterable[str]:
         """Yield the names of the files with unsaved changes, if there are any."""
         if self.kept is None:
-            yield "The board is closed. Nothing was left unsaved."
+            yield "The board is closed. There were no unsaved changes."
         else:
             files = ", ".join(map(str, (self.kept, *self.variants)))
             yield f"The board is closed. Unsaved changes are in {files}"

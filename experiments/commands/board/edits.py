@@ -13,7 +13,13 @@ from itertools import combinations, count, cycle
 from typing import TYPE_CHECKING, Any, Final
 
 from sengu.experiments.api.designs import Design, parse_design
-from sengu.experiments.commands.board.rewriting import Path, Tree, edited, place_in, with_settings
+from sengu.experiments.commands.board.rewriting import (
+    Path,
+    Tree,
+    edit_tree,
+    locate_in_tree,
+    with_settings,
+)
 from sengu.models.base.files.errors import SpecError
 from sengu.models.base.spec.host_ranges import expand_range
 from sengu.models.base.spec.quantities import read_name
@@ -32,7 +38,7 @@ NEW_STORES: Final = {
 """The data stores that can be added, each with its settings."""
 
 _FIXED_BLOCKS: Final = ("hosts", "network", "applications", "title", "description", "provenance")
-"""The blocks that never follow a program that moves."""
+"""The top-level blocks whose host references are never updated when a program moves."""
 
 
 def apply_edit(text: str, edit: Mapping[str, Any], parse: Parse = parse_design) -> str:
@@ -46,7 +52,7 @@ def apply_edit(text: str, edit: Mapping[str, Any], parse: Parse = parse_design) 
             return with_settings(text, [*map(str, settings)])
         case {"host": str(box), "site": str(site)}:
             site = read_name(site)
-            return with_settings(text, [f"hosts.{host}.site={site}" for host in _hosts_in(box)])
+            return with_settings(text, [f"hosts.{host}.site={site}" for host in _hosts_in_box(box)])
         case {"new": str(host), "site": str(site)}:
             return _add_host(text, _require_unused(host, design), site)
         case {"rename": str(host), "to": str(name)}:
@@ -61,20 +67,20 @@ def apply_edit(text: str, edit: Mapping[str, Any], parse: Parse = parse_design) 
         case {"remove": [*place], "on": str(host)}:
             return _remove_program(text, _find_program(design, tuple(place), host), parse)
         case {"remove": str(box)}:
-            return _remove_hosts(text, _hosts_in(box), parse)
+            return _remove_hosts(text, _hosts_in_box(box), parse)
         case {"keep": int(number), "of": str(box)}:
-            return _remove_hosts(text, _hosts_in(box)[max(number, 1) :], parse)
+            return _remove_hosts(text, _hosts_in_box(box)[max(number, 1) :], parse)
         case {"add": [*place], "to": str(host)}:
-            return edited(text, partial(_add_program, tuple(place), host))
+            return edit_tree(text, partial(_add_program, tuple(place), host))
     raise ValueError("unknown edit; reload the page")
 
 
 def is_movable(program: PlacedProgram, design: DesignSpec) -> bool:
-    """Return whether a program can move on its own; Patroni runs wherever its databases do."""
+    """Return whether a program can be moved on its own; Patroni can only move with its database."""
     return sum(other.place == program.place for other in design.programs()) == 1
 
 
-def _hosts_in(box: str) -> list[str]:
+def _hosts_in_box(box: str) -> list[str]:
     """Return the hosts that a box of the drawing represents."""
     return [name for part in box.split(", ") for name in expand_range(part)]
 
@@ -85,7 +91,7 @@ def _unused_name(stem: str, taken: Container[str]) -> str:
 
 def _require_unused(host: str, design: DesignSpec) -> str:
     if host in design.hosts:
-        raise ValueError(f"there is already a host {host}")
+        raise ValueError(f"a host named {host} already exists")
     return read_name(host)
 
 
@@ -104,9 +110,9 @@ def _rename_host(text: str, old: str, new: str) -> str:
     def rename(tree: Tree) -> None:
         # Within `hosts` only the key changes: a site may have the host's name.
         hosts = {new if name == old else name: host for name, host in tree["hosts"].items()}
-        tree.update(_renamed(tree, {old: new}), hosts=hosts)
+        tree.update(_replace_hosts(tree, {old: new}), hosts=hosts)
 
-    return edited(text, rename)
+    return edit_tree(text, rename)
 
 
 def _add_store(text: str, kind: str, design: DesignSpec) -> str:
@@ -124,7 +130,7 @@ def _add_store(text: str, kind: str, design: DesignSpec) -> str:
         implied: dict[str, object] = {store: {} for store in block.stores}
         tree["applications"][application].setdefault("stores", implied)[name] = {}
 
-    return with_settings(edited(text, use), settings)
+    return with_settings(edit_tree(text, use), settings)
 
 
 def _move_program(text: str, program: PlacedProgram, to: str, parse: Parse) -> str:
@@ -133,8 +139,10 @@ def _move_program(text: str, program: PlacedProgram, to: str, parse: Parse) -> s
     drawn = [other for other in design.programs() if other.text]
     if not is_movable(program, design):
         servers = (other for other in drawn if other.system.stores_data)
-        own = program.group, program.host
-        program = next((other for other in servers if (other.group, other.host) == own), program)
+        location = program.group, program.host
+        program = next(
+            (other for other in servers if (other.group, other.host) == location), program
+        )
     peers = (
         other
         for other in drawn
@@ -144,18 +152,18 @@ def _move_program(text: str, program: PlacedProgram, to: str, parse: Parse) -> s
     swap = {program.host: to} | ({to: program.host} if displaced else {})
 
     def move(tree: Tree) -> None:
-        block, key = place_in(tree, program.place)
-        if block[key] != program.host:  # The hosts are the keys of this table.
+        block, key = locate_in_tree(tree, program.place)
+        if block[key] != program.host:  # In this block, the hosts are the keys.
             items = [(swap.get(host, host), value) for host, value in block.items()]
             block.clear()
             block.update(items)
             return
         block[key] = to
         if displaced is not None:
-            block, key = place_in(tree, displaced.place)
+            block, key = locate_in_tree(tree, displaced.place)
             block[key] = program.host
 
-    return _with_references(text, program, move, partial(_renamed, swap=swap), parse)
+    return _change_with_references(text, program, move, partial(_replace_hosts, swap=swap), parse)
 
 
 def _remove_program(text: str, program: PlacedProgram, parse: Parse) -> str:
@@ -173,10 +181,12 @@ def _remove_program(text: str, program: PlacedProgram, parse: Parse) -> str:
     place = program.place[:2] if program.place[2:] == ("host",) else program.place
 
     def remove(tree: Tree) -> None:
-        block, key = place_in(tree, place)
+        block, key = locate_in_tree(tree, place)
         del block[key]
 
-    return _with_references(text, program, remove, partial(_without, host=program.host), parse)
+    return _change_with_references(
+        text, program, remove, partial(_without_host, host=program.host), parse
+    )
 
 
 def _is_master(program: PlacedProgram) -> bool:
@@ -186,8 +196,8 @@ def _is_master(program: PlacedProgram) -> bool:
 def _remove_hosts(text: str, hosts: Sequence[str], parse: Parse) -> str:
     """Remove hosts with everything that runs on them."""
 
-    def forget(host: str, tree: Tree) -> None:
-        remaining = _without(tree, host)
+    def remove_host(host: str, tree: Tree) -> None:
+        remaining = _without_host(tree, host)
         tree.clear()
         tree.update(remaining)
 
@@ -195,12 +205,12 @@ def _remove_hosts(text: str, hosts: Sequence[str], parse: Parse) -> str:
         for program in parse(text).spec.programs():
             if program.host == host and (_is_master(program) or program.place[-1] == "host"):
                 text = _remove_program(text, program, parse)
-        text = edited(text, partial(forget, host))
+        text = edit_tree(text, partial(remove_host, host))
     return text
 
 
 def _add_program(place: Path, host: str, tree: Tree) -> None:
-    parent, name = place_in(tree, place[:-1])
+    parent, name = locate_in_tree(tree, place[:-1])
     block, key = parent[name], place[-1]
     members = block[key] if isinstance(key, int) else block.setdefault(key.replace("_", "-"), [])
     if isinstance(members, list):
@@ -211,55 +221,58 @@ def _add_program(place: Path, host: str, tree: Tree) -> None:
         members[_unused_name(next(iter(members)).rstrip("0123456789") or "p", members)] = host
 
 
-def _with_references(
+def _change_with_references(
     text: str,
     program: PlacedProgram,
     change: Callable[[Tree], None],
-    follow: Callable[[Any], Any],
+    update_references: Callable[[Any], Any],
     parse: Parse,
 ) -> str:
-    """Apply a change, and ``follow`` to the blocks that name the host because of this program.
+    """Apply a change, and ``update_references`` to the blocks that refer to the program's host.
 
-    These blocks are found by trial, as the design is invalid unless they follow.
+    These blocks are found by trial and error: the design is invalid until they are updated.
     """
     try:
-        parse(result := edited(text, change))
+        parse(result := edit_tree(text, change))
     except SpecError as error:
-        refusal = error
+        first_error = error
     else:
         return result
-    own = str(program.place[0]).replace("_", "-")
-    others: list[str] = []
-    edited(
-        text, lambda tree: others.extend(key for key in tree if key not in (*_FIXED_BLOCKS, own))
+    own_block = str(program.place[0]).replace("_", "-")
+    other_blocks: list[str] = []
+    edit_tree(
+        text,
+        lambda tree: other_blocks.extend(
+            key for key in tree if key not in (*_FIXED_BLOCKS, own_block)
+        ),
     )
 
     def change_with(keys: Sequence[str], tree: Tree) -> None:
         change(tree)
-        tree.update({key: follow(tree[key]) for key in keys})
+        tree.update({key: update_references(tree[key]) for key in keys})
 
-    # Fewest first: a block that follows needlessly would lose a host that it needs.
-    for keys in (*combinations(others, 1), *combinations(others, 2), others):
+    # Try the fewest blocks first: updating one unnecessarily would remove a host that it needs.
+    for keys in (*combinations(other_blocks, 1), *combinations(other_blocks, 2), other_blocks):
         with suppress(SpecError):
-            parse(result := edited(text, partial(change_with, keys)))
+            parse(result := edit_tree(text, partial(change_with, keys)))
             return result
-    raise refusal
+    raise first_error
 
 
-def _renamed(tree: Any, swap: Mapping[str, str]) -> Any:
+def _replace_hosts(tree: Any, swap: Mapping[str, str]) -> Any:
     """Return the tree with some host names replaced."""
     if isinstance(tree, dict):
-        return {swap.get(key, key): _renamed(value, swap) for key, value in tree.items()}
+        return {swap.get(key, key): _replace_hosts(value, swap) for key, value in tree.items()}
     if isinstance(tree, list):
-        return [_renamed(item, swap) for item in tree]
+        return [_replace_hosts(item, swap) for item in tree]
     return swap.get(tree, tree) if isinstance(tree, str) else tree
 
 
-def _without(tree: Any, host: str) -> Any:
+def _without_host(tree: Any, host: str) -> Any:
     """Return the tree without the list items, keys and values that equal this host."""
     if isinstance(tree, dict):
         entries = ((key, value) for key, value in tree.items() if host not in (key, value))
-        return {key: _without(value, host) for key, value in entries}
+        return {key: _without_host(value, host) for key, value in entries}
     if isinstance(tree, list):
-        return [_without(item, host) for item in tree if item != host]
+        return [_without_host(item, host) for item in tree if item != host]
     return tree

@@ -24,19 +24,22 @@ if TYPE_CHECKING:
 MAX_STEPS: Final = 5
 
 _SAME_STEP_S: Final = 3.0
-"""Chosen: changes that follow each other within this time are one step."""
+"""Chosen: the maximum time between changes that are merged into one step."""
 
 _MARGIN_S: Final = 10.0
 """Chosen: how long the scenes before the fault and after the recovery are shown."""
 
 _FAULT, _ROLE, _REPAIR, _SERVICE, _VOTE, _PROCESS = range(6)
-"""The kinds of change, the most important first."""
+"""The kinds of change, in descending order of importance."""
 
 
 def record_playback(
     design: DesignSpec, orders: tuple[str, ...], seed: int, *, small: bool
 ) -> dict[str, Any]:
-    """Simulate fault commands; times are seconds since the first. Raises ValueError if invalid."""
+    """Simulate fault commands and return their playback, with times since the first fault.
+
+    Raises ValueError if a command is invalid.
+    """
     faults = parse_script(design, orders)
     until_ns = max(fault.at_ns + (fault.lasts_ns or 0) for fault in faults) + AFTER_NS
     trial, scenes = record_scenes(TrialConfig(design, faults, until_ns, seed))
@@ -52,10 +55,15 @@ def record_playback(
     ]
     lost = round(sum(store.lost for store in harm_of(trial)))
     loss = f"lost writes: {short_number(lost)}" if lost else ""
-    return {"frames": frames, "steps": _steps(scenes), "lanes": [*_lanes(scenes)], "lost": loss}
+    return {
+        "frames": frames,
+        "steps": _main_steps(scenes),
+        "lanes": [*_build_lanes(scenes)],
+        "lost": loss,
+    }
 
 
-def _steps(scenes: Sequence[Scene]) -> list[dict[str, Any]]:
+def _main_steps(scenes: Sequence[Scene]) -> list[dict[str, Any]]:
     """Return the most important changes in time order, each with its resulting frame."""
     ends = [
         index
@@ -64,7 +72,7 @@ def _steps(scenes: Sequence[Scene]) -> list[dict[str, Any]]:
     ]
     steps = []
     for start, end in pairwise([0, *ends]):
-        if changes := [*_changes(scenes[start], scenes[end])]:
+        if changes := [*_scene_changes(scenes[start], scenes[end])]:
             kind = changes[0][0]
             texts = [text for other, text in changes if other == kind or other <= _REPAIR]
             steps.append((kind, end, "; ".join(texts[:2])))
@@ -72,8 +80,8 @@ def _steps(scenes: Sequence[Scene]) -> list[dict[str, Any]]:
     return [{"frame": end, "text": text} for _, end, text in sorted(main, key=itemgetter(1))]
 
 
-def _changes(old: Scene, new: Scene) -> Iterator[tuple[int, str]]:
-    """Yield what differs between two scenes, the most important first."""
+def _scene_changes(old: Scene, new: Scene) -> Iterator[tuple[int, str]]:
+    """Yield the differences between two scenes, the most important first."""
     if failed := sorted(_failures(new) - _failures(old)):
         yield _FAULT, join_first(failed, 2)
     for store, masters in new.masters.items():
@@ -98,17 +106,17 @@ def _failures(scene: Scene) -> set[str]:
     return links | {f"{host} {state}" for host, state in scene.hosts.items()}
 
 
-def _lanes(scenes: Sequence[Scene]) -> Iterator[dict[str, Any]]:
+def _build_lanes(scenes: Sequence[Scene]) -> Iterator[dict[str, Any]]:
     """Yield the lane of the users, and one for each process whose state changes."""
-    yield _lane("users", [service_status(scene._replace(masters={})) for scene in scenes])
+    yield _build_lane("users", [service_status(scene._replace(masters={})) for scene in scenes])
     absent = ProcessState("", "idle")
     for address in scenes[-1].processes:
         states = [scene.processes.get(address, absent) for scene in scenes]
         if len({*states}) > 1:
-            yield _lane(address.replace("@", " on "), states)
+            yield _build_lane(address.replace("@", " on "), states)
 
 
-def _lane(name: str, states: Sequence[ProcessState]) -> dict[str, Any]:
+def _build_lane(name: str, states: Sequence[ProcessState]) -> dict[str, Any]:
     bars = [
         {"frames": len([*run]), "state": word}
         | {"background": PALETTE[look].face, "color": PALETTE[look].text}

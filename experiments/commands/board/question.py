@@ -39,16 +39,16 @@ def board(
 
     Args:
         files: a design, or configuration files. *Save* writes the design's file, or
-            ``my-design.yaml`` if it has none. Without a file, or with a new one, the page offers
-            designs to start from.
-        port: on 127.0.0.1; 0 takes any free one.
-        browser: open the page, besides printing its address.
-        profile: the fault rates; by default those for the design's sites and links.
-        settings: values to change before the board opens, each as ``path=value``; those of the
+            ``my-design.yaml`` if it has none. Without an existing file, the page offers designs
+            to start from.
+        port: the port on 127.0.0.1; 0 selects a free one.
+        browser: open the page in a browser. Its address is always printed.
+        profile: the failure profile; by default the one that matches the design's sites and links.
+        settings: overrides to apply before the board opens, each as ``path=value``. Paths in the
             profile begin with ``profile.``
-        host_costs: what a host costs a year, such as ``1200`` or ``1200 EUR``. The page has fields
-            for both prices.
-        minute_costs: what a minute of downtime costs.
+        host_costs: the annual cost of a host, such as ``1200`` or ``1200 EUR``. Both costs can also
+            be entered on the page.
+        minute_costs: the cost of a minute of downtime.
 
     Raises SpecError for a design that cannot be read, ValueError for any other argument.
     """

@@ -1,7 +1,7 @@
 """Round-trip YAML editing: change a design, preserving its comments, order and short forms.
 
 A change is applied to the expanded design (no short forms or ranges), and then merged into the
-text. A block whose text does not expand to the wanted result is rewritten from scratch.
+text. A block whose text does not expand to the expected result is rewritten from scratch.
 """
 
 from __future__ import annotations
@@ -36,51 +36,51 @@ Path = tuple[str | int, ...]
 Tree = dict[str, Any]
 
 _LINE_WIDTH: Final = 1_000_000
-"""Never wrap the user's lines."""
+"""A line width large enough that the user's lines are never wrapped."""
 
 
 def with_settings(text: str, settings: Sequence[str]) -> str:
     """Apply settings as ``--set`` does; raises SpecError for an unknown path."""
     document = parse_document(text, "design")
     short = complete_document(document, DesignSpec).short
-    now = document
+    after = document
     for setting in settings:
-        now = override_value(now, DesignSpec, setting, short)
-    return _rewrite(text, _expand(document), _expand(now))
+        after = override_value(after, DesignSpec, setting, short)
+    return _rewrite(text, _expand(document), _expand(after))
 
 
-def edited(text: str, change: Callable[[Tree], object]) -> str:
+def edit_tree(text: str, change: Callable[[Tree], object]) -> str:
     """Apply a function that changes the expanded design in place.
 
     The tree includes assumed blocks, such as etcd; they are written only if they change.
     """
     document = parse_document(text, "design")
     before = _expand(document)
-    now = deepcopy(before)
+    after = deepcopy(before)
     assumed = {
         path[0]: value
         for path, value, _ in complete_document(document, DesignSpec).assumptions
-        if len(path) == 1 and path[0] not in now and isinstance(value, dict)
+        if len(path) == 1 and path[0] not in after and isinstance(value, dict)
     }
-    now |= deepcopy(assumed)
-    change(now)
+    after |= deepcopy(assumed)
+    change(after)
     for key, value in assumed.items():
-        if now.get(key) == value:
-            del now[key]
-    return _rewrite(text, before, now)
+        if after.get(key) == value:
+            del after[key]
+    return _rewrite(text, before, after)
 
 
-def place_in(tree: Tree, place: Path) -> tuple[Any, str | int]:
+def locate_in_tree(tree: Tree, place: Path) -> tuple[Any, str | int]:
     """Return the container of a path and the key in it; raises ValueError if there is none."""
-    *around, last = (str(place[0]).replace("_", "-"), *place[1:])
-    inner: Any = tree
+    *parents, last = (str(place[0]).replace("_", "-"), *place[1:])
+    container: Any = tree
     try:
-        for key in around:
-            inner = inner[key]
-        inner[last]
+        for key in parents:
+            container = container[key]
+        container[last]
     except (KeyError, IndexError, TypeError):
-        raise ValueError(f"there is no {'.'.join(map(str, place))} in the text") from None
-    return inner, last
+        raise ValueError(f"{'.'.join(map(str, place))} is not in the design file") from None
+    return container, last
 
 
 def _expand(document: MappingNode) -> Tree:
@@ -89,30 +89,30 @@ def _expand(document: MappingNode) -> Tree:
     return tree
 
 
-def _rewrite(text: str, before: Tree, now: Tree) -> str:
-    """Change the text so that it expands to ``now`` instead of ``before``."""
+def _rewrite(text: str, before: Tree, after: Tree) -> str:
+    """Change the text so that it expands to ``after`` instead of ``before``."""
     base = _round_trip(text, lambda node: node)
-    result = _round_trip(text, lambda node: _merge(node, before, now, (DesignSpec,)))
-    if differing := _differing_blocks(result, now):
+    result = _round_trip(text, lambda node: _merge(node, before, after, (DesignSpec,)))
+    if differing := _differing_blocks(result, after):
 
         def replace_blocks(node: CommentedMap) -> CommentedMap:
             names = {known_key(str(key), (DesignSpec,)): key for key in node}
             node.update(
-                {names.get(key, key): _flow_style(now[key]) for key in differing & now.keys()}
+                {names.get(key, key): _flow_style(after[key]) for key in differing & after.keys()}
             )
             return node
 
         result = _round_trip(result, replace_blocks)
-    closest = _restore_lines(text, base, result)
-    return result if _differing_blocks(closest, now) else closest
+    restored = _restore_lines(text, base, result)
+    return result if _differing_blocks(restored, after) else restored
 
 
-def _differing_blocks(text: str, wanted: Tree) -> set[str]:
-    """Return the top-level blocks in which a text differs from the wanted tree."""
+def _differing_blocks(text: str, target: Tree) -> set[str]:
+    """Return the top-level blocks in which a text differs from the target tree."""
     try:
-        actual, expected = _normalise(_expand(parse_document(text, "design"))), _normalise(wanted)
+        actual, expected = _normalise(_expand(parse_document(text, "design"))), _normalise(target)
     except SpecError:
-        return {*wanted}
+        return {*target}
     return {key for key in {*actual, *expected} if actual.get(key) != expected.get(key)}
 
 
@@ -141,14 +141,14 @@ def _restore_lines(text: str, base: str, result: str) -> str:
     ``base`` is the text after a round trip without a change. Full-line comments survive even if the
     entry before them is removed.
     """
-    own, old, new = (version.splitlines() for version in (text, base, result))
-    head = next((number + 1 for number, line in enumerate(own) if line.rstrip() == "---"), 0)
-    lines, own = own[:head], own[head:]
-    if len(own) != len(old):
+    original, old, new = (version.splitlines() for version in (text, base, result))
+    head = next((number + 1 for number, line in enumerate(original) if line.rstrip() == "---"), 0)
+    lines, original = original[:head], original[head:]
+    if len(original) != len(old):
         return result
     for opcode, first, last, start, end in SequenceMatcher(None, old, new, False).get_opcodes():
         if opcode == "equal":
-            lines += own[first:last]
+            lines += original[first:last]
         else:
             comments = (line for line in old[first:last] if line.strip()[:1] in ("", "#"))
             lines += [*new[start:end], *(line for line in comments if line not in new[start:end])]
@@ -158,77 +158,81 @@ def _restore_lines(text: str, base: str, result: str) -> str:
 def _round_trip(text: str, change: Callable[[CommentedMap], object]) -> str:
     yaml = YAML()
     yaml.preserve_quotes, yaml.width = True, _LINE_WIDTH
-    keys, dashes = (_indent(text, begins) for begins in (r"[^-\s#]", "- "))
+    keys, dashes = (_detect_indent(text, pattern) for pattern in (r"[^-\s#]", "- "))
     yaml.indent(mapping=keys or 2, sequence=dashes + 2, offset=dashes)
     out = StringIO()
     yaml.dump(change(yaml.load(mask_ranges(text))), out)
     return unmask_ranges(out.getvalue())
 
 
-def _indent(text: str, begins: str) -> int:
-    """Return the indentation, relative to its key, of the first line matching ``begins``."""
-    bare = re.sub(r"(?m)(^|\s)#.*$", "", text)
-    match = re.search(rf"(?m)^( *)\S.*: *\n(?: *\n)*\1( *){begins}", bare)
+def _detect_indent(text: str, pattern: str) -> int:
+    """Return the indentation, relative to its key, of the first line matching ``pattern``."""
+    without_comments = re.sub(r"(?m)(^|\s)#.*$", "", text)
+    match = re.search(rf"(?m)^( *)\S.*: *\n(?: *\n)*\1( *){pattern}", without_comments)
     return len(match[2]) if match else 0
 
 
-def _merge(node: Any, before: Any, now: Any, shape: Shape) -> Any:
-    """Three-way merge: apply the change from ``before`` to ``now`` to a YAML node."""
-    if before == now:
+def _merge(node: Any, before: Any, after: Any, shape: Shape) -> Any:
+    """Three-way merge: apply the change from ``before`` to ``after`` to a YAML node."""
+    if before == after:
         return node
-    if isinstance(node, CommentedMap) and isinstance(before, dict) and isinstance(now, dict):
-        return _merge_mapping(node, before, now, shape)
+    if isinstance(node, CommentedMap) and isinstance(before, dict) and isinstance(after, dict):
+        return _merge_mapping(node, before, after, shape)
     if isinstance(node, CommentedSeq) and any(isinstance(item, list) for item in node):
         # Lists in a list, such as shards.
-        if isinstance(before, list) and isinstance(now, list) and len(node) == len(now):
+        if isinstance(before, list) and isinstance(after, list) and len(node) == len(after):
             node[:] = [
-                _merge(*row, child_shape(shape, 0)) for row in zip(node, before, now, strict=True)
+                _merge(*row, child_shape(shape, 0)) for row in zip(node, before, after, strict=True)
             ]
             return node
-        return _flow_style(now)
-    actual, names, others = [*_names(node)], [*_names(before)], [*_names(now)]
+        return _flow_style(after)
+    actual, names, new_names = [*_host_names(node)], [*_host_names(before)], [*_host_names(after)]
     if _is_numbered(before) and sorted(actual) == sorted(names):
         # Expansion sorts the hosts. In the text, a new one takes the position of a removed one.
-        new = [item for item in others if item not in actual]
-        others = [item if item in others else new.pop(0) if new else "" for item in actual] + new
-        names, others = actual, [*filter(None, others)]
-    if not (others and all((*actual, *others)) and actual == names):
-        return _flow_style(now)
+        new = [item for item in new_names if item not in actual]
+        new_names = [
+            item if item in new_names else new.pop(0) if new else "" for item in actual
+        ] + new
+        names, new_names = actual, [*filter(None, new_names)]
+    if not (new_names and all((*actual, *new_names)) and actual == names):
+        return _flow_style(after)
     has_range = any(
         is_range(unmask_ranges(str(item))) for item in (node if isinstance(node, list) else [node])
     )
-    wanted = [mask_ranges(item) for item in compress_names(others)] if has_range else others
+    target = [mask_ranges(item) for item in compress_names(new_names)] if has_range else new_names
     if not isinstance(node, CommentedSeq):
-        return wanted[0] if len(wanted) == 1 else _flow_style(wanted)
-    # Item by item, as each may have a comment.
-    for place in reversed(range(len(node))):
-        if len(node) > len(wanted) and node[place] not in wanted:
-            del node[place]
-    for place, item in enumerate(wanted):
-        if place < len(node):
-            node[place] = item
+        return target[0] if len(target) == 1 else _flow_style(target)
+    # Update the items one by one, because each may have a comment.
+    for index in reversed(range(len(node))):
+        if len(node) > len(target) and node[index] not in target:
+            del node[index]
+    for index, item in enumerate(target):
+        if index < len(node):
+            node[index] = item
         else:
             node.append(item)
     return node
 
 
 def _merge_mapping(
-    node: CommentedMap, before: dict[str, Any], now: dict[str, Any], shape: Shape
+    node: CommentedMap, before: dict[str, Any], after: dict[str, Any], shape: Shape
 ) -> Any:
     for key in [item for item in node if is_range(unmask_ranges(str(item)))]:
         names = expand_range(unmask_ranges(str(key)))
-        if any(before.get(name) != now.get(name) for name in names):
-            place, comment = [*node].index(key), node.ca.items.pop(key, None)
+        if any(before.get(name) != after.get(name) for name in names):
+            range_position, comment = [*node].index(key), node.ca.items.pop(key, None)
             del node[key]
-            each = compress_table({name: _short(now[name]) for name in names if name in now})
-            for offset, (name, value) in enumerate(each.items()):
-                node.insert(place + offset, mask_ranges(name), value)
-            if each and comment:
-                node.ca.items[mask_ranges([*each][-1])] = comment
+            entries = compress_table(
+                {name: _short_form(after[name]) for name in names if name in after}
+            )
+            for offset, (name, value) in enumerate(entries.items()):
+                node.insert(range_position + offset, mask_ranges(name), value)
+            if entries and comment:
+                node.ca.items[mask_ranges([*entries][-1])] = comment
         before = {key: item for key, item in before.items() if key not in names}
-        now = {key: item for key, item in now.items() if key not in names}
+        after = {key: item for key, item in after.items() if key not in names}
     written = {known_key(str(key), shape): key for key in node}
-    removed, added = before.keys() - now.keys(), now.keys() - before.keys()
+    removed, added = before.keys() - after.keys(), after.keys() - before.keys()
     if len(removed) == len(added) == 1 and (old := min(removed)) in node:
         # A renamed entry keeps its position, its form and its comment.
         new, position, comment = min(added), [*node].index(old), node.ca.items.pop(old, None)
@@ -237,29 +241,29 @@ def _merge_mapping(
         before, written = before | {new: before[old]}, written | {new: new}
     for key in removed:
         node.pop(written.get(key, key), None)
-    for key, value in now.items():
+    for key, value in after.items():
         if key in written:
             current = node[written[key]]
             node[written[key]] = _merge(current, before.get(key), value, child_shape(shape, key))
         elif key not in before or before[key] != value:
-            node[key] = _short(value)
+            node[key] = _short_form(value)
     return node
 
 
-def _short(value: Any) -> Any:
-    """Write a host that has only a site in short form: ``db1: fra``."""
+def _short_form(value: Any) -> Any:
+    """Return the short form of a value; a host that has only a site becomes ``db1: fra``."""
     if isinstance(value, dict) and [*value] == ["site"]:
         return value["site"]
     return _flow_style(value)
 
 
-def _names(value: Any) -> Iterator[str]:
+def _host_names(value: Any) -> Iterator[str]:
     """Yield the strings in a value, in order, with ranges expanded."""
     if isinstance(value, dict):
         value = [*value.values()]
     if isinstance(value, list):
         for item in value:
-            yield from _names(item)
+            yield from _host_names(item)
     elif isinstance(value, str):
         yield from expand_range(unmask_ranges(str(value)))
     else:

@@ -14,7 +14,7 @@ from sengu.experiments.api.designs import Design, Profile
 from sengu.experiments.api.prices import read_prices
 from sengu.experiments.commands.board.edits import apply_edit
 from sengu.experiments.commands.board.playback import record_playback
-from sengu.experiments.commands.board.table import FaultTable, key_of, ordered_faults
+from sengu.experiments.commands.board.table import FaultTable, finding_key, ordered_faults
 from sengu.experiments.commands.board.view import describe_design
 from sengu.experiments.commands.board.year import main_rates, yearly_rows, yearly_verdict
 from sengu.experiments.commands.compare.commits import describe_commit_latency
@@ -46,14 +46,16 @@ STARTERS: Final = (
 """The shipped designs that an empty board offers."""
 
 _REVIEW_YEARS: Final = 30
-"""The minimum default of `sengu review`, because people in a meeting are waiting."""
+"""The years of an exported review: the smallest default of `sengu review`, to keep it quick."""
 
 
 def _open(board: BoardState, body: Body, send: Send) -> None:
-    """Send the stored session; without a design, the designs to start from."""
+    """Send the stored session or, if there is no design yet, the starter designs."""
     if not board.original:
         designs = [Design.of(name) for name in STARTERS]
-        cards = [(new.name, new.title, svg(draw(new.spec, small=True))) for new in designs]
+        cards = [
+            (design.name, design.title, svg(draw(design.spec, small=True))) for design in designs
+        ]
         send({"starters": cards})
         return
     prices = [board.prices.format_argument(price) if price else "" for price in board.prices[:2]]
@@ -76,7 +78,7 @@ def _view(board: BoardState, body: Body, send: Send) -> None:
     text = str(body["text"])
     if "edit" in body:
         text = apply_edit(text, body["edit"], board.design)
-        board.design(text).require_service()  # A refused edit is no unsaved change.
+        board.design(text).require_service()  # A rejected edit must not count as unsaved.
     board.text = text
     design, before = board.design(text).require_service(), board.design(body["before"])
     kinds = {name: sites.words for name, sites in KINDS.items()}
@@ -90,11 +92,12 @@ def _view(board: BoardState, body: Body, send: Send) -> None:
     )
 
 
-def _side_effects(before: DesignSpec, now: DesignSpec) -> Iterator[str]:
-    """Yield the costs of a change that no fault shows: write latency and capacity."""
-    yield from describe_commit_latency({"before": before, "now": now})
+def _side_effects(before: DesignSpec, current: DesignSpec) -> Iterator[str]:
+    """Yield the costs of a change that fault injection does not show: latency and capacity."""
+    yield from describe_commit_latency({"before": before, "now": current})
     for name, old in before.applications.items():
-        if name in now.applications and len(now.applications[name].instances) < len(old.instances):
+        new = current.applications.get(name)
+        if new is not None and len(new.instances) < len(old.instances):
             yield f"Load is not simulated: test that fewer instances of {name} can carry it."
 
 
@@ -120,14 +123,16 @@ def _faults(board: BoardState, body: Body, send: Send) -> None:
 
 
 def _remedy(board: BoardState, body: Body, send: Send) -> None:
-    """Simulate changes against one finding; send its verified cause and the best fix, if any."""
+    """Evaluate fixes for one finding; send its verified cause and the best fix, if any."""
     design, map_over = board.design(body["text"]), board.simulator.mapper(body["sent"])
     spec, profile = design.spec, _profile_with_rates(board, body, design)
     outcomes = survey_with(map_over, spec, ordered_faults(spec), board.simulator.seeds)
     evaluator = FixEvaluator(design, map_over, outcomes)
     ranked = rank_findings(spec, profile, outcomes, survey_placements(evaluator, profile))
     unranked = filter(None, (finding_of(outcome, spec) for outcome in outcomes))
-    matching = (finding for finding in chain(ranked, unranked) if key_of(finding) == body["key"])
+    matching = (
+        finding for finding in chain(ranked, unranked) if finding_key(finding) == body["key"]
+    )
     for finding in islice(matching, 1):
         complete = complete_finding(finding, evaluator)
         remedy = complete.remedy
@@ -136,25 +141,25 @@ def _remedy(board: BoardState, body: Body, send: Send) -> None:
 
 
 def _year(board: BoardState, body: Body, send: Send) -> None:
-    """Send the yearly figures at the page's rates and prices, first without the baseline's."""
+    """Send the annual figures at the page's rates and prices, and then those of the baseline."""
     prices = read_prices(*(price or 0 for price in body["prices"]))
     design, *baseline = _designs(board, body)
     profile = board.profile_of(design)
     changed = _profile_with_rates(board, body, design)
-    rates, now = [], None
+    rates, current = [], None
     for estimate in board.simulator.year(design.spec, profile.spec):
         rates = [*main_rates(estimate, profile.spec, body["rates"])]
-        now = estimate.at_rates_of(list_sources(design.spec, changed))
-        send({"columns": [yearly_rows(design.spec, now, prices)], "rates": rates})
+        current = estimate.at_rates_of(list_sources(design.spec, changed))
+        send({"columns": [yearly_rows(design.spec, current, prices)], "rates": rates})
     if changed != profile.spec:
-        *_, now = board.simulator.year(design.spec, changed)
-        send({"columns": [yearly_rows(design.spec, now, prices)], "rates": rates})
-    assert now is not None
-    rows = yearly_rows(design.spec, now, prices)
+        *_, current = board.simulator.year(design.spec, changed)
+        send({"columns": [yearly_rows(design.spec, current, prices)], "rates": rates})
+    assert current is not None
+    rows = yearly_rows(design.spec, current, prices)
     for earlier in baseline:
         *_, before = board.simulator.year(earlier.spec, changed)
         columns = [rows, yearly_rows(earlier.spec, before, prices)]
-        send({"columns": columns, "verdict": yearly_verdict(now, before)})
+        send({"columns": columns, "verdict": yearly_verdict(current, before)})
 
 
 def _play(board: BoardState, body: Body, send: Send) -> None:

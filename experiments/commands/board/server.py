@@ -62,21 +62,25 @@ def open_board(
     settings: Sequence[str],
     prices: Prices,
 ) -> BoardState:
-    """Load the design; no file, a new file name or an empty file give an empty board."""
+    """Load the design. The board starts empty if no file is given, or the file is new or empty."""
     for_design, for_profile = split_overrides(settings)
     new_board = partial(BoardState, profile=profile, settings=for_profile, prices=prices)
     if not sources or (len(sources) == 1 and _is_new_file(sources[0])):
         if for_design:
-            raise ArgumentError("settings", "needs a design to change")
+            raise ArgumentError("settings", "requires a design")
         if profile is not None:
             Profile.of(profile, for_profile)
         file = Path(str(sources[0])) if sources else NEW_FILE
-        return new_board(file.stem, "", file, is_own=bool(sources))
+        return new_board(file.stem, "", file, owns_file=bool(sources))
     design = DesignInput.of(sources).design
-    Design.of(design, for_design)  # Its errors name the option, and not a line.
+    Design.of(
+        design, for_design
+    )  # Validate the overrides here, so that errors name the option and not a line of the file.
     text = with_settings(design.text, for_design) if for_design else design.text
-    is_own = is_path(design.word) and Path(design.word).is_file()
-    board = new_board(design.name, text, Path(design.word) if is_own else NEW_FILE, is_own=is_own)
+    owns_file = is_path(design.word) and Path(design.word).is_file()
+    board = new_board(
+        design.name, text, Path(design.word) if owns_file else NEW_FILE, owns_file=owns_file
+    )
     board.profile_of(design)  # Report an invalid profile before the page opens.
     return board
 
@@ -125,8 +129,8 @@ class Server(ThreadingHTTPServer):
     daemon_threads = True
     request_queue_size = 32  # A browser asks for all modules of the page at once.
 
-    def __init__(self, place: tuple[str, int], board: BoardState) -> None:
-        super().__init__(place, _Handler)
+    def __init__(self, address: tuple[str, int], board: BoardState) -> None:
+        super().__init__(address, _Handler)
         self.board, self.token = board, secrets.token_urlsafe(24)
         # Only this context has the code of the scripts named on the command line.
         self.context: Context = copy_context()
@@ -146,7 +150,7 @@ class _Handler(BaseHTTPRequestHandler):
     server: Server
 
     def log_message(self, format: str, *args: object) -> None:
-        """Log nothing: the terminal belongs to the user."""
+        """Suppress the access log, which would clutter the user's terminal."""
 
     def do_GET(self) -> None:
         """Send the page (``/?key=TOKEN``), or one of its files (``/TOKEN/main.js``)."""
@@ -155,24 +159,24 @@ class _Handler(BaseHTTPRequestHandler):
         if url.path == "/":
             token, name = parse_qs(url.query).get("key", [""])[0], "index.html"
         if not self._is_authorised(token) or name not in _page_files():
-            self._refuse()
+            self._reject()
             return
         content = _page_files()[name]
-        self._begin(HTTPStatus.OK, _CONTENT_TYPES[Path(name).suffix])
+        self._send_headers(HTTPStatus.OK, _CONTENT_TYPES[Path(name).suffix])
         self.wfile.write((content.format(token=token) if url.path == "/" else content).encode())
 
     def do_POST(self) -> None:
         """Handle a request of the page."""
         route, length = ROUTES.get(self.path), self.headers.get("Content-Length", "")
         if not self._is_authorised(self.headers.get("X-Key", "")) or route is None:
-            self._refuse()
+            self._reject()
         elif not length.isdecimal() or int(length) > _MAX_REQUEST_BYTES:
-            self._refuse(HTTPStatus.REQUEST_ENTITY_TOO_LARGE, "The request is too large.")
+            self._reject(HTTPStatus.REQUEST_ENTITY_TOO_LARGE, "The request is too large.")
         elif (body := _parse_object(self.rfile.read(int(length)))) is None:
-            self._refuse(HTTPStatus.BAD_REQUEST, "The body must be a JSON object.")
+            self._reject(HTTPStatus.BAD_REQUEST, "The body must be a JSON object.")
         else:
-            self._begin(HTTPStatus.OK, "application/x-ndjson")
-            with suppress(ConnectionError):  # The page no longer listens.
+            self._send_headers(HTTPStatus.OK, "application/x-ndjson")
+            with suppress(ConnectionError):  # The page has closed the connection.
                 self.server.context.copy().run(self._respond, route, body)
 
     def _respond(self, route: Route, body: Mapping[str, Any]) -> None:
@@ -188,7 +192,7 @@ class _Handler(BaseHTTPRequestHandler):
         except ConnectionError:
             raise
         except Exception as error:
-            self._send({"error": f"sengu has failed ({error!r}); see the terminal."})
+            self._send({"error": f"Internal error in sengu ({error!r}); see the terminal."})
             raise
 
     def _send(self, message: Mapping[str, Any]) -> None:
@@ -197,22 +201,22 @@ class _Handler(BaseHTTPRequestHandler):
 
     def _is_authorised(self, token: str) -> bool:
         """Check the token, and that the request is not cross-site."""
-        own = self.server.origin
+        origin = self.server.origin
         return (
             hmac.compare_digest(token.encode(), self.server.token.encode())
-            and self.headers.get("Host") == own.removeprefix("http://")
-            and self.headers.get("Origin", own) == own
+            and self.headers.get("Host") == origin.removeprefix("http://")
+            and self.headers.get("Origin", origin) == origin
         )
 
-    def _refuse(
+    def _reject(
         self,
         status: HTTPStatus = HTTPStatus.FORBIDDEN,
-        reason: str = "Open the address that the command has printed.",
+        reason: str = "Open the address printed by `sengu board`.",
     ) -> None:
-        self._begin(status, "text/plain")
+        self._send_headers(status, "text/plain")
         self.wfile.write(f"{reason}\n".encode())
 
-    def _begin(self, status: HTTPStatus, content_type: str) -> None:
+    def _send_headers(self, status: HTTPStatus, content_type: str) -> None:
         self.send_response(status)
         self.send_header("Content-Type", f"{content_type}; charset=utf-8")
         self.send_header("Content-Security-Policy", _CONTENT_POLICY)

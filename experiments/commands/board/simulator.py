@@ -35,7 +35,7 @@ R = TypeVar("R")
 Pool = Workers | InlineExecutor
 
 _CACHED_BATCHES: Final = 20_000
-"""Chosen: a batch of trials takes some hundred bytes, and a design has about 50."""
+"""Chosen: the cache size. A batch of trials takes a few hundred bytes; a design has about 50."""
 
 
 class OutdatedError(Exception):
@@ -44,43 +44,43 @@ class OutdatedError(Exception):
 
 def fingerprint(design: DesignSpec) -> str:
     """Return the parts of a design that affect a simulation, as JSON."""
-    prose = dict.fromkeys(("title", "description", "provenance"), True)
-    return design.model_dump_json(exclude={**prose, "network": {"sites": True}})
+    text_fields = dict.fromkeys(("title", "description", "provenance"), True)
+    return design.model_dump_json(exclude={**text_fields, "network": {"sites": True}})
 
 
 class Simulator:
-    """Runs the simulations of one board; ``pool`` makes an executor, as `Workers` does."""
+    """The worker pools and result cache of one board; ``pool`` is a factory such as `Workers`."""
 
     def __init__(self, trials: int = TRIALS, pool: Callable[..., Pool] = Workers) -> None:
         self.seeds, self._new_pool = range(trials), pool
         self._pools = {"faults": pool(processors())}
-        self._stopping: list[threading.Thread] = []
+        self._shutdown_threads: list[threading.Thread] = []
         self._batches: OrderedDict[object, Future[Any]] = OrderedDict()
         self._years: dict[tuple[str, str], list[Future[YearlyTotal]]] = {}
-        self._turn, self._is_closed = 0.0, False
+        self._latest_sent_at, self._is_closed = 0.0, False
 
     def close(self) -> None:
         """Stop all work, and wait for the workers to exit."""
         self._is_closed = True
         with PROCESS_LOCK:
             for name in [*self._pools]:
-                self._stop(name)
-        for thread in self._stopping:
+                self._stop_pool(name)
+        for thread in self._shutdown_threads:
             thread.join()
 
     def call(self, pool: str, work: Callable[[], R]) -> R:
-        """Run a function in the pool of that name, and return its result."""
+        """Run a function in the named pool, and return its result."""
         return self._wait(pool, self._pool(pool).submit(work))
 
-    def mapper(self, turn: float) -> MapInOrder:
-        """Return a map over the workers that caches trials; it cancels those of a lower turn."""
-        if turn < self._turn:
+    def mapper(self, sent_at: float) -> MapInOrder:
+        """Return a caching ``map`` over the workers for a request, and cancel earlier requests."""
+        if sent_at < self._latest_sent_at:
             raise OutdatedError
-        self._turn = turn
-        return partial(self._map, turn)
+        self._latest_sent_at = sent_at
+        return partial(self._map, sent_at)
 
     def year(self, design: DesignSpec, profile: ProfileSpec) -> Iterator[YearlyTotal]:
-        """Yield a rough annual estimate, unless the precise one is ready, and then that."""
+        """Yield a rough annual estimate, then the precise one; only the latter if it is ready."""
         key = fingerprint(design), profile.model_dump_json()
         if key not in self._years:
             self.cancel_years()
@@ -90,13 +90,13 @@ class Simulator:
         for future in futures[1:] if futures[1].done() else futures:
             yield self._wait("year", future)
 
-    def cancel_years(self, *spared: DesignSpec) -> None:
-        """Stop the unfinished yearly estimate, unless it is of one of these designs."""
+    def cancel_years(self, *exempt: DesignSpec) -> None:
+        """Cancel any unfinished annual estimate, unless it is for one of the given designs."""
         for key, futures in [*self._years.items()]:
             is_running = not all(future.done() for future in futures)
-            if is_running and key[0] not in map(fingerprint, spared):
+            if is_running and key[0] not in map(fingerprint, exempt):
                 del self._years[key]
-                self._stop("year")
+                self._stop_pool("year")
 
     def _pool(self, name: str) -> Pool:
         if self._is_closed:
@@ -105,12 +105,15 @@ class Simulator:
             self._pools[name] = self._new_pool(processors(), patient=True)
         return self._pools[name]
 
-    def _stop(self, name: str) -> None:
+    def _stop_pool(self, name: str) -> None:
         pool = self._pools.pop(name)
         pool.stop_work()
-        # Shutting down blocks. `close` joins the thread, as workers would hang if we exited first.
-        self._stopping.append(threading.Thread(target=partial(pool.shutdown, cancel_futures=True)))
-        self._stopping[-1].start()
+        # Shutting down blocks, so do it in a thread. `close` joins the thread, because the workers
+        # would hang if this process exited first.
+        self._shutdown_threads.append(
+            threading.Thread(target=partial(pool.shutdown, cancel_futures=True))
+        )
+        self._shutdown_threads[-1].start()
 
     def _wait(self, name: str, future: Future[R]) -> R:
         pool = self._pools.get(name)
@@ -125,18 +128,18 @@ class Simulator:
                 raise OutdatedError from None
             raise
 
-    def _map(self, turn: float, work: Callable[[T], R], items: Iterable[T]) -> Iterator[R]:
+    def _map(self, sent_at: float, work: Callable[[T], R], items: Iterable[T]) -> Iterator[R]:
         """Submit only a few items ahead, so that a later request does not queue behind these."""
         pending: deque[Future[R]] = deque()
         design, design_key = None, ""
         for item in items:
-            if turn != self._turn:
+            if sent_at != self._latest_sent_at:
                 raise OutdatedError
             submit = partial(self._pool("faults").submit, partial(work, item))
             if isinstance(item, TrialBatch):
                 if item.design is not design:
                     design, design_key = item.design, fingerprint(item.design)
-                pending.append(self._cached((design_key, item.seeds, item.fault), submit))
+                pending.append(self._submit_cached((design_key, item.seeds, item.fault), submit))
             else:
                 pending.append(submit())
             while pending and (pending[0].done() or len(pending) > processors()):
@@ -144,7 +147,7 @@ class Simulator:
         for future in pending:
             yield self._wait("faults", future)
 
-    def _cached(self, key: object, submit: Callable[[], Future[R]]) -> Future[R]:
+    def _submit_cached(self, key: object, submit: Callable[[], Future[R]]) -> Future[R]:
         if key not in self._batches:
             self._batches[key] = submit()
             if len(self._batches) > _CACHED_BATCHES:

@@ -23,17 +23,17 @@ if TYPE_CHECKING:
     from sengu.experiments.api.argument_types import ProfileLike
 
 _CACHED_DESIGNS: Final = 32
-"""Chosen: each edit asks for a design several times, and *Undo* asks for the last ones."""
+"""Chosen: the parser's cache size. Each edit needs a design repeatedly, and *Undo* recent ones."""
 
 
 @dataclass
 class BoardState:
-    """Everything that outlives one request.
+    """The state that persists between requests.
 
     Attributes:
         text: the last text that the page sent; it may be invalid. Empty until a design is chosen.
-        profile: None selects the profile for the design's sites.
-        is_own: ``file`` is the file of this design, and may be overwritten without asking.
+        profile: the failure profile; None selects the one that matches the design's sites.
+        is_own: whether ``file`` holds this design, and may be overwritten without asking.
         settings: overrides of the profile.
         session: the page's variants, undo history, rates and prices, stored for a reload.
     """
@@ -42,7 +42,7 @@ class BoardState:
     text: str
     file: Path
     profile: ProfileLike | None = None
-    is_own: bool = True
+    owns_file: bool = True
     simulator: Simulator = field(default_factory=Simulator)
     settings: Sequence[str] = ()
     prices: Prices = NO_PRICES
@@ -51,7 +51,7 @@ class BoardState:
     def __post_init__(self) -> None:
         self.parse = lru_cache(_CACHED_DESIGNS)(self._parse)
         self._load_profile = lru_cache(lambda kind: Profile.of(kind or self.profile, self.settings))
-        self.saved = self._read_file() if self.is_own else None
+        self.saved = self._read_file() if self.owns_file else None
         self.original = self.text
 
     def _parse(self, text: str) -> tuple[Design, list[str]]:
@@ -85,17 +85,17 @@ class BoardState:
         unused = (path for path in map(self.file.with_name, names) if not path.exists())
         for text in dict.fromkeys([self.text, *variants]):
             if text.strip() and text not in (self.saved, self.original):
-                _write(path := next(unused), text)
+                _write_file(path := next(unused), text)
                 yield path
 
     def save(self, text: str, *, overwrite: bool = False) -> dict[str, str]:
         """Write the file; if it has changed on disk, return the conflict unless ``overwrite``."""
         on_disk = self._read_file()
         if on_disk != self.saved and not overwrite:
-            conflict = f"{self.file} has changed on disk, or holds another design."
+            conflict = f"{self.file} has changed on disk, or contains another design."
             return {"conflict": conflict, "diff": self.diff(on_disk or "", text)}
         try:
-            _write(self.file, text)
+            _write_file(self.file, text)
         except OSError as error:
             reason = str(error.strerror).lower()
             return {"error": f"{self.file} was not saved: {reason}. Export the YAML instead."}
@@ -112,7 +112,7 @@ class BoardState:
         return self.file.read_text("utf-8-sig", "replace") if self.file.is_file() else None
 
 
-def _write(path: Path, text: str) -> None:
+def _write_file(path: Path, text: str) -> None:
     """Write atomically, preserving a symbolic link, the permissions and the line endings."""
     path, exists = path.resolve(), path.is_file()
     newline = "\r\n" if exists and b"\r\n" in path.read_bytes() else "\n"

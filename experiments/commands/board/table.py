@@ -1,7 +1,7 @@
 """The board's table of single faults, before and after a change, as JSON for the page.
 
-Deaths and partitions are tried first, once each, which takes about a second. Then all faults are
-tried as often as `sengu faults` does. The table is sent whenever results have come in.
+Crashes and partitions are simulated first, once each, which takes about a second. Then all faults
+are simulated with as many trials as in `sengu faults`. The table is sent as results arrive.
 """
 
 from __future__ import annotations
@@ -39,11 +39,13 @@ _SEND_EVERY_S: Final = 0.3
 """Chosen: the minimum interval between two updates of the table."""
 
 _BLIP_S: Final = 2.0
+"""Chosen: the duration up to which a partial outage is ignored."""
+
 _LONG_S: Final = 120.0
-"""Chosen: a shorter outage of only some users gets no row; a longer one gets the strong colour."""
+"""Chosen: the duration from which an outage gets the strong colour."""
 
 _TYPICAL: Final = 0.8
-"""Chosen: if the median outage is this share of the longest, a cell shows the longest alone."""
+"""Chosen: the ratio of median to longest outage from which a cell shows only the longest."""
 
 _VERDICTS: Final = {(-1,): "better", (1,): "worse", (-1, 1): "trade-off", (): ""}
 """The verdict for each set of directions in which a fault's harms have changed."""
@@ -54,15 +56,15 @@ def ordered_faults(design: DesignSpec) -> list[FailureMode]:
     masters = {f"down {host}" for host in hosts_of_masters(design)}
     sites = {f"down {site}" for site in design.sites}
 
-    def order(fault: FailureMode) -> tuple[bool, ...]:
+    def priority(fault: FailureMode) -> tuple[bool, ...]:
         name = fault.name
         return name not in masters, name not in sites, not name.startswith("cut "), "@" in name
 
-    return sorted(possible_faults(design, REPAIRED_NS), key=order)
+    return sorted(possible_faults(design, REPAIRED_NS), key=priority)
 
 
 class FaultTable:
-    """The outcomes so far of a design (first) and, if there is one, of its baseline."""
+    """The outcomes of single faults so far, for a design and optionally for its baseline."""
 
     def __init__(self, designs: Sequence[Design], send: Callable[[Json], object]) -> None:
         self._subject, self._send = designs[0], send
@@ -71,22 +73,24 @@ class FaultTable:
         self._sent_s = 0.0
 
     def simulate(self, map_over: MapInOrder, seeds: range, profile: ProfileSpec) -> None:
-        """Try the faults, and send the table as it grows."""
+        """Simulate the faults, and send the table as it grows."""
         sides = range(len(self._designs))
         for side in sides:
-            self._try(side, map_over, range(1), ("down ", "cut "))
-        self._send_table(findings=[*map(_finding, self._rank(profile)[:SHOWN])])
+            self._simulate_faults(side, map_over, range(1), ("down ", "cut "))
+        self._send_table(findings=[*map(_finding_json, self._rank(profile)[:SHOWN])])
         for side in reversed(sides):  # The baseline's results are usually in the cache.
-            self._try(side, map_over, seeds, ("",))
+            self._simulate_faults(side, map_over, seeds, ("",))
         outcomes = [*self._outcomes[0].values()]
-        moved = survey_placements(FixEvaluator(self._subject, map_over, outcomes), profile)
-        findings = self._rank(profile, moved)
+        placements = survey_placements(FixEvaluator(self._subject, map_over, outcomes), profile)
+        findings = self._rank(profile, placements)
         verdict = design_verdict(self._designs[0], outcomes, findings).text
         self._send_table(
-            findings=[*map(_finding, findings[:SHOWN])], verdict=verdict, complete=True
+            findings=[*map(_finding_json, findings[:SHOWN])], verdict=verdict, complete=True
         )
 
-    def _try(self, side: int, map_over: MapInOrder, seeds: range, kinds: tuple[str, ...]) -> None:
+    def _simulate_faults(
+        self, side: int, map_over: MapInOrder, seeds: range, kinds: tuple[str, ...]
+    ) -> None:
         def add(outcome: FaultOutcome) -> None:
             self._outcomes[side][outcome.fault] = outcome
             if time.monotonic() - self._sent_s > _SEND_EVERY_S:
@@ -96,10 +100,10 @@ class FaultTable:
         faults = [fault for fault in ordered_faults(design) if fault.name.startswith(kinds)]
         survey_with(map_over, design, faults, seeds, on_outcome=add)
 
-    def _rank(self, profile: ProfileSpec, moved: Sequence[PlacedTable] = ()) -> list[Finding]:
-        return rank_findings(self._designs[0], profile, self._outcomes[0].values(), moved)
+    def _rank(self, profile: ProfileSpec, placements: Sequence[PlacedTable] = ()) -> list[Finding]:
+        return rank_findings(self._designs[0], profile, self._outcomes[0].values(), placements)
 
-    def _send_table(self, *, complete: bool = False, **more: object) -> None:
+    def _send_table(self, *, complete: bool = False, **extra: object) -> None:
         rows = sorted(self._rows(complete=complete), key=itemgetter(0), reverse=True)
         self._send(
             {
@@ -107,28 +111,28 @@ class FaultTable:
                 "tried": len(self._outcomes[0]),
                 "complete": complete,
             }
-            | more
+            | extra
         )
         self._sent_s = time.monotonic()
 
     def _rows(self, *, complete: bool) -> Iterator[tuple[tuple[float, ...], Json]]:
-        """Yield the row of each harmful fault, with its harm on the worse side as a sort key.
+        """Yield (sort key, row) for each harmful fault; the key is the worse of its impacts.
 
-        Until the table is complete, a missing side may still arrive.
+        Until the table is complete, the outcome in one of the designs may still be pending.
         """
         results = [outcomes.values() for outcomes in self._outcomes]
         seen = set()
         for name, outcomes in match_faults([*zip(self._designs, results, strict=True)]):
-            now, before = (*outcomes, None)[:2]
+            current, before = (*outcomes, None)[:2]
             harms = tuple(outcome and tuple(_harms(outcome)) for outcome in outcomes)
-            if not any(harms) or not (now or complete):
+            if not any(harms) or not (current or complete):
                 continue
-            design, target = self._designs[0 if now else -1], name.partition(" ")[2]
+            design, target = self._designs[0 if current else -1], name.partition(" ")[2]
             process, _, host = target.rpartition("@")
             if process and (host, harms) in seen:
                 continue  # It adds nothing to the row of its host.
             seen.add((target, harms))
-            finding = finding_of(now, design) if now else None
+            finding = finding_of(current, design) if current else None
             is_compared = len(outcomes) > 1 and (complete or None not in outcomes)
             harm = max(outcome.balanced.badness for outcome in outcomes if outcome)
             row = {
@@ -136,15 +140,15 @@ class FaultTable:
                 "label": clause_of(name, design).text,
                 "target": host,
                 "assumed": host in design.assumed_hosts,
-                "cells": [outcome and _cell(outcome) for outcome in outcomes],
-                "verdict": _verdict(before, now) if is_compared else "",
-                "finding": finding and _finding(finding),
+                "cells": [outcome and _cell_json(outcome) for outcome in outcomes],
+                "verdict": _verdict(before, current) if is_compared else "",
+                "finding": finding and _finding_json(finding),
             }
             yield harm, row
 
 
 def _harms(outcome: FaultOutcome) -> Iterator[tuple[str, str]]:
-    """Yield each harm as its CSS classes and its text."""
+    """Yield each impact of a fault as (CSS classes, text)."""
     row = fault_row(outcome)
     is_blip = row.share and row.worst.is_brief and row.worst.seconds <= _BLIP_S
     if row.worst.ends and not is_blip:
@@ -161,26 +165,26 @@ def _harms(outcome: FaultOutcome) -> Iterator[tuple[str, str]]:
         yield "at-risk", "no redundancy"
 
 
-def _cell(outcome: FaultOutcome) -> Json:
+def _cell_json(outcome: FaultOutcome) -> Json:
     return {"harms": [*_harms(outcome)], "orders": outcome.orders, "seed": outcome.worst_seed}
 
 
-def key_of(finding: Finding) -> str:
-    """Return the text by which the page identifies a finding."""
+def finding_key(finding: Finding) -> str:
+    """Return the key by which the page identifies a finding."""
     return "/".join((finding.outcome.fault, finding.harm, *finding.placement))
 
 
-def _finding(finding: Finding) -> Json:
+def _finding_json(finding: Finding) -> Json:
     fields = ("when", "effect", "cause", "frequency")
-    return {"key": key_of(finding)} | {name: getattr(finding, name) for name in fields}
+    return {"key": finding_key(finding)} | {name: getattr(finding, name) for name in fields}
 
 
-def _verdict(before: FaultOutcome | None, now: FaultOutcome | None) -> str:
+def _verdict(before: FaultOutcome | None, current: FaultOutcome | None) -> str:
     """Return "better", "worse", "trade-off" or "". A fault that no longer exists is not better."""
-    if now is None:
+    if current is None:
         return ""
-    directions = {*Change(now.fault, before, now).columns}
-    if before is not None and not any(fault_row(side).worst.is_brief for side in (before, now)):
-        more_users = now.unserved.share - before.unserved.share
+    directions = {*Change(current.fault, before, current).columns}
+    if before is not None and not any(fault_row(side).worst.is_brief for side in (before, current)):
+        more_users = current.unserved.share - before.unserved.share
         directions.add((more_users > 0) - (more_users < 0))
     return _VERDICTS[tuple(sorted(directions - {0}))]

@@ -19,8 +19,8 @@ if TYPE_CHECKING:
 
 Json = dict[str, Any]
 
-_MAX_IDEAS: Final = 8
-"""Chosen: a longer list is not read."""
+_MAX_SUGGESTIONS: Final = 8
+"""Chosen: the number of suggested changes to show; users would not read a longer list."""
 
 
 def describe_design(design: Design, warnings: Sequence[str] = ()) -> Json:
@@ -49,7 +49,7 @@ def describe_design(design: Design, warnings: Sequence[str] = ()) -> Json:
             for site, boxes in topology.sites.items()
             for box in boxes
         },
-        "groups": _groups(spec),
+        "groups": _extensible_groups(spec),
         "stores": [*NEW_STORES],
         "settings": [
             {"name": f"{timeout.system} {timeout.key}", "value": timeout.today}
@@ -57,7 +57,7 @@ def describe_design(design: Design, warnings: Sequence[str] = ()) -> Json:
             for timeout in timeouts
         ],
         "problems": [*_problems(design, timeouts, warnings)],
-        "ideas": [*_ideas(spec)][:_MAX_IDEAS],
+        "ideas": [*_suggestions(spec)][:_MAX_SUGGESTIONS],
         "provenance": provenance and provenance.as_json(),
     }
 
@@ -65,7 +65,7 @@ def describe_design(design: Design, warnings: Sequence[str] = ()) -> Json:
 def _problems(
     design: Design, timeouts: Sequence[TimeOut], warnings: Sequence[str]
 ) -> Iterator[Json]:
-    """Yield the findings of `sengu check` and the warnings, each with the setting it is about."""
+    """Yield the findings of `sengu check` and the warnings, each with the affected setting."""
     whole = design.whole()
     # A value that the file does not set is located at its block, which many findings point to.
     setting_at = {
@@ -77,17 +77,22 @@ def _problems(
     for finding in check_design(design):
         rule, breach = finding.rule, finding.breach
         detail = f"{breach.values}. Use {breach.instead}."
-        where = {"line": breach.mark.line, "setting": setting_at.get(breach.mark)}
-        yield {"level": rule.level, "title": f"{rule.title}:", "detail": detail, **where}
+        location = {"line": breach.mark.line, "setting": setting_at.get(breach.mark)}
+        yield {"level": rule.level, "title": f"{rule.title}:", "detail": detail, **location}
     for text in warnings:
-        named = (
+        matching_settings = (
             n for n, timeout in enumerate(timeouts) if f"{timeout.key} {timeout.today}" in text
         )
-        yield {"level": "warning", "title": "", "detail": f"{text}.", "setting": next(named, None)}
+        yield {
+            "level": "warning",
+            "title": "",
+            "detail": f"{text}.",
+            "setting": next(matching_settings, None),
+        }
 
 
-def _ideas(design: DesignSpec) -> Iterator[Json]:
-    """Yield the changes that the systems propose, except moves of single application hosts."""
+def _suggestions(design: DesignSpec) -> Iterator[Json]:
+    """Yield the changes that the models suggest, except moving a single application host."""
     servers = {
         f"hosts.{program.host}.site"
         for program in design.programs()
@@ -99,14 +104,14 @@ def _ideas(design: DesignSpec) -> Iterator[Json]:
             yield {"text": change.text, "settings": change.settings}
 
 
-def _groups(design: DesignSpec) -> list[Json]:
+def _extensible_groups(design: DesignSpec) -> list[Json]:
     """Return the groups to which a program can be added, each with its name, place and hosts."""
     groups: dict[str, Json] = {}
     for program in (program for program in design.programs() if program.text):
         system, (*place, last) = program.system, program.place
         is_listed = isinstance(last, int) or len(program.place) > 3
         if system.stores_data and not is_listed:
-            # A master may have no replica yet; its block knows the name of their list.
+            # A master may have no replica yet, so take the name of the replica list from its block.
             place.append(getattr(design, str(place[0]))[place[1]].short_form[-1])
         if (is_listed or system.stores_data) and is_movable(program, design):
             name = system.singular + f" of {program.group}" * bool(program.group)

@@ -37,7 +37,7 @@ if TYPE_CHECKING:
 
 _MAIN_RATES: Final = 4
 _MTBFS: Final = ("1d", "7d", "30d", "90d", "1y", "3y", "10y", "30y", "100y")
-"""Chosen: how many rates the page offers, and the values for each."""
+"""Chosen: the number of editable rates on the page, and the MTBF values offered for each."""
 
 _DIFFERENCES: Final[dict[str, tuple[Formatter, str, str]]] = {
     "down_s": (format_seconds, "less downtime", "more downtime"),
@@ -62,8 +62,10 @@ def yearly_rows(
         lost = ((name, year.mean_of(f"writes_lost:{name}")) for name in design.stores)
         rows["… by store"] = "", ", ".join(f"{name} {short_number(count)}" for name, count in lost)
     if assumed := design.assumed_hosts:
-        own = (fault for fault in year.faults if fault.source.target.rpartition("@")[2] in assumed)
-        down_s = sum(fault.mean_of("down_s") for fault in own)
+        assumed_faults = (
+            fault for fault in year.faults if fault.source.target.rpartition("@")[2] in assumed
+        )
+        down_s = sum(fault.mean_of("down_s") for fault in assumed_faults)
         rows["downtime of assumed hosts"] = format_seconds(down_s), "included above"
     if prices.host or prices.minute:
         hosts = prices.host * len(list_paid_hosts(design))
@@ -72,27 +74,27 @@ def yearly_rows(
     return rows
 
 
-def yearly_verdict(now: YearlyTotal, before: YearlyTotal) -> str:
+def yearly_verdict(current: YearlyTotal, before: YearlyTotal) -> str:
     """Return the recommendation of `sengu compare`, with each annual difference that matters."""
-    advice = recommend_by_year({"Better": now, "Worse": before})
+    advice = recommend_by_year({"Better": current, "Worse": before})
     differences = []
     for metric in (metric for metrics in advice.decisive.values() for metric in metrics):
         number, less, more = _DIFFERENCES[harm := HARM_OF[metric]]
-        saved = before.mean_of(harm) - now.mean_of(harm)
+        saved = before.mean_of(harm) - current.mean_of(harm)
         differences.append(f"{number(abs(saved))} {less if saved > 0 else more}")
     if not differences:
-        return "No yearly difference that matters."
+        return "No relevant annual difference."
     return f"{advice.design or 'Trade-off'}: {', '.join(differences)} a year."
 
 
 def main_rates(
     year: YearlyTotal, profile: ProfileSpec, changed: Collection[str]
 ) -> Iterator[dict[str, Any]]:
-    """Yield the fault rates that cause most harm, and those whose paths the user has changed."""
+    """Yield the fault rates that cause the most harm, and those that the user has changed."""
     harm_s = defaultdict[str, float](float)
     for source in year.faults:
         harm_s[source.source.cause] += source.trouble_s
-    others = {text: format_frequency(to_seconds(parse_duration(text))) for text in _MTBFS}
+    choices = {text: format_frequency(to_seconds(parse_duration(text))) for text in _MTBFS}
     for rank, cause in enumerate(sorted(harm_s, key=harm_s.__getitem__, reverse=True)):
         fault = profile.faults.get(cause)
         if fault and fault.every and (rank < _MAIN_RATES or mtbf_path(cause, fault) in changed):
@@ -102,5 +104,5 @@ def main_rates(
                 "cause": cause,
                 "meaning": f"{fault.in_words}: {targets}{lasts}",
                 "path": mtbf_path(cause, fault),
-                "values": {"": format_frequency(fault.every.mean_s)} | others,
+                "values": {"": format_frequency(fault.every.mean_s)} | choices,
             }

@@ -1,4 +1,4 @@
-"""The result of `sengu compare`: differences by fault, and by year."""
+"""The result of `sengu compare`: differences in single faults and in annual metrics."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ from sengu.experiments.api.progress import emit
 from sengu.experiments.api.studies import derive_exit_status
 from sengu.experiments.commands.compare.commits import describe_commit_latency
 from sengu.experiments.commands.faults.answer import TRIALS, single_faults
-from sengu.experiments.figures.stored_study import hosts_of
+from sengu.experiments.figures.stored_study import count_hosts
 from sengu.experiments.fmea.contrast import contrast_designs
 from sengu.experiments.results.metrics import SPLIT_BRAIN_RISK
 from sengu.experiments.results.summary_table import replace_infinities
@@ -42,10 +42,10 @@ if TYPE_CHECKING:
 
 
 _SINGLE_FAULTS = "Single faults, before weighing how often each occurs:"
-"""Single faults may favour a different design than whole years do."""
+"""The heading of the single faults, which may favour a different design than the years do."""
 
 
-def _fault_paragraph(sentences: Sequence[str]) -> Iterable[str]:
+def _format_single_faults(sentences: Sequence[str]) -> Iterable[str]:
     return format_paragraph([_SINGLE_FAULTS, *sentences] if sentences else [])
 
 
@@ -60,7 +60,7 @@ def print_fault_contrast(sentences: list[str], study: Study, execution: Executio
         *(contrast.text for contrast in contrast_designs(designs, outcomes)),
         *describe_commit_latency(designs),
     ]
-    for sentence in _fault_paragraph(sentences):
+    for sentence in _format_single_faults(sentences):
         emit(sentence)
 
 
@@ -112,18 +112,18 @@ class Comparison(Answer):
             raise ValueError("a comparison needs two designs")
         decisions = describe_decisions(ranked, stored.stopping) if stored.stopping else ()
         ranges = [summary.range_told for summary in summaries if summary.range_told]
-        hosts = hosts_of(read_document(stored.directory))
+        hosts = count_hosts(read_document(stored.directory))
         result = cls(ranked, hosts, decisions, notes, ranges, describe_study_rates(stored), faults)
         result.ending = derive_exit_status(stored)
         result._stored, result.summaries = stored, summaries
         decided = stored.stopping.decided if stored.stopping else None
         result.recommendations = {
-            profile: recommend_by_years(runs.runs, result._under(profile), decided)
+            profile: recommend_by_years(runs.runs, result._summaries_under(profile), decided)
             for profile in dict.fromkeys(summary.profile for summary in summaries)
         }
         return result
 
-    def _under(self, profile: str) -> list[DesignSummary]:
+    def _summaries_under(self, profile: str) -> list[DesignSummary]:
         return [summary for summary in self.summaries if summary.profile == profile]
 
     @property
@@ -168,16 +168,16 @@ class Comparison(Answer):
             {
                 "profile": ranking.profile,
                 "metric": ranking.metric.label.strip(),
-                "rank": place.rank,
-                "design": place.design,
-                "estimate": place.value.estimate,
-                "more_than_best": place.difference.estimate if place.difference else None,
-                "low": place.difference.low if place.difference else None,
-                "high": place.difference.high if place.difference else None,
-                "sure": place.sure,
+                "rank": standing.rank,
+                "design": standing.design,
+                "estimate": standing.value.estimate,
+                "more_than_best": standing.difference.estimate if standing.difference else None,
+                "low": standing.difference.low if standing.difference else None,
+                "high": standing.difference.high if standing.difference else None,
+                "sure": standing.sure,
             }
             for ranking in self.rankings
-            for place in ranking.standings
+            for standing in ranking.standings
         ]
         numbers = ("estimate", "more_than_best", "low", "high")
         return pd.DataFrame(rows).astype(dict.fromkeys(numbers, "float64"))
@@ -195,10 +195,10 @@ class Comparison(Answer):
         return self._parts(complete=True)
 
     def _parts(self, *, complete: bool) -> Iterable[Table | str]:
-        yield from _fault_paragraph(self.faults)
+        yield from _format_single_faults(self.faults)
         yield from format_paragraph(self.decisions)
         for profile in dict.fromkeys(ranking.profile for ranking in self.rankings):
-            summaries, advice = self._under(profile), self.recommendations.get(profile)
+            summaries, advice = self._summaries_under(profile), self.recommendations.get(profile)
             if advice is not None:
                 under = f"Under {profile}. " * (len(self.recommendations) > 1)
                 typical = describe_typical_years(self.rankings, profile)
@@ -219,5 +219,7 @@ class Comparison(Answer):
         return f" Hosts needed: {counts}." if len({*self.hosts.values()}) > 1 else ""
 
     def __repr__(self) -> str:
-        designs = dict.fromkeys(row.design for each in self.rankings for row in each.standings)
+        designs = dict.fromkeys(
+            row.design for ranking in self.rankings for row in ranking.standings
+        )
         return f"<comparison of {', '.join(designs)}>"

@@ -51,7 +51,7 @@ def compare(
 
     Args:
         designs: two or more designs: YAML files, or names from ``sengu list``.
-        profile: one or more profiles; by default the one that fits the sites of the designs.
+        profile: one or more profiles; by default the one that matches the designs' sites.
     """
     from sengu.experiments.api.arguments import ArgumentError, as_list, read_long_split_brain
     from sengu.experiments.api.design_input import choose_profile_name
@@ -68,9 +68,9 @@ def compare(
     options: Any = {"years": years, "seed": seed, "horizon": horizon, "settings": settings}
     options["fresh_start"] = fresh_start
     options |= {"decide": decide, "worth": worth, "max_years": max_years}
-    first = partial(print_fault_contrast, sentences)
+    print_single_faults = partial(print_fault_contrast, sentences)
     result, notes = simulate_designs(
-        designs, profile, execution, out, force=force, before_start=first, **options
+        designs, profile, execution, out, force=force, before_start=print_single_faults, **options
     )
     result.long_split_brain_s = long_split_brain_s
     return Comparison.of(result, notes, sentences)

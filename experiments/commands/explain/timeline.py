@@ -9,7 +9,7 @@ import pandas as pd
 
 from sengu.experiments.commands.explain.incidents import Incident
 from sengu.experiments.commands.explain.log_events import program_of
-from sengu.experiments.figures.picture import Picture, picture_on, place_of
+from sengu.experiments.figures.picture import Picture, make_target, to_picture
 from sengu.experiments.figures.timeline import draw_timeline
 from sengu.experiments.simulation.timeline.lanes import CLASS_LANE
 from sengu.experiments.simulation.timeline.timeline import Timeline
@@ -36,11 +36,11 @@ def draw_incident(
 ) -> Picture:
     """Draw the timeline of an incident, with the time of day on its axis."""
     timeline = timeline_of(incident)
-    axes = draw_timeline(timeline, place_of(ax, size), title=title)
+    axes = draw_timeline(timeline, make_target(ax, size), title=title)
     origin_s, unit_s = timeline.origin_s, _AXIS_UNITS_S[axes.get_xlabel().rpartition(" ")[2]]
     axes.xaxis.set_major_formatter(lambda tick, _: clock.time(origin_s + tick * unit_s))
     axes.set_xlabel(f"{clock.day(origin_s)}{clock.name(origin_s)}")
-    return picture_on(axes, title)
+    return to_picture(axes, title)
 
 
 def timeline_of(incident: Incident) -> Timeline:

@@ -319,12 +319,12 @@ class Faults(Rows):
         ``ax`` and ``size`` are those of :meth:`sengu.Results.figure`.
         """
         from sengu.experiments.commands.faults.figure import plot_faults
-        from sengu.experiments.figures.picture import picture_on, place_of
+        from sengu.experiments.figures.picture import make_target, to_picture
 
-        place = place_of(ax, size)
+        place = make_target(ax, size)
         axes = place.axes()
         plot_faults(self.harmful, axes, design=self.design.name, grow=place.grows)
-        return picture_on(axes, axes.get_title(loc="left"))
+        return to_picture(axes, axes.get_title(loc="left"))
 
     def against(self, before: Faults) -> FaultChanges:
         """Compare with the table of another design, which was simulated with the same options."""

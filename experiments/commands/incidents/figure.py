@@ -6,7 +6,7 @@ from typing import TYPE_CHECKING, Any, Final
 
 from sengu.experiments.commands.incidents.listing import IncidentError
 from sengu.experiments.commands.incidents.stored_run import NotReproduced, resimulate, run_order_of
-from sengu.experiments.figures.picture import NotDrawable, Place
+from sengu.experiments.figures.picture import NotDrawable, PlotTarget
 from sengu.experiments.figures.stored_study import StoredStudy
 from sengu.experiments.figures.timeline import MAX_ROWS, draw_timeline, harm_title
 from sengu.experiments.results.metrics import HARM
@@ -32,17 +32,17 @@ COLUMNS: Final = (
 )
 
 
-def incident_timeline(study: StoredStudy, place: Place) -> Axes:
+def incident_timeline(study: StoredStudy, place: PlotTarget) -> Axes:
     """Plot all lanes of the chosen incident, or of the one with the most downtime."""
     return _plot_stored(study, place, None)
 
 
-def names_timeline(study: StoredStudy, place: Place) -> Axes:
+def names_timeline(study: StoredStudy, place: PlotTarget) -> Axes:
     """Plot the published names during the chosen incident, and the effect on users."""
     return _plot_stored(study, place, NAME_KINDS)
 
 
-def _plot_stored(study: StoredStudy, place: Place, kinds: tuple[str, ...] | None) -> Axes:
+def _plot_stored(study: StoredStudy, place: PlotTarget, kinds: tuple[str, ...] | None) -> Axes:
     stored = selected_incident(study)
     try:
         replay = resimulate(run_order_of(study.directory, stored), stored, MARGIN_SHARE)
@@ -57,7 +57,7 @@ def _plot_stored(study: StoredStudy, place: Place, kinds: tuple[str, ...] | None
 def draw_incident(
     incident: dict[str, Any],
     timeline: Timeline,
-    place: Place,
+    place: PlotTarget,
     *,
     kinds: tuple[str, ...] | None = None,
     differs: bool = False,

@@ -82,11 +82,11 @@ class Replay(Answer):
         ``ax`` and ``size`` are as for :meth:`sengu.Results.figure`.
         """
         from sengu.experiments.commands.incidents.figure import draw_incident, incident_title
-        from sengu.experiments.figures.picture import picture_on, place_of
+        from sengu.experiments.figures.picture import make_target, to_picture
 
-        place, differs = place_of(ax, size), bool(self.difference)
+        place, differs = make_target(ax, size), bool(self.difference)
         drawn = draw_incident(self.incident, self.timeline, place, differs=differs)
-        return picture_on(drawn, f"{incident_title(self.incident)} ({self.incident['id']})")
+        return to_picture(drawn, f"{incident_title(self.incident)} ({self.incident['id']})")
 
     def parts(self) -> Iterable[str]:
         """Return the first `MAX_LINES` events of the trace."""

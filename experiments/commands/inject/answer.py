@@ -24,8 +24,8 @@ from sengu.experiments.commands.inject.milestones import outcome
 from sengu.experiments.commands.inject.remarks import remarks_on
 from sengu.experiments.commands.inject.report import TrialReport
 from sengu.experiments.commands.inject.tables import (
-    csv_of,
     describe_user_impact,
+    format_csv,
     full_table,
     main_table,
 )
@@ -63,7 +63,7 @@ AFTER_NS = 300 * NS_PER_S
 """The default time for which a trial continues after its last fault."""
 
 
-def ordered_trials(
+def plan_trials(
     into: DesignLike,
     faults: str | Sequence[str],
     *,
@@ -93,10 +93,10 @@ def ordered_trials(
         last_ns = max(fault.at_ns for fault in script)
         if until_ns <= last_ns:
             raise ArgumentError("until", f"must be after the fault at {format_duration(last_ns)}")
-    number = read_integer("trials", trials, 1, MAX_TRIALS)
-    first = read_integer("seed", seed)
-    order = TrialConfig(design.spec, script, until_ns, first, people=people)
-    return design, [replace(order, replication=replication) for replication in range(number)]
+    count = read_integer("trials", trials, 1, MAX_TRIALS)
+    base_seed = read_integer("seed", seed)
+    config = TrialConfig(design.spec, script, until_ns, base_seed, people=people)
+    return design, [replace(config, replication=replication) for replication in range(count)]
 
 
 def read_form(text: str) -> Form:
@@ -104,11 +104,11 @@ def read_form(text: str) -> Form:
     return read_choice("form", text, FORMS)
 
 
-def _run_batch(orders: Iterable[tuple[int, TrialConfig]]) -> dict[int, Milestones]:
+def _run_batch(configs: Iterable[tuple[int, TrialConfig]]) -> dict[int, Milestones]:
     """Run a batch of trials, and return their rows by trial number."""
     rows = {}
-    for number, order in orders:
-        rows[number] = outcome(run_trial(order))
+    for number, config in configs:
+        rows[number] = outcome(run_trial(config))
         collect_after_run()
     return rows
 
@@ -123,30 +123,30 @@ class Trials(Answer):
 
     def __init__(
         self,
-        chosen: Design,
-        orders: Sequence[TrialConfig],
+        design: Design,
+        configs: Sequence[TrialConfig],
         *,
         workers: int = 1,
         silent: bool = False,
         form: Form = "syslog",
     ) -> None:
-        self.design, self._form = chosen, form
-        self._orders = tuple(orders)
-        self._is_narrated = len(orders) == 1 and is_command_line()
-        if self._is_narrated:
+        self.design, self._form = design, form
+        self._configs = tuple(configs)
+        self._prints_events = len(configs) == 1 and is_command_line()
+        if self._prints_events:
             self.rows: list[Milestones] = [outcome(self._report.trial)]
             return
-        numbered, rows = list(enumerate(orders)), dict[int, Milestones]()
+        numbered, rows = list(enumerate(configs)), dict[int, Milestones]()
         with (
             show_progress(0, silent=silent) as progress,
             worker_map(workers, short=True) as map_over,
         ):
-            finished = progress.make_counter(len(orders))
-            batches = [numbered[first::_BATCHES] for first in range(min(_BATCHES, len(orders)))]
+            finished = progress.make_counter(len(configs))
+            batches = [numbered[first::_BATCHES] for first in range(min(_BATCHES, len(configs)))]
             for batch_rows in map_over(_run_batch, batches):
                 rows |= batch_rows
                 finished(len(batch_rows))
-        self.rows = [rows[number] for number in range(len(orders))]
+        self.rows = [rows[number] for number in range(len(configs))]
 
     @cached_property
     def milestones(self) -> pd.DataFrame:
@@ -166,7 +166,7 @@ class Trials(Answer):
         """
         import pandas as pd
 
-        report = TrialReport(self._order(trial))
+        report = TrialReport(self._config(trial))
         rows = [
             (
                 report.trial.since_start_s(record.time_ns),
@@ -190,11 +190,13 @@ class Trials(Answer):
 
         ``ax``, ``size`` and ``rows`` are as in :meth:`sengu.Results.figure`.
         """
-        from sengu.experiments.figures.picture import place_of
+        from sengu.experiments.figures.picture import make_target
         from sengu.experiments.figures.timeline import MAX_ROWS, draw_trial
 
         rows = MAX_ROWS if rows is None else read_integer("rows", rows, 1, 1000)
-        return draw_trial(self._order(trial), display_title(self.design), place_of(ax, size), rows)
+        return draw_trial(
+            self._config(trial), display_title(self.design), make_target(ax, size), rows
+        )
 
     def logs(self, directory: Path | str, trial: int = 0) -> list[Path]:
         """Write the simulated logs of a trial, one directory for each host, and return the files.
@@ -206,13 +208,13 @@ class Trials(Answer):
         from sengu.experiments.api.outputs import generate_directory
         from sengu.experiments.simulation.logs.folder import write_drill
 
-        order = self._order(trial)
+        config = self._config(trial)
         return generate_directory(
-            "directory", Path(directory), lambda folder: write_drill(order, folder, self._form)
+            "directory", Path(directory), lambda folder: write_drill(config, folder, self._form)
         )
 
-    def _order(self, trial: int) -> TrialConfig:
-        return self._orders[read_integer("trial", trial, 0, len(self._orders) - 1)]
+    def _config(self, trial: int) -> TrialConfig:
+        return self._configs[read_integer("trial", trial, 0, len(self._configs) - 1)]
 
     @property
     def _title(self) -> str:
@@ -220,7 +222,7 @@ class Trials(Answer):
 
     @cached_property
     def _report(self) -> TrialReport:
-        return TrialReport(self._orders[0])
+        return TrialReport(self._configs[0])
 
     def parts(self) -> Iterable[Table | str]:
         return [describe_user_impact(self.rows), main_table(self.rows, self._title)]
@@ -228,16 +230,16 @@ class Trials(Answer):
     def printed(self) -> Iterable[Table | str]:
         if len(self.rows) > 1:
             return [*self.parts(), "All columns: --all"]
-        return self._story(complete=False)
+        return self._describe_trial(complete=False)
 
     def details(self) -> Iterable[Table | str]:
         """Return the output of ``--all``: every event of one trial, or every column of several."""
         if len(self.rows) > 1:
             title = f"{self._title}; times in seconds, milestones since the first fault"
             return [describe_user_impact(self.rows), full_table(self.rows, title)]
-        return self._story(complete=True)
+        return self._describe_trial(complete=True)
 
-    def _story(self, *, complete: bool) -> list[str]:
+    def _describe_trial(self, *, complete: bool) -> list[str]:
         lines = self._report.event_lines(complete=complete)
         return [f"{self._report.summary()}\n", Verbatim("\n".join(lines))]
 
@@ -257,12 +259,12 @@ class Trials(Answer):
 
     def csv(self) -> str:
         """Return the rows as CSV."""
-        return csv_of(self.rows)
+        return format_csv(self.rows)
 
     def remarks(self) -> Iterator[str]:
         """Return notes on unsimulated settings and, for one trial, on likely mistakes."""
         design_notes = dict.fromkeys(self.design.spec.stated)
-        trial_notes = remarks_on(self._report.trial) if self._is_narrated else ()
+        trial_notes = remarks_on(self._report.trial) if self._prints_events else ()
         return (f"note: {text}" for text in (*design_notes, *trial_notes))
 
     def __repr__(self) -> str:

@@ -22,8 +22,8 @@ WRITE_POLL_S: Final = 0.02
 # The promotion closes the poller's connection. One poll detects that, the next reconnects, and 3 of
 # 4 trials need a third. Measured (new_master_first_write - slaveof_noone_sent of C1_crash_da5):
 # quartiles 0.042, 0.049, 0.054 s, extremes 0.024 and 0.063.
-_WRITE_LATE_S: Final = 0.002
-_P_ONE_POLL_MORE: Final = 0.75
+_WRITE_DELAY_S: Final = 0.002
+_P_EXTRA_POLL: Final = 0.75
 
 
 @dataclass(frozen=True)
@@ -42,8 +42,8 @@ class Setup:
     writer_stops_s: float = math.inf
 
 
-AS_USUAL: Final = Setup()
-"""The setup of most configurations."""
+DEFAULT_SETUP: Final = Setup()
+"""The default setup, which most measured configurations use."""
 
 
 class Instruments:
@@ -54,11 +54,11 @@ class Instruments:
         stream = kernel.stream("inject", "instruments")
         self._address_phase_s = stream.uniform() * ADDRESS_POLL_S
         self._role_phase_s = stream.uniform() * setup.role_poll_s
-        self._write_s = _WRITE_LATE_S + WRITE_POLL_S * (1 + stream.uniform())
-        if stream.uniform() < _P_ONE_POLL_MORE:
+        self._write_s = _WRITE_DELAY_S + WRITE_POLL_S * (1 + stream.uniform())
+        if stream.uniform() < _P_EXTRA_POLL:
             self._write_s += WRITE_POLL_S
 
-    def address_read(self, changed_s: float) -> float:
+    def address_observed_s(self, changed_s: float) -> float:
         """Return when the poll of the Sentinels reads an address that changed at ``changed_s``."""
         return _next_poll(changed_s, self._address_phase_s, ADDRESS_POLL_S)
 
@@ -66,7 +66,7 @@ class Instruments:
         """Return when a polled SET first succeeds on a server promoted at ``promoted_s``."""
         return promoted_s + self._write_s
 
-    def role_read(self, changed_s: float, *, killed: bool = False) -> float:
+    def role_observed_s(self, changed_s: float, *, killed: bool = False) -> float:
         """Return when the poll of the old master observes a change of role or link.
 
         ``killed`` means that the change closed the poller's connection, which costs one poll.

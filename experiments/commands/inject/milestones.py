@@ -8,7 +8,7 @@ from __future__ import annotations
 from collections.abc import Callable, Mapping
 from typing import Final
 
-from sengu.experiments.commands.inject.instruments import AS_USUAL, Setup
+from sengu.experiments.commands.inject.instruments import DEFAULT_SETUP, Setup
 from sengu.experiments.commands.inject.redis_milestones import redis_milestones
 from sengu.experiments.simulation.trials.event_log import EventLog, Milestones
 from sengu.experiments.simulation.trials.harm import harm_of
@@ -18,17 +18,17 @@ from sengu.models.base.stores.store import Store
 from sengu.models.redis.store import RedisStore
 from sengu.sim.clock import NS_PER_S
 
-_Columns = Callable[[Trial, EventLog, Setup], Milestones]
+_ColumnBuilder = Callable[[Trial, EventLog, Setup], Milestones]
 
-_MEASURED: Final[Mapping[type[Store], _Columns]] = {RedisStore: redis_milestones}
+_MEASURED_STORES: Final[Mapping[type[Store], _ColumnBuilder]] = {RedisStore: redis_milestones}
 """The store types whose real failovers were measured, with the builders of their columns."""
 
-_LOGGED: Final = {
+_LOGGED_EVENTS: Final = {
     column: event for system in SYSTEMS for column, event in system.milestones.items()
 }
 
 
-def milestones(trial: Trial, setup: Setup = AS_USUAL) -> Milestones:
+def milestones(trial: Trial, setup: Setup = DEFAULT_SETUP) -> Milestones:
     """Return a trial's row as the instruments of ``setup`` would have measured it.
 
     The measured columns describe the first Redis group, and those that begin with ``db_`` the first
@@ -36,18 +36,20 @@ def milestones(trial: Trial, setup: Setup = AS_USUAL) -> Milestones:
     """
     log = EventLog(trial.world.trace.records, trial.fault_ns)
     stores = trial.world.stores.values()
-    measured = next((_MEASURED[type(store)] for store in stores if type(store) in _MEASURED), None)
+    measured = next(
+        (_MEASURED_STORES[type(store)] for store in stores if type(store) in _MEASURED_STORES), None
+    )
     row = measured(trial, log, setup) if measured is not None else {}
-    store = next((other for other in stores if type(other) not in _MEASURED), None)
+    store = next((other for other in stores if type(other) not in _MEASURED_STORES), None)
     return row | _store_milestones(trial, log, store) if store is not None else row
 
 
 def outcome(trial: Trial) -> Milestones:
-    """Return the harm of a trial together with its milestones.
+    """Return the impact of a trial together with its milestones.
 
     ``unserved_s`` is the downtime, and ``down_s`` the part of it outside a split brain.
     ``unserved_at_end`` and ``down_at_end`` are present if that state outlasted the trial.
-    ``lost_in_the_end`` counts the acknowledged writes that are lost, or are bound to be.
+    ``lost_in_the_end`` counts the acknowledged writes that are lost, or will inevitably be lost.
     """
     seconds = trial.class_seconds()
     row: Milestones = {"down_s": seconds.get("down", 0.0)}
@@ -65,12 +67,15 @@ def outcome(trial: Trial) -> Milestones:
 
 def _store_milestones(trial: Trial, log: EventLog, store: Store) -> Milestones:
     row: Milestones = {
-        column: event.at_s for column, name in _LOGGED.items() if (event := log.first(name))
+        column: event.at_s for column, name in _LOGGED_EVENTS.items() if (event := log.first(name))
     }
     if node := store.registered_as:
-        gone, back = log.first("deregister-node", node=node), log.first("register-node", node=node)
-        named = {"db_name_gone": gone, "db_name_back": back}
-        row |= {column: event.at_s for column, event in named.items() if event}
+        deregistered, registered = (
+            log.first("deregister-node", node=node),
+            log.first("register-node", node=node),
+        )
+        name_events = {"db_name_gone": deregistered, "db_name_back": registered}
+        row |= {column: event.at_s for column, event in name_events.items() if event}
     old = store.first_master.address
     roles = [event for event in log.all("role") if event.entity in store.servers]
     promoted = (event for event in roles if event.words["role"] in ("master", "primary"))

@@ -79,9 +79,9 @@ def inject(
     Raises SpecError for an invalid design or profile, and ValueError for any other argument.
     """
     from sengu.experiments.api.arguments import read_workers
-    from sengu.experiments.commands.inject.answer import Trials, ordered_trials, read_form
+    from sengu.experiments.commands.inject.answer import Trials, plan_trials, read_form
 
-    ordered = ordered_trials(
+    ordered = plan_trials(
         into,
         faults,
         trials=trials,

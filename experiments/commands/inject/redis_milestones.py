@@ -18,7 +18,7 @@ from sengu.sim.clock import NS_PER_S
 
 # Maps each column to its event in the real log. "_first" and "_last" are used where several
 # Sentinels may log it. SLAVEOF NO ONE is sent in the tick that starts waiting for the promotion.
-_ONCE: Final = {
+_SINGLE_EVENTS: Final = {
     "elected": "+elected-leader",
     "selected_slave": "+selected-slave",
     "slaveof_noone_sent": "+failover-state-wait-promotion",
@@ -28,7 +28,7 @@ _ONCE: Final = {
     "failover_end": "+failover-end",
     "convert_first": "+convert-to-slave",
 }
-_BY_SENTINEL: Final = {
+_PER_SENTINEL_EVENTS: Final = {
     "odown": "+odown",
     "try": "+try-failover",
     "elected": "+elected-leader",
@@ -42,11 +42,11 @@ _HOST_FAULTS: Final = ("down", "hang", "isolate")
 def redis_milestones(trial: Trial, log: EventLog, setup: Setup) -> Milestones:
     """Return the measured columns as the instruments of ``setup`` would have recorded them."""
     instruments = Instruments(trial.world.kernel, setup)
-    row = _detection(trial, log) | _sentinel_columns(trial, log)
-    row |= _visible_addresses(trial, log, instruments)
-    row |= _two_masters(trial, log, instruments, row)
-    row |= _writes(trial, log, setup)
-    return row | _counts(trial, log)
+    row = _failover_columns(trial, log) | _sentinel_columns(trial, log)
+    row |= _address_columns(trial, log, instruments)
+    row |= _master_columns(trial, log, instruments, row)
+    row |= _write_columns(trial, log, setup)
+    return row | _count_columns(trial, log)
 
 
 def sentinels_of(trial: Trial) -> tuple[Sentinel, ...]:
@@ -55,21 +55,25 @@ def sentinels_of(trial: Trial) -> tuple[Sentinel, ...]:
     return next((manager.programs for manager in managers if isinstance(manager, Sentinels)), ())
 
 
-def _detection(trial: Trial, log: EventLog) -> Milestones:
+def _failover_columns(trial: Trial, log: EventLog) -> Milestones:
     row: Milestones = {}
-    downs = log.all("+sdown", role="master", name=trial.old_master)
-    several = {"sdown": downs, "odown": log.all("+odown"), "try": log.all("+try-failover")}
-    several["switch"] = log.all("+switch-master")
-    for column, events in several.items():
+    sdowns = log.all("+sdown", role="master", name=trial.old_master)
+    events_by_column = {
+        "sdown": sdowns,
+        "odown": log.all("+odown"),
+        "try": log.all("+try-failover"),
+    }
+    events_by_column["switch"] = log.all("+switch-master")
+    for column, events in events_by_column.items():
         if events:
             row[f"{column}_first"], row[f"{column}_last"] = events[0].at_s, events[-1].at_s
-    for column, name in _ONCE.items():
+    for column, name in _SINGLE_EVENTS.items():
         if event := log.first(name):
             row[column] = event.at_s
     return row
 
 
-def _sentinels(trial: Trial) -> dict[str, str]:
+def _column_prefixes(trial: Trial) -> dict[str, str]:
     """Map each Sentinel process (``s1@a``) to its column prefix (``S1``)."""
     return {
         sentinel.name: sentinel.name.partition("@")[0].upper() for sentinel in sentinels_of(trial)
@@ -79,9 +83,9 @@ def _sentinels(trial: Trial) -> dict[str, str]:
 def _sentinel_columns(trial: Trial, log: EventLog) -> Milestones:
     row: Milestones = {}
     master = trial.old_master
-    for process, prefix in _sentinels(trial).items():
+    for process, prefix in _column_prefixes(trial).items():
         events = {
-            column: log.first(name, entity=process) for column, name in _BY_SENTINEL.items()
+            column: log.first(name, entity=process) for column, name in _PER_SENTINEL_EVENTS.items()
         } | {
             "sdown": log.first("+sdown", entity=process, role="master", name=master),
             "unsdown": log.first("-sdown", entity=process, role="master", name=master),
@@ -92,7 +96,7 @@ def _sentinel_columns(trial: Trial, log: EventLog) -> Milestones:
     return row
 
 
-def _visible_addresses(trial: Trial, log: EventLog, instruments: Instruments) -> Milestones:
+def _address_columns(trial: Trial, log: EventLog, instruments: Instruments) -> Milestones:
     """Return when each Sentinel reports the new address.
 
     The leader does so from +promoted-slave, the others from +switch-master. First and last exclude
@@ -101,26 +105,26 @@ def _visible_addresses(trial: Trial, log: EventLog, instruments: Instruments) ->
     row: Milestones = {}
     failed_hosts = {fault.target for fault in trial.config.faults if fault.kind in _HOST_FAULTS}
     reachable = []
-    for process, prefix in _sentinels(trial).items():
+    for process, prefix in _column_prefixes(trial).items():
         promoted = log.first("+promoted-slave", entity=process)
         switched = log.first("+switch-master", entity=process)
         changed = min((event.at_s for event in (promoted, switched) if event), default=None)
         if changed is not None:
-            row[f"{prefix}_addr_visible"] = read = instruments.address_read(changed)
+            row[f"{prefix}_addr_visible"] = observed_s = instruments.address_observed_s(changed)
             if process.partition("@")[2] not in failed_hosts:
-                reachable.append(read)
+                reachable.append(observed_s)
     if reachable:
         row["addr_visible_first"], row["addr_visible_last"] = min(reachable), max(reachable)
     return row
 
 
-def _two_masters(
-    trial: Trial, log: EventLog, instruments: Instruments, known: Milestones
+def _master_columns(
+    trial: Trial, log: EventLog, instruments: Instruments, earlier_columns: Milestones
 ) -> Milestones:
     """Return the new master's first write, and the old master's restart, demotion and resync."""
     row: Milestones = {}
     old = trial.old_master
-    if "slaveof_noone_sent" in known:
+    if "slaveof_noone_sent" in earlier_columns:
         accepting_ns = [
             at_ns
             for address, meter in trial.servers.items()
@@ -132,29 +136,31 @@ def _two_masters(
     demotion = log.first("role", entity=old, role="slave")
     if demotion is None:
         return row
-    demoted_s = instruments.role_read(demotion.at_s, killed=True)
+    demoted_s = instruments.role_observed_s(demotion.at_s, killed=True)
     row["old_demoted"] = demoted_s
-    returns = {
+    recoveries = {
         "restart": log.first("started", entity=old),
         "cont": log.first("resumed", entity=old),
         "heal": log.first("fault-end", kind="isolate") or log.first("fault-end", kind="cut"),
     }
-    for action, event in returns.items():
+    for action, event in recoveries.items():
         if event:
             row[f"demote_after_{action}"] = demoted_s - event.at_s
     linked = [event.at_s for event in log.all("link-up", entity=old) if event.at_s >= demotion.at_s]
     if linked:
-        row["old_link_up"] = linked_s = instruments.role_read(linked[0])
-        if back := returns["restart"]:
-            row["linkup_after_restart"] = linked_s - back.at_s
-    served = [start for start, _ in trial.servers[old].accepting if start < trial.end_ns]
-    if served and "new_master_first_write" in row:
-        back_s = (served[-1] - trial.fault_ns) / NS_PER_S
-        row["dual_master_s"] = demoted_s - max(back_s, float(row["new_master_first_write"]))
+        row["old_link_up"] = linked_s = instruments.role_observed_s(linked[0])
+        if restart := recoveries["restart"]:
+            row["linkup_after_restart"] = linked_s - restart.at_s
+    accepting_starts = [start for start, _ in trial.servers[old].accepting if start < trial.end_ns]
+    if accepting_starts and "new_master_first_write" in row:
+        accepting_since_s = (accepting_starts[-1] - trial.fault_ns) / NS_PER_S
+        row["dual_master_s"] = demoted_s - max(
+            accepting_since_s, float(row["new_master_first_write"])
+        )
     return row
 
 
-def _writes(trial: Trial, log: EventLog, setup: Setup) -> Milestones:
+def _write_columns(trial: Trial, log: EventLog, setup: Setup) -> Milestones:
     """Count acknowledged and lost writes, before the fault, after it and after a restart.
 
     The most recently acknowledged writes are lost first: those after the restart (``ret_lost``),
@@ -162,52 +168,57 @@ def _writes(trial: Trial, log: EventLog, setup: Setup) -> Milestones:
     which loses the earlier writes.
     """
     meter = trial.servers[trial.old_master]
-    back = log.first("started", entity=trial.old_master)
+    restart = log.first("started", entity=trial.old_master)
     failed_over = log.first("+switch-master") is not None
     stop_ns = trial.end_ns
     if not failed_over:
         stop_ns = min(stop_ns, trial.fault_ns + round(min(setup.writer_stops_s, 1e6) * NS_PER_S))
-    back_ns = trial.fault_ns + round(back.at_s * NS_PER_S) if back else trial.end_ns
+    restart_ns = trial.fault_ns + round(restart.at_s * NS_PER_S) if restart else trial.end_ns
     acked_before = meter.acked(0, trial.fault_ns)
-    acked_until_back = meter.acked(trial.fault_ns, min(back_ns, stop_ns))
-    acked_back = meter.acked(back_ns, stop_ns)
+    acked_until_restart = meter.acked(trial.fault_ns, min(restart_ns, stop_ns))
+    acked_after_restart = meter.acked(restart_ns, stop_ns)
     lost = trial.store.lost if trial.store is not None else 0.0
     row: Milestones = {
         "w_acked_before_fault": acked_before,
-        "w_acked_after_fault": acked_until_back + (0 if failed_over else acked_back),
+        "w_acked_after_fault": acked_until_restart + (0 if failed_over else acked_after_restart),
     }
-    if back is not None and failed_over:
-        row["ret_lost"] = returned_lost = min(lost, acked_back)
-        lost -= returned_lost
-    after = 0.0 if back is not None and not failed_over else min(lost, acked_until_back)
-    return row | {"lost_before_fault": lost - after, "lost_after_fault": after}
+    if restart is not None and failed_over:
+        row["ret_lost"] = lost_after_restart = min(lost, acked_after_restart)
+        lost -= lost_after_restart
+    lost_after_fault = (
+        0.0 if restart is not None and not failed_over else min(lost, acked_until_restart)
+    )
+    return row | {
+        "lost_before_fault": lost - lost_after_fault,
+        "lost_after_fault": lost_after_fault,
+    }
 
 
-def _counts(trial: Trial, log: EventLog) -> Milestones:
-    tries = log.all("+try-failover")
+def _count_columns(trial: Trial, log: EventLog) -> Milestones:
+    attempts = log.all("+try-failover")
     master = trial.old_master
     row: Milestones = {
         "failover": int(bool(log.all("+switch-master"))),
-        "n_try": len(tries),
+        "n_try": len(attempts),
         "n_switch": len(log.all("+switch-master")),
         "n_sdown": len(log.all("+sdown", role="master", name=master)),
         "n_unsdown": len(log.all("-sdown", role="master", name=master)),
         "final_master": _final_master(trial),
     }
-    if tries:
+    if attempts:
         # A Sentinel logs its new epoch immediately before +try-failover.
-        epochs = [log.all("+new-epoch", entity=attempt.entity) for attempt in tries]
-        opened = [
+        epochs = [log.all("+new-epoch", entity=attempt.entity) for attempt in attempts]
+        attempt_epochs = [
             max((e for e in own_epochs if e.at_s <= attempt.at_s), key=lambda e: e.at_s).words[
                 "epoch"
             ]
-            for attempt, own_epochs in zip(tries, epochs, strict=True)
+            for attempt, own_epochs in zip(attempts, epochs, strict=True)
         ]
-        row["n_candidates_first_epoch"] = opened.count(opened[0])
+        row["n_candidates_first_epoch"] = attempt_epochs.count(attempt_epochs[0])
         failed = log.first("-failover-abort-not-elected")
-        won = log.first("+elected-leader")
+        elected = log.first("+elected-leader")
         row["first_election_failed"] = int(
-            failed is not None and (won is None or failed.at_s < won.at_s)
+            failed is not None and (elected is None or failed.at_s < elected.at_s)
         )
     return row
 

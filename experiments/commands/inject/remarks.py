@@ -21,7 +21,7 @@ from sengu.models.postgresql.store import PostgresqlStore
 from sengu.sim.clock import NS_PER_S, format_duration
 from sengu.sim.trace import Record
 
-_FAULTS = "faults"
+_FAULT_ENTITY = "faults"
 """The entity that logs the beginning and end of a fault."""
 _LINK_FAULTS = ("cut", "partition", "flap", "loss", "delay", "detour")
 _HOUR_NS = 3600 * NS_PER_S
@@ -35,7 +35,8 @@ def remarks_on(trial: Trial) -> Iterator[str]:
     for index, fault in enumerate(trial.config.faults):
         label = f"{fault.kind} {fault.target} at {format_duration(fault.at_ns)}"
         if trial.world.targets.names.leader_alias_in(fault.target):
-            yield f"{label}: not injected; there was no leader, or it was the link's other end"
+            reason = "there was no leader, or both ends of the link were the same host"
+            yield f"{label}: not injected; {reason}"
             continue
         if fault.kind == "kill" and trial.world.processes[fault.target].stays_dead:
             yield f"{label}: the process stays down, because it has no restart setting"
@@ -65,7 +66,7 @@ def remarks_on(trial: Trial) -> Iterator[str]:
 
 
 def _describe_outlook(trial: Trial) -> str:
-    """Run a longer trial, and say whether the design recovers by itself."""
+    """Run a longer trial, and describe whether the design recovers on its own."""
     until_ns = trial.config.until_ns
     longer_ns = _HOUR_NS if until_ns < _HOUR_NS else 10 * until_ns
     later = run_trial(replace(trial.config, until_ns=longer_ns)).world
@@ -84,16 +85,16 @@ def _describe_outlook(trial: Trial) -> str:
 
 
 def _explain_no_effect(trial: Trial, fault: FaultCommand) -> str:
-    """Explain a fault without effect: its target is already down permanently, or it is chance."""
+    """Explain why a fault had no effect: a target already down, an unused link, or timing."""
     for earlier in trial.config.faults:
-        same = earlier.target in (fault.target, fault.target.rpartition("@")[2])
-        if same and earlier.lasts_ns is None and earlier.at_ns < fault.at_ns:
+        has_same_target = earlier.target in (fault.target, fault.target.rpartition("@")[2])
+        if has_same_target and earlier.lasts_ns is None and earlier.at_ns < fault.at_ns:
             before = f"{earlier.kind} {earlier.target} at {format_duration(earlier.at_ns)}"
             lasts = format_duration(fault.at_ns - earlier.at_ns)
-            return f"{before} has no end. To end it then: {before} for {lasts}"
+            return f"{before} never ends. To end it at this time: {before} for {lasts}"
     if fault.kind in _LINK_FAULTS and _affects_no_link(trial, fault):
         return "no programs of the design communicate across it"
-    return "to try other phases of the timers: --repeat 100"
+    return "to try other timer phases: --repeat 100"
 
 
 def _affects_no_link(trial: Trial, fault: FaultCommand) -> bool:
@@ -111,4 +112,4 @@ def _has_no_effect(trial: Trial, index: int, fault: FaultCommand) -> bool:
 
 def _logged_events(trial: Trial) -> list[Record]:
     """Return the events that the systems log, excluding the faults themselves."""
-    return [record for record in trial.world.trace.records if record.entity != _FAULTS]
+    return [record for record in trial.world.trace.records if record.entity != _FAULT_ENTITY]

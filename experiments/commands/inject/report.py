@@ -1,4 +1,4 @@
-"""The report on a single trial: its harm in one paragraph, and its main events."""
+"""The report on a single trial: its impact in one paragraph, and its main events."""
 
 from __future__ import annotations
 
@@ -23,10 +23,10 @@ from sengu.sim.trace import Record
 from sengu.sim.watch import Watch
 
 MAX_EVENTS: Final = 18
-"""Chosen: with the summary, this many events fill one screen."""
+"""Chosen: the number of events that fill one screen, together with the summary."""
 
 _BURST_NS: Final = 10 * NS_PER_S
-"""Chosen: an event that repeats within this time adds nothing to the story."""
+"""Chosen: the time within which repetitions of an event are omitted."""
 
 _SERVICE: Final = "service"
 _ESSENTIAL: Final = frozenset({"fault-begin", "fault-end", "role", "writes-lost"})
@@ -34,7 +34,7 @@ _CLIENT_EVENTS: Final = frozenset({"connected", "disconnected", "calls-fail", "c
 
 
 class TrialReport:
-    """Runs one trial, and observes when users were down and when there was a split brain."""
+    """The report on one trial, which it runs while recording outages and split brains."""
 
     def __init__(self, config: TrialConfig) -> None:
         self._affected = AffectedApplications()
@@ -118,8 +118,8 @@ def select_main_events(records: Sequence[Record]) -> list[Record]:
         event = records[index].event
         counts[event] += 1
         priority[index] = index not in essential, counts[event], event in _CLIENT_EVENTS
-    chosen = sorted(priority, key=priority.__getitem__)[:MAX_EVENTS]
-    return [records[index] for index in sorted(chosen)]
+    selected = sorted(priority, key=priority.__getitem__)[:MAX_EVENTS]
+    return [records[index] for index in sorted(selected)]
 
 
 def _burst_starts(records: Sequence[Record], indices: Sequence[int]) -> Iterator[int]:

@@ -37,7 +37,7 @@ _MAIN_MILESTONES: Final = {
 """The columns of the default table, with their labels."""
 
 
-class Spread(NamedTuple):
+class ColumnQuantiles(NamedTuple):
     """The quantiles of a column over the ``n`` trials in which it has a value."""
 
     column: str
@@ -49,15 +49,15 @@ class Spread(NamedTuple):
     largest: float
 
 
-def spreads(rows: Sequence[Milestones]) -> list[Spread]:
-    """Return the spread of every numeric column, in order of first appearance."""
+def column_quantiles(rows: Sequence[Milestones]) -> list[ColumnQuantiles]:
+    """Return the quantiles of every numeric column, in order of first appearance."""
     results = []
     for column in columns(rows):
         values = [row[column] for row in rows if column in row]
         numeric = [float(value) for value in values if not isinstance(value, str)]
         if numeric:
             quantiles = [float(q) for q in np.quantile(numeric, (0.0, 0.1, 0.5, 0.9, 1.0))]
-            results.append(Spread(column, len(numeric), *quantiles))
+            results.append(ColumnQuantiles(column, len(numeric), *quantiles))
     return results
 
 
@@ -79,25 +79,25 @@ def describe_user_impact(rows: Sequence[Milestones]) -> str:
 
 
 def main_table(rows: Sequence[Milestones], title: str) -> Table:
-    """Return the harm and the main milestones, each over the trials in which it occurred."""
-    by_column = {spread.column: spread for spread in spreads(rows)}
+    """Tabulate the impact and the main milestones, over the trials in which each occurred."""
+    by_column = {stats.column: stats for stats in column_quantiles(rows)}
     table = _empty_table(title, "", "trials")
     for column, (label, formatter) in _HARMS.items():
-        if (spread := by_column.get(column)) and spread.largest:
-            table.add_row(label, *_cells(spread, formatter))
+        if (stats := by_column.get(column)) and stats.largest:
+            table.add_row(label, *_format_quantiles(stats, formatter))
     reached = [by_column[column] for column in _MAIN_MILESTONES if column in by_column]
     if reached:
         table.add_row("seconds after the first fault:", style="bold")
-    for spread in sorted(reached, key=lambda spread: spread.median):
-        table.add_row(f"  {_MAIN_MILESTONES[spread.column]}", *_cells(spread, _SECONDS))
+    for stats in sorted(reached, key=lambda stats: stats.median):
+        table.add_row(f"  {_MAIN_MILESTONES[stats.column]}", *_format_quantiles(stats, _SECONDS))
     return table
 
 
 def full_table(rows: Sequence[Milestones], title: str) -> Table:
     """Return the quantiles of every column, under its name in the CSV file."""
     table = _empty_table(title, "column", "n")
-    for spread in spreads(rows):
-        table.add_row(spread.column, *_cells(spread, _format_decimal))
+    for stats in column_quantiles(rows):
+        table.add_row(stats.column, *_format_quantiles(stats, _format_decimal))
     return table
 
 
@@ -109,24 +109,24 @@ def _empty_table(title: str, name: str, count: str) -> Table:
     return table
 
 
-def _cells(spread: Spread, formatter: Formatter) -> Iterable[str]:
-    return str(spread.n), *map(formatter, spread[2:])
+def _format_quantiles(stats: ColumnQuantiles, formatter: Formatter) -> Iterable[str]:
+    return str(stats.n), *map(formatter, stats[2:])
 
 
 def _format_decimal(value: float) -> str:
     return f"{value:.3f}".rstrip("0").rstrip(".") or "0"
 
 
-def csv_of(rows: Sequence[Milestones]) -> str:
+def format_csv(rows: Sequence[Milestones]) -> str:
     """Return one CSV row for each trial; a cell is empty if its event did not occur."""
     text = StringIO()
     writer = csv.writer(text, lineterminator="\n")
     names = columns(rows)
     writer.writerow(["trial", *names])
     for trial, row in enumerate(rows):
-        writer.writerow([trial, *(_cell(row.get(name, "")) for name in names)])
+        writer.writerow([trial, *(_csv_cell(row.get(name, "")) for name in names)])
     return text.getvalue()
 
 
-def _cell(value: object) -> object:
+def _csv_cell(value: object) -> object:
     return round(value, 6) if isinstance(value, float) else value

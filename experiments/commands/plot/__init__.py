@@ -1,1 +1,1 @@
-"""Plot a stored study to a file."""
+"""Plot a stored study, and save the figure to a file."""

@@ -11,7 +11,7 @@ from sengu.experiments.api.arguments import read_integer, read_long_split_brain
 from sengu.experiments.api.question import question
 
 if TYPE_CHECKING:
-    from sengu.experiments.commands.plot.answer import Plotted
+    from sengu.experiments.commands.plot.answer import PlotResult
 
 
 @question(
@@ -53,7 +53,7 @@ def plot(
     title: str = "",
     xlabel: str = "",
     ylabel: Sequence[str] = (),
-) -> Plotted:
+) -> PlotResult:
     """Draw a figure of a study.
 
     KIND is one of:
@@ -77,23 +77,23 @@ def plot(
         directory: a results directory, written by --out of sengu run, compare or sweep.
         incident: the id of an incident, for timeline and names.
         out: the file to write: .png, .svg or .pdf. Default: KIND.png.
-        size: slide, document (160 mm wide, with a small font), or a size such as 120x80mm.
+        size: the figure size: slide, document (160 mm wide, small font), or one such as 120x80mm.
         designs: draw only this design.
         profile: draw only this profile.
         by: for waterfall, stage or cause. For curve, the parameter on the x-axis.
-        metric: downtime, split-brain or writes-lost. For heat also worst-year, false-failovers,
-            missed-failovers, needless-failovers, pages; for convergence also availability,
-            recovery-debt. For curve those of heat, split-brain-risk, true-failovers,
-            detection-time, busiest-share, peak-load, overload, or a JSON number; A,B draws two.
+        metric: the metric: downtime, split-brain or writes-lost. For heat also worst-year, pages,
+            false-failovers, missed-failovers, needless-failovers; for convergence also
+            availability, recovery-debt. For curve those of heat, split-brain-risk, true-failovers,
+            detection-time, busiest-share, peak-load, overload, or a JSON key; A,B draws two panels.
         rows: for timeline, the maximum number of rows. Default: 8.
         title: replace the generated title.
         xlabel: replace the label of the x-axis.
         ylabel: replace the label of the y-axis, once for each panel.
     """
     from sengu.experiments.commands.plot.answer import plot_study
-    from sengu.experiments.figures.stored_study import Choice
+    from sengu.experiments.figures.stored_study import PlotOptions
 
     rows = None if rows is None else read_integer("rows", rows, 1, 1000)
     display = read_long_split_brain(long_split_brain), rows, title, xlabel, tuple(ylabel)
-    choice = Choice(tuple(designs), profile, by, metric, incident, *display)
+    choice = PlotOptions(tuple(designs), profile, by, metric, incident, *display)
     return plot_study(kind, directory, choice, size, [*map(Path, out or [f"{kind}.png"])])

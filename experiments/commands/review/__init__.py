@@ -1,11 +1,11 @@
-"""`sengu review`: one HTML page on which a design review can decide.
+"""`sengu review`: a self-contained HTML page for a design review.
 
 plan          the studies that a page needs, and the command that reproduces it
 review        runs them, and collects findings, scenes and fixes
-verdict       the title, the annual figures and the prices
+verdict       the title, the annual figures and the costs
 assumptions   what a reader must check before trusting the result
 fault_table   the table of single faults, in plain words
 differences   how one design differs from another
-appendix      the folded part: the tables and figures of the other commands
-page          fills ``templates/``
+appendix      the collapsed sections: the tables and figures of the other commands
+page          renders the page from ``templates/``
 """

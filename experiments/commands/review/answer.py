@@ -24,12 +24,12 @@ class Page(Answer):
     """A review page that has been written.
 
     Attributes:
-        place: its file.
+        path: the path of the HTML file.
         results: the results of its main study.
     """
 
-    def __init__(self, place: Path, review: Review) -> None:
-        self.place, self.results, self._review = place, review.results, review
+    def __init__(self, path: Path, review: Review) -> None:
+        self.path, self.results, self._review = path, review.results, review
         failures = (derive_exit_status(result) for result in review.variations.values())
         self.ending = next((status for status in failures if status.exit_code), self.results.ending)
 
@@ -39,11 +39,11 @@ class Page(Answer):
         verdicts = [*(slo.text for slo in self.results.promised), *self.results.decisions]
         yield from format_paragraph(verdicts)
         yield from format_paragraph(describe_study_rates(review.stored))
-        yield f"{self.place}: {pluralise(len(review.designs), 'design')}, {review.years} years each"
+        yield f"{self.path}: {pluralise(len(review.designs), 'design')}, {review.years} years each"
 
     def json(self) -> object:
         """Return the file name and the results."""
-        return {"page": str(self.place), "results": self.results.json()}
+        return {"page": str(self.path), "results": self.results.json()}
 
 
 def write_page(review: Review, out: Path) -> Page:

@@ -1,4 +1,4 @@
-"""The folded part of the review page: the tables and figures of `run`, `compare` and `plot`."""
+"""The appendix of the review page: the tables and figures of `run`, `compare` and `plot`."""
 
 from __future__ import annotations
 
@@ -21,7 +21,7 @@ if TYPE_CHECKING:
     from sengu.experiments.commands.review.review import Review
 
 _DPI: Final = 90
-"""A slide is then 1,200 pixels wide."""
+"""The resolution of embedded figures, at which a slide is 1,200 pixels wide."""
 
 
 class Image(NamedTuple):
@@ -37,7 +37,7 @@ def metrics_table(review: Review) -> Markup:
 
 
 def definitions(review: Review) -> Iterator[tuple[str, str]]:
-    """Yield the name and meaning of each metric that has one and was measured."""
+    """Yield the name and definition of each measured metric that has a definition."""
     summary = review.all_summaries[0]
     for name, metric in METRICS.items():
         if metric.meaning and name in summary.numbers:
@@ -57,36 +57,39 @@ def downtime_figures(review: Review) -> Iterator[Image]:
     """Yield the downtime by cause, by stage and by year, and the comparison of several designs."""
     for profile in review.profiles:
         for by in ("cause", "stage"):
-            yield from _draw(review, "waterfall", profile=profile, by=by)
+            yield from _render_figure(review, "waterfall", profile=profile, by=by)
         for kind in ("ccdf", "paired", "pareto") if review.recommendations else ("ccdf",):
-            yield from _draw(review, kind, profile=profile)
+            yield from _render_figure(review, kind, profile=profile)
 
 
 def incident_figures(review: Review) -> Iterator[Image]:
     """Yield timelines of the incidents with the most downtime, and of the longest split brain."""
     count = review.plan.incidents
     for point in review.plan.study.points if count else ():
-        chosen: dict[str, None] = {}
+        incident_ids: dict[str, None] = {}
         for column, limit in ((DOWNTIME.column, count), (SPLIT_BRAIN.column, 1)):
-            where: dict[str, Any] = {"design": point.design_name, "profile": point.profile_name}
+            filters: dict[str, Any] = {"design": point.design_name, "profile": point.profile_name}
             with suppress(IncidentError):  # there was no incident
-                rows = worst_incidents(review.stored.directory, column, limit, **where)
-                chosen |= dict.fromkeys(rows[rows[column] > 0]["id"])
-        for incident in chosen:
-            yield from _draw(review, "timeline", incident=incident)
+                rows = worst_incidents(review.stored.directory, column, limit, **filters)
+                incident_ids |= dict.fromkeys(rows[rows[column] > 0]["id"])
+        for incident in incident_ids:
+            yield from _render_figure(review, "timeline", incident=incident)
 
 
 def sensitivity_rows(review: Review, profile: str) -> Iterator[tuple[str, list[tuple[str, bool]]]]:
-    """Yield each varied value with the downtime of each design, and whether that is the least."""
+    """Yield each varied setting, with each design's downtime and whether it is the lowest."""
     for setting, stored in {"unchanged": review.stored, **review.variations}.items():
         downtimes = {
             summary.design: summary.numbers[DOWNTIME.number]
             for summary in stored.summaries()
             if summary.profile == profile and summary.runs
         }
-        least = min((value.estimate for value in downtimes.values()), default=0.0)
+        lowest = min((value.estimate for value in downtimes.values()), default=0.0)
         cells = [
-            (value.text(format_minutes, brief=True), len(downtimes) > 1 and value.estimate == least)
+            (
+                value.text(format_minutes, brief=True),
+                len(downtimes) > 1 and value.estimate == lowest,
+            )
             if (value := downtimes.get(design))
             else ("all runs failed", False)
             for design in review.designs
@@ -94,7 +97,7 @@ def sensitivity_rows(review: Review, profile: str) -> Iterator[tuple[str, list[t
         yield setting, cells
 
 
-def _draw(review: Review, kind: str, **choice: Any) -> Iterator[Image]:
+def _render_figure(review: Review, kind: str, **choice: Any) -> Iterator[Image]:
     """Yield a figure of `sengu plot`, unless the study has nothing to draw it from."""
     with suppress(NotDrawable):
         picture = review.results.figure(kind, **choice)

@@ -41,11 +41,11 @@ _EFFECTS: Final = {
     "latent": "gets a hidden defect",
     "logins": "refuses logins",
 }
-"""The common fault kinds as verbs; the others keep their names."""
+"""Verb phrases for the common fault kinds; other kinds are shown by name."""
 
 
 class Assumption(NamedTuple):
-    """An entry of a profile in plain words. ``status``: see `source_status`."""
+    """An entry of a profile, described in plain language, with its source."""
 
     name: str
     text: str
@@ -53,7 +53,7 @@ class Assumption(NamedTuple):
 
     @property
     def status(self) -> str:
-        """Whether the entry is measured or assumed."""
+        """The classification of the entry's source; see `source_status`."""
         return source_status(self.source)
 
 
@@ -66,22 +66,25 @@ def source_status(source: str) -> str:
 
 
 def caveats(review: Review) -> Iterator[tuple[str, str]]:
-    """Yield what a reader must check before trusting the page, each with a label."""
+    """Yield the caveats that a reader should check before trusting the page, as (label, text)."""
     if failed := review.stored.failed:
         yield "Failed runs", f"{pluralise(failed, 'run')} failed; no number includes them."
     for name in review.designs:
         suffix = f" ({name})" * (len(review.designs) > 1)
-        yield from ((label + suffix, text) for label, text in _provenance(review, name))
+        yield from ((label + suffix, text) for label, text in _provenance_caveats(review, name))
     widest = max((design.spec for design in review.designs.values()), key=lambda d: len(d.sites))
     for name, profile in review.profiles.items():
         yield "Failure rates", f"Profile {name}. {describe_assumed_sites(widest, name, profile)}"
         if cause := main_cause(review.annual[review.subject, name], profile):
             yield "Main cause", cause
     if any(round(summary.years) < FEW_YEARS for summary in review.summaries(review.subject)):
-        yield "Small sample", "The split-brain risk and the appendix rest on few whole years."
+        yield (
+            "Small sample",
+            "The split-brain risk and the appendix are based on few simulated years.",
+        )
 
 
-def _provenance(review: Review, name: str) -> Iterator[tuple[str, str]]:
+def _provenance_caveats(review: Review, name: str) -> Iterator[tuple[str, str]]:
     """Yield what was guessed or omitted when the design was drafted from configuration files."""
     design = review.designs[name].spec
     if design.provenance is None:
@@ -94,7 +97,7 @@ def _provenance(review: Review, name: str) -> Iterator[tuple[str, str]]:
         hosts = join_words(provenance.assumed_hosts)
         parts.append(f"Not in the files, and drawn dashed: {hosts}.")
     if share:
-        parts.append(f"{format_percent(share)} of the downtime begins at assumed parts.")
+        parts.append(f"{format_percent(share)} of the downtime is caused by assumed components.")
     if parts:
         yield "Assumed parts", " ".join(parts)
     yield from (("Not simulated", text) for text in provenance.not_simulated)
@@ -126,7 +129,10 @@ def profile_entries(profile: ProfileSpec, review: Review | None = None) -> Itera
     for name, planned in profile.planned.items():
         yield Assumption(name, f"planned work {planned.in_words}", planned.source)
     if people := profile.people:
-        tasks = [f"{task} in {_typical(law)}" for task, law in operator_tasks(people).items()]
+        tasks = [
+            f"{task} in {_format_typical(duration)}"
+            for task, duration in operator_tasks(people).items()
+        ]
         text = f"a crew of {people.crew}; they {join_words(tasks)}"
         yield Assumption("operators", text, people.source)
 
@@ -149,11 +155,11 @@ def _describe_fault(fault: FaultSpec) -> str:
         rate = f"at {format_percent(fault.at_boot or 0)} of its boots"
     else:
         rate = format_rate(YEAR_S / fault.every.mean_s)
-    lasts = f", typically for {_typical(fault.lasts)}" if fault.lasts is not None else ""
+    lasts = f", typically for {_format_typical(fault.lasts)}" if fault.lasts is not None else ""
     ends = ", until an operator repairs it" if fault.repaired_by else lasts
     return f"{target} {effect} {rate}{', all at once' * fault.together}{ends}"
 
 
-def _typical(law: Distribution) -> str:
+def _format_typical(distribution: Distribution) -> str:
     """Format the median of a distribution that has one as a parameter, or else its mean."""
-    return format_seconds(getattr(law, "median_s", law.mean_s))
+    return format_seconds(getattr(distribution, "median_s", distribution.mean_s))

@@ -12,7 +12,7 @@ if TYPE_CHECKING:
     from sengu.models.base.system import System
 
 MAX_DIFFERENCES: Final = 4
-"""A sentence lists at most this many; beyond that, the drawings show them better."""
+"""The maximum number of differences in a sentence; more are easier to see in the drawings."""
 
 _ORDINALS: Final = ("", "", "second", "third", "fourth", "fifth")
 
@@ -30,42 +30,47 @@ def describe_differences(first: DesignSpec, other: DesignSpec) -> str:
 
 def differences(first: DesignSpec, other: DesignSpec) -> list[str]:
     """List how ``other`` differs from ``first``: hosts, then programs, then options."""
-    return [*_hosts(first, other), *_programs(first, other), *_values(first, other)]
+    return [
+        *_host_differences(first, other),
+        *_program_differences(first, other),
+        *_option_differences(first, other),
+    ]
 
 
-def _hosts(first: DesignSpec, other: DesignSpec) -> Iterator[str]:
+def _host_differences(first: DesignSpec, other: DesignSpec) -> Iterator[str]:
     """Yield the hosts that were added, moved or removed."""
-    sites = len(first.sites)
-    seen = {*first.sites}
-    servers = _count(first)
+    site_count = len(first.sites)
+    known_sites = {*first.sites}
+    servers = _count_by_system(first)
     for name, host in other.hosts.items():
         if name in first.hosts and first.hosts[name].site == host.site:
             continue
-        new = host.site not in seen
-        sites += new
-        seen.add(host.site)
-        where = f"a {_ordinal(sites)} site ({host.site})" if new else host.site
+        is_new_site = host.site not in known_sites
+        site_count += is_new_site
+        known_sites.add(host.site)
+        location = f"a {_ordinal(site_count)} site ({host.site})" if is_new_site else host.site
         if name in first.hosts:
-            yield f"{name} at {where}"
+            yield f"{name} at {location}"
             continue
-        data = next((program.system for program in other.programs()
-                     if program.host == name and program.system.stores_data), None)  # fmt: skip
-        if data is None:
-            yield f"one more host ({name}) at {where}"
+        system = next((program.system for program in other.programs()
+                       if program.host == name and program.system.stores_data), None)  # fmt: skip
+        if system is None:
+            yield f"one more host ({name}) at {location}"
         else:
-            servers[data] = servers.get(data, 0) + 1
-            yield f"a {_ordinal(servers[data])} {data.singular} server ({name}) at {where}"
-    if gone := [name for name in first.hosts if name not in other.hosts]:
-        yield f"no {' and no '.join(gone)}"
+            servers[system] = servers.get(system, 0) + 1
+            yield f"a {_ordinal(servers[system])} {system.singular} server ({name}) at {location}"
+    if removed := [name for name in first.hosts if name not in other.hosts]:
+        yield f"no {' and no '.join(removed)}"
 
 
-def _programs(first: DesignSpec, other: DesignSpec) -> Iterator[str]:
+def _program_differences(first: DesignSpec, other: DesignSpec) -> Iterator[str]:
     """Yield changes in the number or placement of programs on the hosts that both designs have."""
-    before, now = _places(first), _places(other)
-    both = {*first.hosts} & {*other.hosts}
-    for system in {**before, **now}:
+    before, after = _hosts_by_system(first), _hosts_by_system(other)
+    common_hosts = {*first.hosts} & {*other.hosts}
+    for system in {**before, **after}:
         old, new = (
-            [host for host in places.get(system, []) if host in both] for places in (before, now)
+            [host for host in places.get(system, []) if host in common_hosts]
+            for places in (before, after)
         )
         if len(old) != len(new):
             words = system.singular if len(new) == 1 else system.plural
@@ -74,7 +79,7 @@ def _programs(first: DesignSpec, other: DesignSpec) -> Iterator[str]:
             yield f"{system.plural} on {', '.join(new)}"
 
 
-def _places(design: DesignSpec) -> dict[System, list[str]]:
+def _hosts_by_system(design: DesignSpec) -> dict[System, list[str]]:
     hosts: dict[System, list[str]] = {}
     for program in design.programs():
         if program.text:
@@ -82,18 +87,18 @@ def _places(design: DesignSpec) -> dict[System, list[str]]:
     return hosts
 
 
-def _count(design: DesignSpec) -> dict[System, int]:
-    return {system: len(hosts) for system, hosts in _places(design).items()}
+def _count_by_system(design: DesignSpec) -> dict[System, int]:
+    return {system: len(hosts) for system, hosts in _hosts_by_system(design).items()}
 
 
 def _ordinal(number: int) -> str:
     return _ORDINALS[number] if 1 < number < len(_ORDINALS) else "further"
 
 
-def _values(first: DesignSpec, other: DesignSpec) -> Iterator[str]:
+def _option_differences(first: DesignSpec, other: DesignSpec) -> Iterator[str]:
     """Yield the changed options of programs and of the network."""
     placed = {tuple(map(str, program.place)) for program in (*first.programs(), *other.programs())}
-    for path, old, new in _changes(resolved_tree(first), resolved_tree(other)):
+    for path, old, new in _changed_values(resolved_tree(first), resolved_tree(other)):
         is_text = path[0] in ("title", "description", "provenance")
         if is_text or (path[0] == "hosts" and path[-1] == "site"):
             continue
@@ -120,15 +125,15 @@ def _format_value(value: Any) -> str:
     return "" if value is None or isinstance(value, Mapping) else f" {value or 'none'}"
 
 
-def _changes(
-    before: Mapping[str, Any], now: Mapping[str, Any], above: Path = ()
+def _changed_values(
+    before: Mapping[str, Any], after: Mapping[str, Any], prefix: Path = ()
 ) -> Iterator[tuple[Path, Any, Any]]:
-    for key in dict.fromkeys([*before, *now]):
-        old, new = before.get(key), now.get(key)
-        path = (*above, str(key))
+    for key in dict.fromkeys([*before, *after]):
+        old, new = before.get(key), after.get(key)
+        path = (*prefix, str(key))
         if old == new:
             continue
         if isinstance(old, dict) and isinstance(new, dict):
-            yield from _changes(old, new, path)
+            yield from _changed_values(old, new, path)
         else:
             yield path, old, new

@@ -1,4 +1,4 @@
-"""The table of single faults on the review page: plain words, and colour only on lasting harm."""
+"""The table of single faults on the review page; only lasting impacts are coloured."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ if TYPE_CHECKING:
     from sengu.models.assembly.design.design import DesignSpec
 
 MAX_TARGETS: Final = 3
-"""Chosen: a row names this many targets, and counts the others."""
+"""Chosen: the number of targets that a row names; further ones are only counted."""
 
 
 class Cell(NamedTuple):
@@ -37,7 +37,7 @@ def fault_rows(outcomes: Sequence[FaultOutcome], design: DesignSpec) -> Iterator
         row = fault_row(group[0])
         outage = row.unserved + f" ({row.who})" * bool(row.partly)
         yield [
-            Cell(_describe(group, design)),
+            Cell(_describe_group(group, design)),
             Cell(outage, "" if fault_row(group[0].balanced).worst.is_brief else "down"),
             Cell(row.two_masters.text + row.rivals, "" if row.two_masters.is_brief else "split"),
             Cell(short_number(row.writes_lost) if row.writes_lost else ""),
@@ -45,7 +45,7 @@ def fault_rows(outcomes: Sequence[FaultOutcome], design: DesignSpec) -> Iterator
         ]
 
 
-def _describe(group: Sequence[FaultOutcome], design: DesignSpec) -> str:
+def _describe_group(group: Sequence[FaultOutcome], design: DesignSpec) -> str:
     """Describe a group of faults in a sentence, such as "Host a or b dies"."""
     clauses = [clause_of(outcome.fault, design) for outcome in group]
     targets: dict[str, list[str]] = {}

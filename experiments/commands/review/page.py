@@ -1,4 +1,4 @@
-"""Render the review page: one HTML file with its style inside, no script and nothing to fetch."""
+"""Render the review page as a single HTML file with inline styles and no scripts or resources."""
 
 from __future__ import annotations
 
@@ -62,7 +62,7 @@ def render_page(review: Review) -> str:
 
 @cache
 def _page_environment() -> Environment:
-    """Return a Jinja environment in which no line breaks between a number and its unit."""
+    """Return a Jinja environment that keeps each number on the same line as its unit."""
 
     def finalize(value: object) -> object:
         return join_units(value) if type(value) is str else value

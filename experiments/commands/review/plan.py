@@ -41,11 +41,11 @@ class PagePlan:
 
     Attributes:
         study: the main study.
-        designs: by name, with the overrides applied.
+        designs: the designs by name, with the overrides applied.
         design_words: the command-line arguments that name each design.
         variations: a study for each value of ``--sensitivity``, by ``path=value``.
-        command: writes the same page again.
-        incidents: how many of each design to show.
+        command: the command that reproduces the page.
+        incidents: the number of incidents to show for each design.
         slo: the availability to check, if any.
     """
 
@@ -60,7 +60,7 @@ class PagePlan:
     long_split_brain_s: float
 
 
-def page_plan(
+def plan_page(
     designs: DesignLike | Sequence[DesignLike],
     profiles: ProfileLike | Sequence[ProfileLike],
     *,
@@ -77,7 +77,7 @@ def page_plan(
     prices: Prices = NO_PRICES,
     long_split_brain: str = "60s",
 ) -> PagePlan:
-    """Plan the page. Raises as `build_study` does, before anything is simulated.
+    """Plan the page. Raises the errors of `build_study` before anything is simulated.
 
     The arguments are those of `sengu.review`; ``varied`` is its ``sensitivity``.
     """
@@ -86,32 +86,32 @@ def page_plan(
     long_s = read_long_split_brain(long_split_brain)
     if years is None:
         years = min(200, max(30, _DEFAULT_RUNS // max(1, len(sources) * len(profile_sources))))
-    plan_study = partial(
-        build_study, profiles=profile_sources, years=years, seed=seed, horizon=horizon
-    )
-    plan_noted = partial(plan_study, sources, note=Notes().add)
-    study = plan_noted(settings=settings, decide=decide, worth=worth, max_years=max_years)
+    common = partial(build_study, profiles=profile_sources, years=years, seed=seed, horizon=horizon)
+    make_study = partial(common, sources, note=Notes().add)
+    study = make_study(settings=settings, decide=decide, worth=worth, max_years=max_years)
     ranges = _read_ranges(varied)
     values = [f"{path}={value}" for path, ends in ranges.items() for value in ends]
 
-    words = ["sengu", "review", *map(_argument, sources)]
-    words += [word for source in profile_sources for word in ("--profile", _argument(source))]
+    words = ["sengu", "review", *map(_cli_argument, sources)]
+    words += [word for source in profile_sources for word in ("--profile", _cli_argument(source))]
     words += ["--years", str(years), "--seed", str(seed)]
     words += ["--horizon", horizon] if horizon != "1y" else []
     words += ["--long-split-brain", long_split_brain] if long_s != LONG_SPLIT_BRAIN_S else []
     words += [word for setting in settings for word in ("--set", setting)]
     for path, (low, high) in ranges.items():
         words += ["--sensitivity", f"{path}={low},{high}"]
-    words += [*_slo_options(slo), *_decision_options(decide, worth, max_years), *_costs(prices)]
+    words += _slo_options(slo) + _decision_options(decide, worth, max_years) + _cost_options(prices)
 
     # The first points are every design under the first profile.
-    named = dict(zip((point.design_name for point in study.points), sources, strict=False))
+    by_name = dict(zip((point.design_name for point in study.points), sources, strict=False))
     for_design, _ = split_overrides(settings)
     return PagePlan(
         study=study,
-        designs={name: Design.of(source, for_design) for name, source in named.items()},
-        design_words={name: design_words(_argument(named[name]), for_design) for name in named},
-        variations={value: plan_noted(settings=[*settings, value]) for value in values},
+        designs={name: Design.of(source, for_design) for name, source in by_name.items()},
+        design_words={
+            name: design_words(_cli_argument(by_name[name]), for_design) for name in by_name
+        },
+        variations={value: make_study(settings=[*settings, value]) for value in values},
         command=shlex.join(words) + option_for_scripts(point.design for point in study.points),
         incidents=incidents,
         slo=slo,
@@ -120,7 +120,7 @@ def page_plan(
     )
 
 
-def _costs(prices: Prices) -> list[str]:
+def _cost_options(prices: Prices) -> list[str]:
     by_name = {"host": prices.host, "minute": prices.minute}
     return [
         f"--{name}-costs={prices.format_argument(price)}"
@@ -154,6 +154,6 @@ def _decision_options(decide: str | None, worth: float, max_years: int | None) -
     return words if is_default else [*words, "--max-years", str(max_years)]
 
 
-def _argument(source: DesignLike | ProfileLike) -> str:
+def _cli_argument(source: DesignLike | ProfileLike) -> str:
     """Return the command-line argument for a design or profile."""
     return str(source) if isinstance(source, (str, Path)) else getattr(source, "name", "a-dict")

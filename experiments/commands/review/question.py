@@ -17,17 +17,17 @@ if TYPE_CHECKING:
 P = ParamSpec("P")
 
 _OTHER_FORMATS = (".pdf", ".png", ".jpg", ".jpeg", ".svg", ".docx", ".pptx", ".md", ".json", ".csv")
-"""Suffixes that promise a format other than HTML."""
+"""Suffixes that indicate a format other than HTML."""
 
 
 def _returning_path(function: Callable[P, Page]) -> Callable[P, Path]:
     """Make the Python function return the path of the page; the command prints the answer."""
 
     @wraps(function)
-    def called(*args: P.args, **named: P.kwargs) -> Path:
-        return function(*args, **named).place
+    def wrapper(*args: P.args, **kwargs: P.kwargs) -> Path:
+        return function(*args, **kwargs).path
 
-    return called
+    return wrapper
 
 
 @_returning_path
@@ -75,25 +75,25 @@ def review(
     """Write a web page for a design review.
 
     It shows what breaks, why, and how to fix it, for readers who do not know sengu. It is one HTML
-    file that prints on two pages; all metrics and the worst incidents are in a folded appendix.
+    file that prints on two pages; all metrics and the worst incidents are in a collapsed appendix.
 
     Args:
         designs: one or more designs: YAML files, or names from ``sengu list``.
-        profile: one or more profiles; by default the one that fits the sites of the designs.
-        years: the whole years to simulate for SLOs, risks and the appendix; by default 30 to 200.
-        incidents: how many of the worst incidents of each design to show.
+        profile: one or more profiles; by default the one that matches the designs' sites.
+        years: the number of years to simulate for SLOs, risks and the appendix. Default: 30 to 200.
+        incidents: the number of worst incidents to show for each design.
         out: the HTML file to write.
         sensitivity: also simulate a low and a high value of a setting, as in
             ``profile.people.crew=1,2``. Takes three times as long.
         study: save the study in this directory.
-        host_costs: the cost of a host a year, such as ``1200`` or ``1200 EUR``.
+        host_costs: the annual cost of a host, such as ``1200`` or ``1200 EUR``.
         minute_costs: the cost of a minute of downtime.
     """
     from sengu.experiments.api.design_input import choose_profile_name
     from sengu.experiments.api.prices import read_prices
     from sengu.experiments.api.studies import build_execution
     from sengu.experiments.commands.review.answer import write_page
-    from sengu.experiments.commands.review.plan import page_plan
+    from sengu.experiments.commands.review.plan import plan_page
     from sengu.experiments.commands.review.review import run_review
     from sengu.experiments.commands.run.promises import read_slo
 
@@ -105,14 +105,14 @@ def review(
     options |= {"decide": decide, "worth": worth, "max_years": max_years, "slo": slo}
     options["prices"] = read_prices(host_costs, minute_costs)
     options["long_split_brain"] = long_split_brain
-    plan = page_plan(designs, profile, incidents=incidents, varied=sensitivity, **options)
+    plan = plan_page(designs, profile, incidents=incidents, varied=sensitivity, **options)
     return write_page(run_review(plan, execution, study, force=force), Path(out))
 
 
 def _require_html(out: Path) -> None:
-    """Raise ArgumentError if the suffix promises another format."""
+    """Raise ArgumentError if the suffix indicates a format other than HTML."""
     from sengu.experiments.api.arguments import ArgumentError
 
     if (suffix := out.suffix.lower()) in _OTHER_FORMATS:
         hint = ", and print it from a browser" * (suffix == ".pdf")
-        raise ArgumentError("out", f"{out}: the review is a web page; name an .html file{hint}")
+        raise ArgumentError("out", f"{out}: the review is a web page; use an .html file{hint}")

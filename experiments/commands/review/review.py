@@ -73,10 +73,10 @@ class Review:
         designs: the single faults, by design.
         annual: the annual estimate, by (design, profile); the source of all headline means.
         recommendations: by profile; empty for a single design.
-        subject: the design whose findings are shown: the recommended or the least troubled one.
-        findings: its first findings, with their fixes.
-        scenes: before, during and after each of these.
-        changed: the subject with each fix, by the fix's settings.
+        subject: the design whose findings are shown: see `_choose_subject`.
+        findings: its top findings, with their fixes.
+        scenes: the scenes before, during and after each of these findings.
+        changed: the subject with each fix applied, by the fix's settings.
         variations: the studies of ``--sensitivity``, by ``path=value``.
     """
 
@@ -105,7 +105,9 @@ class Review:
 
     def summaries(self, design: str) -> list[DesignSummary]:
         """Return a design's summary under each profile in which a run has finished."""
-        return [each for each in self.all_summaries if each.design == design and each.runs]
+        return [
+            summary for summary in self.all_summaries if summary.design == design and summary.runs
+        ]
 
     def title_of(self, name: str) -> str:
         """Return the title that a design's file states; empty if it adds nothing to the name."""
@@ -120,16 +122,18 @@ def run_review(
     *,
     force: bool = False,
 ) -> Review:
-    """Simulate all that a page needs; ``directory`` is where the study of whole years is saved."""
+    """Run all simulations for a page; the study of whole years is saved in ``directory``."""
     if directory is not None:
         claim_directory(Path(directory), force=force, study=plan.study)
-    # Single faults come first, because they give something to read while the years run.
+    # Single faults run first, so that the user has output to read while the years are simulated.
     designs = {name: _review_design(plan, name, execution) for name in plan.designs}
     stored = simulate_study(plan.study, execution, directory, force=force)
     stored.long_split_brain_s = plan.long_split_brain_s
     years = stored.stopping.looks[-1].years if stored.stopping else plan.study.replications
     with worker_map(execution.workers, execution.dask) as map_over:
-        annual = _estimate(plan, {name: each.spec for name, each in designs.items()}, map_over)
+        annual = _estimate_years(
+            plan, {name: design_review.spec for name, design_review in designs.items()}, map_over
+        )
         recommendations = _recommend(stored, annual)
         subject = _choose_subject(annual, recommendations)
         design, reviewed = plan.designs[subject], designs[subject]
@@ -145,7 +149,7 @@ def run_review(
         recommendations=recommendations,
         subject=subject,
         findings=findings,
-        scenes=[_replay(finding, design) for finding in findings],
+        scenes=[_record_key_scenes(finding, design) for finding in findings],
         changed=changed,
         variations={
             setting: simulate_study(replace(study, replications=years), execution)
@@ -162,15 +166,15 @@ def _review_design(plan: PagePlan, name: str, execution: Execution) -> DesignRev
     design, study = plan.designs[name], plan.study
     spec, profile = design.spec, study.points[0].profile
     outcomes = single_faults(spec, TRIALS, study.seed, execution)
-    moved = survey_placements(FixEvaluator(design, map, outcomes), profile)
-    findings = rank_findings(spec, profile, outcomes, moved)
+    placements = survey_placements(FixEvaluator(design, map, outcomes), profile)
+    findings = rank_findings(spec, profile, outcomes, placements)
     verdict = design_verdict(spec, outcomes, findings)
     print_status(f"{name}: {verdict.text}")
     chains = preview(spec, plan.design_words[name], study.seed)
     return DesignReview(spec, outcomes, findings, verdict, chains)
 
 
-def _estimate(
+def _estimate_years(
     plan: PagePlan, specs: Mapping[Key, DesignSpec], map_over: MapInOrder
 ) -> dict[tuple[Key, str], YearlyTotal]:
     """Return the annual estimate of each design under each profile."""
@@ -189,7 +193,7 @@ def _estimate_fixes(
 ) -> dict[tuple[str, ...], ChangedDesign]:
     fixes = [finding.remedy.change.settings for finding in findings if finding.remedy]
     specs = {settings: Design.of(design, settings).spec for settings in fixes}
-    annual = _estimate(plan, specs, map_over)
+    annual = _estimate_years(plan, specs, map_over)
     return {
         settings: ChangedDesign(spec, {name: annual[settings, name] for name in _profiles_of(plan)})
         for settings, spec in specs.items()
@@ -207,9 +211,11 @@ def _recommend(
     summaries, recommendations = stored.summaries(), {}
     for profile in dict.fromkeys(profile for _, profile in annual):
         years = {
-            QUOTED.format(name): year for (name, own), year in annual.items() if own == profile
+            QUOTED.format(name): year
+            for (name, year_profile), year in annual.items()
+            if year_profile == profile
         }
-        finished = [each for each in summaries if each.profile == profile and each.runs]
+        finished = [summary for summary in summaries if summary.profile == profile and summary.runs]
         if decided and len(finished) > 1:
             runs = stored.only("runs", NEEDED).runs
             recommendations[profile] = recommend_by_years(runs, finished, decided, QUOTED)
@@ -221,7 +227,7 @@ def _recommend(
 def _choose_subject(
     annual: Mapping[tuple[str, str], YearlyTotal], recommendations: Mapping[str, Recommendation]
 ) -> str:
-    """Return the recommended design, or else the one that is down or split for the least time."""
+    """Return the recommended design, or else the one with the least downtime plus split brain."""
     recommended = {advice.design for advice in recommendations.values()}
     trouble_s = defaultdict[str, float](float)
     for (name, _), year in annual.items():
@@ -229,11 +235,11 @@ def _choose_subject(
     return min(trouble_s, key=lambda name: (recommended != {QUOTED.format(name)}, trouble_s[name]))
 
 
-def _replay(finding: Finding, subject: Design) -> tuple[Scene, Scene, Scene]:
+def _record_key_scenes(finding: Finding, subject: Design) -> tuple[Scene, Scene, Scene]:
     """Run the worst trial of a finding again, and pick its scenes."""
     outcome, design = finding.outcome, Design.of(subject, finding.settings).spec
     faults = parse_script(design, outcome.orders)
-    order = TrialConfig(design, faults, parse_duration(outcome.until), finding.seed)
-    _, scenes = record_scenes(order)
-    end_s = to_seconds(order.until_ns - order.first_fault_ns)
+    config = TrialConfig(design, faults, parse_duration(outcome.until), finding.seed)
+    _, scenes = record_scenes(config)
+    end_s = to_seconds(config.until_ns - config.first_fault_ns)
     return key_scenes(scenes, end_s, "down" if finding.harm == "outage" else "split-brain")

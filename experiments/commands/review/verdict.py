@@ -1,4 +1,4 @@
-"""The head of the review page: its title, the annual figures, and what a fix is worth a year."""
+"""The top of the review page: its title, the annual figures, and the annual effect of each fix."""
 
 from __future__ import annotations
 
@@ -43,7 +43,9 @@ class Verdict(NamedTuple):
 
 
 class HeadlineNumber(NamedTuple):
-    """An annual figure with its sampling error, and with a remark such as the rates' range."""
+    """An annual figure with its sampling error, and a remark such as its range with uncertain
+    rates.
+    """
 
     label: str
     estimate: str
@@ -51,11 +53,11 @@ class HeadlineNumber(NamedTuple):
     remark: str = ""
 
 
-def verdict_of(review: Review) -> Verdict:
+def build_verdict(review: Review) -> Verdict:
     """Return the verdict on a single design, or the recommendation among several."""
     title, lines = review.designs[review.subject].verdict.text, list[tuple[str, str]]()
     if len(review.designs) > 1:
-        title, lines = _compare(review)
+        title, lines = _comparison_verdict(review)
     for slo in review.results.promised:
         under = f"Under {slo.profile}, " * (len(review.profiles) > 1)
         met = _SLO_VERDICTS[slo.answer].format(share=percent(slo.share), rate=slo.rate)
@@ -63,9 +65,9 @@ def verdict_of(review: Review) -> Verdict:
     return Verdict(title, lines + [("Decision", text) for text in review.results.decisions])
 
 
-def _compare(review: Review) -> Verdict:
+def _comparison_verdict(review: Review) -> Verdict:
     recommendations = review.recommendations
-    several = len(recommendations) > 1
+    has_profiles = len(recommendations) > 1
     recommended = {advice.design for advice in recommendations.values()}
     if len(recommended) > 1:
         title = "The better design depends on the failure profile."
@@ -76,7 +78,7 @@ def _compare(review: Review) -> Verdict:
     else:
         title = "The simulation does not show that one design is better."
     lines = [
-        (f"Under {profile}", advice.text) if several else ("Why", capital(advice.reason))
+        (f"Under {profile}", advice.text) if has_profiles else ("Why", capital(advice.reason))
         for profile, advice in recommendations.items()
     ]
     specs = {name: design.spec for name, design in review.designs.items()}
@@ -105,14 +107,14 @@ def _availability(year: YearlyTotal) -> HeadlineNumber:
     at_least = format_percent(1 - (downtime.high or 0.0) / YEAR_S)
     at_most = format_percent(1 - (downtime.low or 0.0) / YEAR_S).removesuffix(" %")
     interval = f"95 % CI {at_least.removesuffix(' %')} to {at_most} %"
-    is_sharp = at_least == f"{at_most} %"
+    bounds_are_equal = at_least == f"{at_most} %"
     return HeadlineNumber(
-        "availability", format_percent(year.availability), interval * (not is_sharp)
+        "availability", format_percent(year.availability), interval * (not bounds_are_equal)
     )
 
 
 def describe_year(review: Review, design: str, profile: str) -> str:
-    """Describe the split brains and the first year of a design, where there is anything to say."""
+    """Describe the split brains and the first year of a design; empty if neither is notable."""
     year, sentences = review.annual[design, profile], []
     if year.mean_of("split_written_s"):
         written = format_mean(year, "split_written_s")
@@ -141,14 +143,14 @@ def yearly_cost(year: YearlyTotal, hosts: int, prices: Prices) -> str:
     return f"Cost a year: {join_words(parts)}." if parts else ""
 
 
-def years_with_change(
+def annual_effects(
     review: Review, change: ProposedChange
 ) -> Iterator[tuple[str, list[tuple[str, str, str]], str]]:
-    """Yield each profile, the figures that a fix changes as (label, old, new), and its price."""
+    """Yield the effect of a fix under each profile: (profile, [(label, old, new)], cost)."""
     changed = review.changed[change.settings]
     hosts = len(list_paid_hosts(changed.spec))
-    more = hosts - len(list_paid_hosts(review.designs[review.subject].spec))
-    needs = f"It needs {pluralise(more, 'more host')}. " if more > 0 else ""
+    extra_hosts = hosts - len(list_paid_hosts(review.designs[review.subject].spec))
+    hosts_note = f"It needs {pluralise(extra_hosts, 'more host')}. " if extra_hosts > 0 else ""
     for profile, after in changed.annual.items():
         before = review.annual[review.subject, profile]
         figures = [
@@ -156,5 +158,5 @@ def years_with_change(
             for harm, label in HEADLINE.items()
             if after.reduction(harm, before).is_significant
         ]
-        moved = [(label, old, new) for label, old, new in figures if old != new]
-        yield profile, moved, needs + yearly_cost(after, hosts, review.plan.prices)
+        changed_figures = [(label, old, new) for label, old, new in figures if old != new]
+        yield profile, changed_figures, hosts_note + yearly_cost(after, hosts, review.plan.prices)

@@ -362,16 +362,16 @@ class Results(Answer):
         the data for the figure.
         """
         from sengu.experiments.commands.run.figures import KINDS, figure_of
-        from sengu.experiments.figures.picture import Picture, place_of
-        from sengu.experiments.figures.stored_study import Choice
+        from sengu.experiments.figures.picture import Picture, make_target
+        from sengu.experiments.figures.stored_study import PlotOptions
 
         read_choice("kind", kind, list(KINDS))
         identity = None if incident is None else self._incident_id(incident)
         threshold_s = self._stored.long_split_brain_s
         rows = None if rows is None else read_integer("rows", rows, 1, 1000)
         selection = tuple(as_list(designs)), profile, by, metric, identity, threshold_s, rows
-        choice = Choice(*selection, title, xlabel, tuple(as_list(ylabel)))
-        place = place_of(ax, size)
+        choice = PlotOptions(*selection, title, xlabel, tuple(as_list(ylabel)))
+        place = make_target(ax, size)
         return Picture(figure_of(kind, self.directory, choice, place), KINDS[kind].line)
 
     def __repr__(self) -> str:

@@ -11,8 +11,8 @@ from typing import TYPE_CHECKING, Final, NamedTuple, cast
 
 from sengu.experiments.api.arguments import read_choice
 from sengu.experiments.commands.incidents.figure import incident_timeline, names_timeline
-from sengu.experiments.figures.picture import NotDrawable, Place, added_panels
-from sengu.experiments.figures.stored_study import Choice, StoredStudy
+from sengu.experiments.figures.picture import NotDrawable, PlotTarget, added_panels
+from sengu.experiments.figures.stored_study import PlotOptions, StoredStudy
 from sengu.experiments.results.metrics import (
     FAILOVERS_FALSE,
     FAILOVERS_MISSED,
@@ -50,11 +50,14 @@ class Kind(NamedTuple):
     """A kind of figure: its one-line description, and the function that draws it."""
 
     line: str
-    draw: Callable[[StoredStudy, Place], Axes]
+    draw: Callable[[StoredStudy, PlotTarget], Axes]
 
 
 def figure_of(
-    kind: str, directory: Path | str, choice: Choice | None = None, place: Place | None = None
+    kind: str,
+    directory: Path | str,
+    choice: PlotOptions | None = None,
+    place: PlotTarget | None = None,
 ) -> Figure:
     """Draw a figure of a study.
 
@@ -70,10 +73,10 @@ def figure_of(
     """
     from sengu.experiments.figures.labels import relabel
 
-    choice = choice or Choice()
+    choice = choice or PlotOptions()
     if kind == "nines" and (choice.x_label or choice.y_labels):
         raise NotDrawable("nines is a table, and has no axes to label")
-    ax = KINDS[kind].draw(StoredStudy(Path(directory), choice), place or Place())
+    ax = KINDS[kind].draw(StoredStudy(Path(directory), choice), place or PlotTarget())
     panels = [ax, *added_panels(ax)]
     if len(choice.y_labels) > len(panels):
         raise NotDrawable(f"more y labels than panels; this figure has {len(panels)}")
@@ -99,14 +102,14 @@ def _describe_leaders(study: StoredStudy, metrics: Sequence[Metric]) -> str:
     return describe_leaders(advice, summaries, metrics)
 
 
-def _nines(study: StoredStudy, place: Place) -> Axes:
+def _nines(study: StoredStudy, place: PlotTarget) -> Axes:
     from sengu.experiments.figures.nines import plot_nines
 
     summaries, title = study.finished_summaries, _describe_leaders(study, HARM)
     return plot_nines(summaries, place.axes(), title=title, seed=study.seed, grow=place.grows)
 
 
-def _ccdf(study: StoredStudy, place: Place) -> Axes:
+def _ccdf(study: StoredStudy, place: PlotTarget) -> Axes:
     from sengu.experiments.figures.ccdf import plot_downtime_distribution
 
     return plot_downtime_distribution(
@@ -114,24 +117,24 @@ def _ccdf(study: StoredStudy, place: Place) -> Axes:
     )
 
 
-def _waterfall(study: StoredStudy, place: Place) -> Axes:
-    from sengu.experiments.figures.stored_study import parts_of
+def _waterfall(study: StoredStudy, place: PlotTarget) -> Axes:
+    from sengu.experiments.figures.stored_study import downtime_parts
     from sengu.experiments.figures.waterfall import plot_waterfall
 
     if study.choice.by is not None:
         read_choice("by", study.choice.by, ("stage", "cause"))
-    by, parts = parts_of(study)
+    by, parts = downtime_parts(study)
     return plot_waterfall(parts, place.axes(), by=by, sample=study.sample, grow=place.grows)
 
 
-def _curve(study: StoredStudy, place: Place) -> Axes:
+def _curve(study: StoredStudy, place: PlotTarget) -> Axes:
     from sengu.experiments.figures.curve import plot_curve
     from sengu.experiments.figures.stored_study import full_path
     from sengu.experiments.study.analysis.sweep import swept_values
     from sengu.experiments.study.analysis.sweep_conclusion import finding_title
     from sengu.experiments.study.analysis.sweep_metrics import with_sweep_numbers
 
-    summaries = with_sweep_numbers(study.directory, study.chosen_summaries)
+    summaries = with_sweep_numbers(study.directory, study.selected_summaries)
     varied = {tuple(swept_values(point.design)) for point in summaries}
     # A sweep has at least two points; a single design may merely have "=" in its name.
     is_single = len({point.design for point in study.summaries}) < 2
@@ -162,7 +165,7 @@ def _swept_metric(word: str, numbers: Collection[str]) -> Metric:
     return known[read_choice("metric", canonical_spelling(word, known), [*known])]
 
 
-def _heat(study: StoredStudy, place: Place) -> Axes:
+def _heat(study: StoredStudy, place: PlotTarget) -> Axes:
     from sengu.experiments.figures.heat import plot_heat
     from sengu.experiments.study.analysis.sweep_conclusion import finding_title
 
@@ -173,12 +176,12 @@ def _heat(study: StoredStudy, place: Place) -> Axes:
     return plot_heat(summaries, place.axes(), title=title, metric=number, seed=study.seed)
 
 
-def _pareto(study: StoredStudy, place: Place) -> Axes:
+def _pareto(study: StoredStudy, place: PlotTarget) -> Axes:
     from sengu.experiments.figures.pareto import plot_pareto
-    from sengu.experiments.figures.stored_study import hosts_of
+    from sengu.experiments.figures.stored_study import count_hosts
     from sengu.experiments.study.analysis.pareto import TRADED, dominated_designs
 
-    hosts = hosts_of(study.document)
+    hosts = count_hosts(study.document)
     runs = study.runs(*(metric.column for metric in TRADED))
     summaries = study.finished_summaries
     dominated, title = dominated_designs(runs, summaries, hosts), _describe_leaders(study, TRADED)
@@ -187,27 +190,27 @@ def _pareto(study: StoredStudy, place: Place) -> Axes:
     return plot_pareto(summaries, hosts, place.axes(), dominated, title=title, seed=study.seed)
 
 
-def _paired(study: StoredStudy, place: Place) -> Axes:
+def _paired(study: StoredStudy, place: PlotTarget) -> Axes:
     from sengu.experiments.figures.paired import plot_paired
     from sengu.experiments.study.analysis.comparison_table import confidences_of
     from sengu.experiments.study.analysis.paired_comparison import ranking_by
     from sengu.experiments.study.analysis.verdict import verdicts
 
     metric = next(harm for harm in HARM if harm.column == _metric(study, "paired"))
-    study.one_profile()
+    study.require_single_profile()
     runs = study.runs(metric.column)
     names = list(dict.fromkeys(runs["design"]))
     if len(names) != 2:
         raise NotDrawable(f"paired needs two designs, got {', '.join(names)}; use --design")
     confidence = confidences_of(study.stopping).get(metric, 0.95)
-    ranking = ranking_by(runs, study.chosen_summaries, metric, confidence)
+    ranking = ranking_by(runs, study.selected_summaries, metric, confidence)
     if ranking is None:
         raise NotDrawable(f"no year that both {' and '.join(names)} have finished")
     (verdict,) = verdicts(ranking)
     return plot_paired(runs, place.axes(), verdict, first=names[0], seed=study.seed)
 
 
-def _convergence(study: StoredStudy, place: Place) -> Axes:
+def _convergence(study: StoredStudy, place: PlotTarget) -> Axes:
     from sengu.experiments.figures.convergence import convergence_table, plot_convergence
     from sengu.experiments.results.sample import NEEDED
 
@@ -245,7 +248,7 @@ def _years_needed(study: StoredStudy, word: str) -> dict[tuple[str, str], int]:
     return {point: mean.needed for point, mean in means.items() if mean and mean.needed}
 
 
-def _names(study: StoredStudy, place: Place) -> Axes:
+def _names(study: StoredStudy, place: PlotTarget) -> Axes:
     from sengu.experiments.figures.dns_names import plot_name_states
 
     if study.choice.incident is not None:
@@ -255,7 +258,7 @@ def _names(study: StoredStudy, place: Place) -> Axes:
     )
 
 
-def _load(study: StoredStudy, place: Place) -> Axes:
+def _load(study: StoredStudy, place: PlotTarget) -> Axes:
     from sengu.experiments.figures.load import plot_loads
 
     columns = ["replication", "application", "backend", "requests", "share", "overloaded_s"]
@@ -263,7 +266,7 @@ def _load(study: StoredStudy, place: Place) -> Axes:
     return plot_loads(loads, place.axes(), seed=study.seed, period=_period(study))
 
 
-def _tornado(study: StoredStudy, place: Place) -> Axes:
+def _tornado(study: StoredStudy, place: PlotTarget) -> Axes:
     from sengu.experiments.figures.tornado import plot_tornado
     from sengu.experiments.results.schema import ResultsError
     from sengu.experiments.study.analysis.one_at_a_time import as_frame, load_effects

@@ -70,7 +70,7 @@ def run_sweep(
 
 
 class Sweep(Results):
-    """The results of a sweep: its table, and one conclusion.
+    """The results of a sweep: a table and a conclusion.
 
     Attributes:
         base: the name of the design.
@@ -91,7 +91,7 @@ class Sweep(Results):
         return conclude(self._stored.only("runs", [*PAIRED_BY, *columns]).runs, self._points)
 
     def parts(self) -> Iterable[Table | str]:
-        """Yield the table, the conclusion, and the reason or assumption behind it."""
+        """Yield the table, the conclusion, and notes that explain it."""
         yield from self._parts(complete=False)
         yield from format_notes(self.notes)
 
@@ -115,9 +115,9 @@ class Sweep(Results):
         if self.conclusion:
             yield f"Conclusion: {self.conclusion}"
         elif len(ineffective) < len(self.paths) and runs < FEW_YEARS:
-            yield "Conclusion: none yet, as the sample is small; simulate more with --years."
+            yield "Conclusion: none, as the sample is too small; increase --years."
         elif len(ineffective) < len(self.paths):
-            yield "Conclusion: no significant difference; more --years would show smaller ones."
+            yield "Conclusion: no significant difference; increase --years to detect smaller ones."
         yield from ineffective
         yield from stuck_clients(self.directory, summaries, points)
 

@@ -40,7 +40,7 @@ def sweep(
 ) -> Results:
     """Simulate several values of a setting, with the same faults for each.
 
-    Every combination is simulated. The output is a table and one conclusion. With ``out``,
+    Every combination is simulated. The output is a table and one conclusion. If the study is saved,
     ``sengu plot curve`` draws any metric against a varied value.
 
     Args:

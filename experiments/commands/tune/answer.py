@@ -336,12 +336,12 @@ class Tuning(Rows):
         ``ax`` and ``size`` are as in :meth:`sengu.Results.figure`.
         """
         from sengu.experiments.commands.tune.figure import plot_choices
-        from sengu.experiments.figures.picture import picture_on, place_of
+        from sengu.experiments.figures.picture import make_target, to_picture
 
         title, *_ = self._summary
-        axes = place_of(ax, size).axes()
+        axes = make_target(ax, size).axes()
         plot_choices(self.choices, self._tried, axes, title=title.rstrip("."))
-        return picture_on(axes, title)
+        return to_picture(axes, title)
 
     def parts(self) -> Iterable[Table | str]:
         """Yield the summary, the table of alternatives, and the changes to make."""

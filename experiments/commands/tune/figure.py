@@ -7,7 +7,7 @@ from typing import TYPE_CHECKING, Final
 
 from sengu.experiments.commands.tune.choices import BEST, TODAY
 from sengu.experiments.commands.tune.measuring import Measured
-from sengu.experiments.figures.labels import apply_layout, log_ticks, set_footnote, set_heading
+from sengu.experiments.figures.labels import apply_layout, set_footnote, set_heading, set_log_ticks
 from sengu.experiments.figures.palette import DESIGNS, INK, MUTED, WHITE
 from sengu.experiments.figures.size import em
 from sengu.experiments.figures.style import house_style
@@ -46,7 +46,7 @@ def plot_choices(
         ax.set_ylim(bottom=-0.04 * ax.get_ylim()[1])
         ax.set_xlabel("users wait when the master's host dies")
         ax.set_ylabel("needless failovers a year")
-        log_ticks(ax.xaxis, unit_s=1)
+        set_log_ticks(ax.xaxis, unit_s=1)
         ax.grid(True)
         set_heading(ax, title)
         set_footnote(ax, "Lower left is better. Dots: rough estimates of other candidates.")

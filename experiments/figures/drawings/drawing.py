@@ -16,7 +16,7 @@ from sengu.experiments.figures.drawings.layout import (
     Box,
     Layout,
     Spacing,
-    layout_of,
+    compute_layout,
     program_name,
 )
 from sengu.experiments.figures.drawings.scene import (
@@ -26,7 +26,7 @@ from sengu.experiments.figures.drawings.scene import (
     Scene,
     requests_at_rest,
 )
-from sengu.experiments.figures.drawings.topology import Topology, address_of, topology_of
+from sengu.experiments.figures.drawings.topology import Topology, address_of, build_topology
 from sengu.experiments.spec.phrases import join_words
 from sengu.models.base.system import HEALTHY_STYLES, Look, PlacedProgram, System
 
@@ -42,9 +42,9 @@ HOST_LOOKS: Final[dict[str, Look]] = {
     "slow": "impaired",
 }
 _REQUEST_OFFSET: Final = 15
-"""Requests attach below the middle of a program, where replication does."""
+"""The y offset at which request arrows attach to a program, below the replication arrows."""
 
-_SERVICE: Final = {
+_SERVICE_STATUS: Final = {
     "good": ProcessState("users are served", "nominal"),
     "unprotected": ProcessState("served, no redundancy", "recovering"),
     "degraded": ProcessState("some requests fail", "alarmed"),
@@ -65,12 +65,12 @@ class Drawing(NamedTuple):
     @property
     def legend(self) -> dict[str, System]:
         """The systems that are drawn, by their letter."""
-        drawn = (program for own in self.topology.programs.values() for program in own)
+        drawn = (program for programs in self.topology.programs.values() for program in programs)
         return {program.system.letter: program.system for program in drawn}
 
 
 class DrawnProgram(NamedTuple):
-    """A program in its host's box. ``badge`` is its role or trouble; empty if there is neither."""
+    """A program in its host's box. ``badge`` shows its role or failure state, and may be empty."""
 
     program: PlacedProgram
     box: Box
@@ -89,7 +89,7 @@ class DrawnHost(NamedTuple):
 
     @property
     def split_brain(self) -> bool:
-        """Whether it runs one of two masters."""
+        """Whether the host runs one of the masters of a split brain."""
         return any(program.look == "doubled" for program in self.programs)
 
 
@@ -105,15 +105,15 @@ class Arrow(NamedTuple):
 
 def draw(design: DesignSpec, *, small: bool = False) -> Drawing:
     """Lay out a design. A ``small`` drawing shows programs as letters."""
-    topology = topology_of(design)
+    topology = build_topology(design)
     spacing = SMALL if small else FULL
     assumed = design.assumed_hosts
     dashed = frozenset(box for box, hosts in topology.members.items() if hosts[0] in assumed)
-    return Drawing(design, topology, spacing, layout_of(topology, spacing), dashed)
+    return Drawing(design, topology, spacing, compute_layout(topology, spacing), dashed)
 
 
 def scene_at_rest(drawing: Drawing) -> Scene:
-    """Return the scene before any fault: initial roles, replication and the path of requests."""
+    """Return the scene before any fault: initial roles, replication and request paths."""
     topology = drawing.topology
     return Scene(
         processes={
@@ -129,8 +129,8 @@ def scene_at_rest(drawing: Drawing) -> Scene:
 
 
 def service_status(scene: Scene) -> ProcessState:
-    """Return the text and look of the status strip, which shows the state of the service."""
-    status = _SERVICE[scene.service]
+    """Return the text and style of the status strip, which shows the state of the service."""
+    status = _SERVICE_STATUS[scene.service]
     split = [store for store, masters in scene.masters.items() if len(masters) > 1]
     if split and len(scene.masters) > 1:
         return status._replace(word=f"{status.word}: {join_words(split)}")
@@ -155,32 +155,34 @@ def drawn_hosts(drawing: Drawing, scene: Scene) -> Iterator[DrawnHost]:
 
 
 def drawn_arrows(drawing: Drawing, scene: Scene) -> Iterator[Arrow]:
-    """Yield the arrows of a scene, least important first, so that those are drawn underneath."""
+    """Yield the arrows of a scene in drawing order, with the most important ones last."""
     topology, flowing = drawing.topology, scene.replication
     connected = {*flowing, *((target, source) for source, target in flowing)}
-    fed = {target for _, target in flowing}
+    replicating = {target for _, target in flowing}
     pairs: dict[ArrowKind, Collection[Pair]] = {
         "monitoring": topology.monitoring if drawing.spacing.named else (),
         "requests": scene.requests,
         "stopped": [
-            pair for pair in topology.replication if pair not in connected and pair[1] not in fed
+            pair
+            for pair in topology.replication
+            if pair not in connected and pair[1] not in replicating
         ],
         "replication": flowing,
         "partition": scene.broken_routes,
     }
     box_of = {host: box for box, hosts in topology.members.items() for host in hosts}
-    for kind, own in pairs.items():
+    for kind, kind_pairs in pairs.items():
         paths = set()
-        for pair in sorted(own):
+        for pair in sorted(kind_pairs):
             source, target = (box_of.get(end.rpartition("@")[2]) for end in pair)
             # The hosts of one box share one arrow.
             key = source, target, pair[1] if kind == "requests" else pair
             if source is not None and target is not None and source != target and key not in paths:
                 paths.add(key)
-                yield _arrow(drawing, kind, pair, source, target)
+                yield _build_arrow(drawing, kind, pair, source, target)
 
 
-def _arrow(drawing: Drawing, kind: ArrowKind, pair: Pair, source: str, target: str) -> Arrow:
+def _build_arrow(drawing: Drawing, kind: ArrowKind, pair: Pair, source: str, target: str) -> Arrow:
     layout = drawing.layout
     start, end = layout.hosts[source], layout.hosts[target]
     # An endpoint that is not a drawn program attaches to the host's name.
@@ -214,9 +216,9 @@ def describe(drawing: Drawing, scene: Scene) -> str:
     site_of = {host: site for site, hosts in drawing.topology.sites.items() for host in hosts}
     sentences = [f"{a} and {b} are partitioned." for a, b in sorted(scene.broken_links)]
     for host in drawn_hosts(drawing, scene):
-        runs = "; ".join(
+        programs = "; ".join(
             f"{program.name} {program.badge.lower()}".strip() for program in host.programs
         )
         state = f" is {host.state}" if host.state else ""
-        sentences.append(f"{host.name} at {site_of[host.name]}{state}: {runs or 'no program'}.")
+        sentences.append(f"{host.name} at {site_of[host.name]}{state}: {programs or 'no program'}.")
     return " ".join(sentences)

@@ -30,7 +30,7 @@ LETTER: Final = 7.2
 """The approximate width of a 13 px letter."""
 BOLD_LETTER: Final = 8.6
 SMALLEST_LETTER: Final = 5.6
-"""The same for a host's name: in 13 px bold, and in 10 px regular."""
+"""The approximate letter widths of a host name in 13 px bold and in 10 px regular."""
 
 
 class Spacing(NamedTuple):
@@ -38,10 +38,10 @@ class Spacing(NamedTuple):
 
     Attributes:
         named: whether each program has a row with its name; if not, only servers have a row.
-        padding: between a site's border and its hosts.
-        gap, narrow_gap: between two columns, and between three.
-        margin: at the sides, for arrows between hosts of one column.
-        max_width: of a host; longer names are truncated.
+        padding: the space between a site's border and its hosts.
+        gap, narrow_gap: the space between columns if there are two, and if there are three.
+        margin: the space at the sides, for arrows between hosts of one column.
+        max_width: the maximum width of a host; longer names are truncated.
     """
 
     named: bool
@@ -90,106 +90,118 @@ def program_name(program: PlacedProgram) -> str:
     return program.text.partition(", ")[0] if program.system.stores_data else program.text
 
 
-def layout_of(topology: Topology, spacing: Spacing = FULL) -> Layout:
-    """Place everything. The result depends on the design alone, so nothing moves in a failure."""
-    columns = _columns(topology)
+def compute_layout(topology: Topology, spacing: Spacing = FULL) -> Layout:
+    """Lay out a design. Positions depend only on the design, so nothing moves during a failure."""
+    columns = _assign_columns(topology)
     width = _host_width(topology, spacing)
     slots = {
-        host: dict(_slots(programs, width, spacing)) for host, programs in topology.programs.items()
+        host: dict(_program_slots(programs, width, spacing))
+        for host, programs in topology.programs.items()
     }
     heights = {
-        host: max((slot.y + ROW for slot in own.values()), default=HOST_HEAD) + 3
-        for host, own in slots.items()
+        host: max((slot.y + ROW for slot in host_slots.values()), default=HOST_HEAD) + 3
+        for host, host_slots in slots.items()
     }
-    # An arrow between two hosts of one column swings out at its side.
-    column_of = {address: columns[host] for host, own in slots.items() for address in own}
+    # An arrow between two hosts of the same column curves outwards, and needs a margin.
+    column_of = {
+        address: columns[host] for host, host_slots in slots.items() for address in host_slots
+    }
     servers = ([*map(address_of, store)] for store in topology.stores.values())
-    pairs = [*topology.monitoring, *(pair for own in servers for pair in combinations(own, 2))]
+    pairs = [
+        *topology.monitoring,
+        *(pair for addresses in servers for pair in combinations(addresses, 2)),
+    ]
     curved = {column_of[a] for a, b in pairs if column_of[a] == column_of[b]}
     left = (spacing.margin if LEFT in curved else 2) + spacing.padding
     has_middle = MIDDLE in columns.values()
     step = width + (spacing.narrow_gap if has_middle else spacing.gap) + 2 * spacing.padding
     lefts = (left, left + step, left + step * (1 + has_middle))
-    tops = _tops(topology, columns, heights)
+    tops = _host_tops(topology, columns, heights)
     hosts = {host: Box(lefts[columns[host]], tops[host], width, heights[host]) for host in slots}
     bottom = max(box.y + box.height for box in hosts.values()) + spacing.padding
     sites = {
-        site: _site_box([hosts[host] for host in own], columns[own[0]], bottom, spacing.padding)
-        for site, own in topology.sites.items()
+        site: _site_box(
+            [hosts[host] for host in site_hosts], columns[site_hosts[0]], bottom, spacing.padding
+        )
+        for site, site_hosts in topology.sites.items()
     }
     programs = {
         address: slot._replace(x=hosts[host].x + slot.x, y=hosts[host].y + slot.y)
-        for host, own in slots.items()
-        for address, slot in own.items()
+        for host, host_slots in slots.items()
+        for address, slot in host_slots.items()
     }
     right = max(box.x + box.width for box in sites.values())
     right += spacing.margin if RIGHT in curved else 2
-    return Layout(right, bottom + STATUS, sites, hosts, programs, dict(_links(sites)), columns)
+    return Layout(right, bottom + STATUS, sites, hosts, programs, dict(_link_boxes(sites)), columns)
 
 
 def _host_width(topology: Topology, spacing: Spacing) -> int:
-    # A long host name is set smaller before it widens a small drawing.
+    # In a small drawing, a long host name gets a smaller font before it widens the box.
     letter = BOLD_LETTER if spacing.named else SMALLEST_LETTER
-    wanted = [BADGE + 12.0, *(14 + letter * text_length(host) for host in topology.programs)]
+    widths = [BADGE + 12.0, *(14 + letter * text_length(host) for host in topology.programs)]
     if spacing.named:
-        wanted += (
+        widths += (
             42 + LETTER * text_length(program_name(program)) + BADGE * program.system.stores_data
             for programs in topology.programs.values()
             for program in programs
         )
-    return min(round(max(wanted)), spacing.max_width)
+    return min(round(max(widths)), spacing.max_width)
 
 
-def _slots(
+def _program_slots(
     programs: Sequence[PlacedProgram], width: int, spacing: Spacing
 ) -> Iterator[tuple[str, Box]]:
-    """Yield the box of each program relative to its host: first the rows, then the chips."""
+    """Yield the box of each program relative to its host: named rows first, then letter icons."""
     rows = [program for program in programs if spacing.named or program.system.stores_data]
     for number, program in enumerate(rows):
         yield address_of(program), Box(6, HOST_HEAD + ROW * number, width - 12, CHIP)
     for number, program in enumerate(program for program in programs if program not in rows):
-        row, place = divmod(number, (width - 11) // (CHIP + 1))
+        row, column = divmod(number, (width - 11) // (CHIP + 1))
         top = HOST_HEAD + ROW * (len(rows) + row)
-        yield address_of(program), Box(6 + (CHIP + 1) * place, top, CHIP, CHIP)
+        yield address_of(program), Box(6 + (CHIP + 1) * column, top, CHIP, CHIP)
 
 
-def _columns(topology: Topology) -> dict[str, int]:
-    stored = topology.data_hosts
+def _assign_columns(topology: Topology) -> dict[str, int]:
+    data_hosts = topology.data_hosts
     if len(topology.sites) == 1:
         masters = {servers[0].host for servers in topology.stores.values()}
-        others = [host for host in topology.programs if host not in stored]
-        return {host: LEFT if host in masters else RIGHT for host in stored} | {
+        others = [host for host in topology.programs if host not in data_hosts]
+        return {host: LEFT if host in masters else RIGHT for host in data_hosts} | {
             host: (LEFT, RIGHT)[number % 2] for number, host in enumerate(others)
         }
     sites = topology.sites
-    largest = sorted(sites, key=lambda site: (-len(stored & {*sites[site]}), -len(sites[site])))
-    # The two keep the order of the file.
+    largest = sorted(sites, key=lambda site: (-len(data_hosts & {*sites[site]}), -len(sites[site])))
+    # The two outer sites appear in the order of the design file.
     outer = dict(zip((site for site in sites if site in largest[:2]), (LEFT, RIGHT), strict=True))
     return {host: outer.get(site, MIDDLE) for site, hosts in sites.items() for host in hosts}
 
 
-def _tops(topology: Topology, columns: dict[str, int], heights: dict[str, int]) -> dict[str, int]:
+def _host_tops(
+    topology: Topology, columns: dict[str, int], heights: dict[str, int]
+) -> dict[str, int]:
     """Return the upper edge of each host. A store's servers are aligned; other hosts go below."""
     tops: dict[str, int] = {}
-    free = [SITE_HEAD] * 3
-    stored = topology.data_hosts
+    next_top = [SITE_HEAD] * 3
+    data_hosts = topology.data_hosts
 
     def stack(host: str) -> None:
         if host not in tops:
-            tops[host] = free[columns[host]]
-            free[columns[host]] += heights[host] + ROW_GAP
+            tops[host] = next_top[columns[host]]
+            next_top[columns[host]] += heights[host] + ROW_GAP
 
     for servers in topology.stores.values():
         for server in servers:
             if columns[server.host] != MIDDLE:
                 stack(server.host)
         if len(topology.stores) > 1 or len(topology.sites) > 1:
-            free[:] = [max(free)] * 3
+            next_top[:] = [max(next_top)] * 3
     for hosts in topology.sites.values():
         if columns[hosts[0]] == MIDDLE:
-            # Its heading starts beside the last row, below that row's arrows.
-            free[MIDDLE] += SITE_HEAD // 2 if MIDDLE not in map(columns.get, tops) else SITE_HEAD
-        for host in sorted(hosts, key=lambda host: host not in stored):
+            # The heading of a middle site starts beside the last row, below that row's arrows.
+            next_top[MIDDLE] += (
+                SITE_HEAD // 2 if MIDDLE not in map(columns.get, tops) else SITE_HEAD
+            )
+        for host in sorted(hosts, key=lambda host: host not in data_hosts):
             stack(host)
     return tops
 
@@ -204,8 +216,8 @@ def _site_box(hosts: list[Box], column: int, bottom: int, padding: int) -> Box:
     return Box(left, top, right - left, bottom - top)
 
 
-def _links(sites: dict[str, Box]) -> Iterator[tuple[tuple[str, str], Box]]:
-    """Yield the link between each two sites: above the arrows, or below those to a middle site."""
+def _link_boxes(sites: dict[str, Box]) -> Iterator[tuple[tuple[str, str], Box]]:
+    """Yield the box of the link between each pair of sites, positioned to avoid the arrows."""
     for pair in combinations(sites, 2):
         left, right = sorted(sites[site] for site in pair)
         start = left.x + left.width

@@ -1,4 +1,4 @@
-"""The state of a design over the time of a trial: roles, failed hosts, broken links.
+"""The state of a design at each moment of a trial: roles, failed hosts, broken links.
 
 A :class:`Scene` is one frame. Processes are named by address (``redis@a``).
 """
@@ -36,7 +36,7 @@ _SENTINEL_VOTES: Final = ("sdown", "odown", "failover")
 
 
 class ProcessState(NamedTuple):
-    """The role or condition of a process, and the look that gives its colour."""
+    """The role or condition of a process, and the style that determines its colour."""
 
     word: str
     look: Look
@@ -49,10 +49,10 @@ class Scene(NamedTuple):
     """The state of a design from ``at_s`` (seconds since the first fault) to the next scene.
 
     Attributes:
-        service: what users get.
+        service: the availability class, as users experience it.
         hosts: the hosts that are not healthy.
         broken_links: the pairs of sites that are partitioned, each sorted.
-        broken_routes: partitioned pairs of hosts that neither ``hosts`` nor a link accounts for.
+        broken_routes: partitioned pairs of hosts that are not explained by ``hosts`` or a link.
         processes: the state of each process that has one.
         masters: the servers that acknowledge writes, by store; two are a split brain.
         replication: (source, target) wherever data flows.
@@ -80,7 +80,7 @@ class SceneRecorder:
         self._world = world = trial.world
         self._lanes = [lane for lane in lower_lanes(world) if lane.name in world.processes]
         self._scenes: list[Scene] = []
-        Watch(world.kernel, "drawing/scene", self._read, self._append, initial=Scene())
+        Watch(world.kernel, "drawing/scene", self._read_scene, self._append, initial=Scene())
 
     @property
     def scenes(self) -> list[Scene]:
@@ -94,10 +94,10 @@ class SceneRecorder:
             self._scenes.pop()
         self._scenes.append(scene._replace(at_s=at_s))
 
-    def _read(self) -> Scene:
+    def _read_scene(self) -> Scene:
         world = self._world
         stores = world.stores
-        return _infrastructure(world)._replace(
+        return _infrastructure_scene(world)._replace(
             service=world.service.second,
             processes=dict(_process_states(world, self._lanes)),
             masters={
@@ -105,24 +105,24 @@ class SceneRecorder:
                 for name, store in stores.items()
             },
             replication=frozenset(
-                pair for store in stores.values() for pair in _replication(world, store)
+                pair for store in stores.values() for pair in _replication_pairs(world, store)
             ),
             requests=frozenset(_request_hops(world)),
-            notes=tuple(_notes(world)),
+            notes=tuple(_quorum_notes(world)),
         )
 
 
-def record_scenes(order: TrialConfig) -> tuple[Trial, list[Scene]]:
+def record_scenes(config: TrialConfig) -> tuple[Trial, list[Scene]]:
     """Run a trial and return it with its scenes."""
     recorders: list[SceneRecorder] = []
-    trial = run_trial(order, lambda trial: recorders.append(SceneRecorder(trial)))
+    trial = run_trial(config, lambda trial: recorders.append(SceneRecorder(trial)))
     return trial, recorders[0].scenes
 
 
 def requests_at_rest(design: DesignSpec) -> frozenset[Pair]:
-    """Return the hops of the requests before any fault, by simulating the design briefly.
+    """Return the request paths before any fault, by simulating the design briefly.
 
-    Drawing must not run a user's code, so a design with scripts has none.
+    The result is empty for a design with scripts, because drawing must not run a user's code.
     """
     if design.scripts or not design.applications:
         return frozenset()
@@ -139,7 +139,7 @@ def key_scenes(
     """
     ends_s = [*(scene.at_s for scene in scenes[1:]), end_s]
 
-    def badness(index: int) -> tuple[bool, bool, int, float]:
+    def priority(index: int) -> tuple[bool, bool, int, float]:
         scene = scenes[index]
         halted = any(state in (_DOWN, _HUNG) for state in scene.processes.values())
         shows_fault = bool(halted or scene.hosts or scene.broken_links or scene.broken_routes)
@@ -148,10 +148,10 @@ def key_scenes(
         shows_harm = scene.service == harm != scenes[-1].service
         return shows_harm, shows_fault, severity, ends_s[index] - scene.at_s
 
-    return scenes[0], scenes[max(range(1, len(scenes)), key=badness, default=0)], scenes[-1]
+    return scenes[0], scenes[max(range(1, len(scenes)), key=priority, default=0)], scenes[-1]
 
 
-def _infrastructure(world: World) -> Scene:
+def _infrastructure_scene(world: World) -> Scene:
     """Return a scene with only the state of the hosts and the network."""
     site_of = {name: host.site for name, host in sorted(world.service.design.hosts.items())}
     routes = set(combinations(site_of, 2))
@@ -226,7 +226,7 @@ def _request_hops(world: World) -> Iterator[Pair]:
             yield from pairwise([instance.process.path, *([proxy.path] if proxy else []), server])
 
 
-def _replication(world: World, store: Store) -> Iterator[Pair]:
+def _replication_pairs(world: World, store: Store) -> Iterator[Pair]:
     for source in store.servers.values():
         if source.process.running and source.is_master:
             for target in store.in_sync(source):
@@ -236,7 +236,7 @@ def _replication(world: World, store: Store) -> Iterator[Pair]:
                     yield source.address, target.address
 
 
-def _notes(world: World) -> Iterator[str]:
+def _quorum_notes(world: World) -> Iterator[str]:
     for name, manager in world.managers.items():
         states = [lane.read() for lane in manager.lanes if lane.kind == "sentinel"]
         if votes := sum(state in _SENTINEL_VOTES for state in states):

@@ -16,7 +16,7 @@ if TYPE_CHECKING:
     from sengu.models.assembly.design.design import DesignSpec
 
 MIN_MERGED_HOSTS: Final = 3
-"""From this number on, identical application hosts share one box."""
+"""The minimum number of identical application hosts that are merged into one box."""
 
 
 class Topology(NamedTuple):
@@ -24,7 +24,7 @@ class Topology(NamedTuple):
 
     Attributes:
         sites: the boxes of each site. A box is a host, or several identical application hosts.
-        programs: by box.
+        programs: the programs in each box.
         members: the hosts of each box.
         stores: the servers of each data store, the master first.
         replication: (source, target) addresses when nothing has failed.
@@ -51,13 +51,13 @@ def address_of(program: PlacedProgram) -> str:
     return f"{program.process}@{program.host}"
 
 
-def topology_of(design: DesignSpec) -> Topology:
+def build_topology(design: DesignSpec) -> Topology:
     """Collect the parts of a design that a drawing shows."""
     drawn = [program for program in design.programs() if program.text]
     on_host = {
         host: [program for program in drawn if program.host == host] for host in design.hosts
     }
-    members = dict(_boxes(design, on_host))
+    members = dict(_group_hosts(design, on_host))
     sites: dict[str, list[str]] = {}
     programs = {}
     for box, hosts in members.items():
@@ -78,7 +78,7 @@ def topology_of(design: DesignSpec) -> Topology:
         programs=programs,
         members=members,
         stores=stores,
-        replication=[pair for servers in stores.values() for pair in _replication(servers)],
+        replication=[pair for servers in stores.values() for pair in _replication_pairs(servers)],
         monitoring=[
             (address_of(monitor), address_of(server))
             for monitor in drawn
@@ -91,15 +91,19 @@ def topology_of(design: DesignSpec) -> Topology:
     )
 
 
-def _boxes(
+def _group_hosts(
     design: DesignSpec, on_host: dict[str, list[PlacedProgram]]
 ) -> Iterator[tuple[str, list[str]]]:
     """Yield each box with its hosts. Identical application hosts of one site share a box."""
     identical: dict[object, list[str]] = {}
     for name, host in design.hosts.items():
-        own = on_host[name]
-        plain = own and not host.busy and all(program.system is APPLICATION for program in own)
-        key = (host.site, *(program.group for program in own)) if plain else name
+        programs = on_host[name]
+        is_mergeable = (
+            programs
+            and not host.busy
+            and all(program.system is APPLICATION for program in programs)
+        )
+        key = (host.site, *(program.group for program in programs)) if is_mergeable else name
         identical.setdefault(key, []).append(name)
     for hosts in identical.values():
         if len(hosts) >= MIN_MERGED_HOSTS:
@@ -108,7 +112,7 @@ def _boxes(
             yield from ((host, [host]) for host in hosts)
 
 
-def _replication(servers: list[PlacedProgram]) -> list[tuple[str, str]]:
+def _replication_pairs(servers: list[PlacedProgram]) -> list[tuple[str, str]]:
     addresses = [address_of(server) for server in servers]
     if servers[0].system.all_write:
         return [pair for a, b in combinations(addresses, 2) for pair in ((a, b), (b, a))]

@@ -11,7 +11,7 @@ import pytest
 from sengu import design
 from sengu.experiments.api.designs import design as design_of
 from sengu.experiments.cli import main
-from sengu.experiments.commands.inject.answer import ordered_trials
+from sengu.experiments.commands.inject.answer import plan_trials
 from sengu.experiments.commands.inject.question import inject
 from sengu.experiments.simulation.timeline.timeline import trial_timeline
 from sengu.experiments.study import worker_map
@@ -38,7 +38,7 @@ def test_downtime_includes_that_during_a_split_brain() -> None:
     """If this fails, the replay of a finding shows less downtime than `sengu faults` reported."""
     trials = inject("deck-redis", "cut east-west at 60s for 10min", until="12min")
     (row,) = trials.rows
-    config = ordered_trials("deck-redis", "cut east-west at 60s for 10min", until="12min")[1][0]
+    config = plan_trials("deck-redis", "cut east-west at 60s for 10min", until="12min")[1][0]
     trial, timeline = trial_timeline(config)
     users = timeline.intervals.query("kind == 'class' and state == 'down'")
     assert row["down_s"] == pytest.approx(trial.class_seconds()["down"])
@@ -75,7 +75,7 @@ NOT_OVER = "not recovered when the trial ends: down"
     ("design", "faults", "remarks"),
     [
         ("deck-redis", ["cut consul02-admin01 at 1s for 2s"], ["no effect in this trial"]),
-        ("deck-redis", ["loss east-west at 1s for 5min p 10%"], ["to try other phases"]),
+        ("deck-redis", ["loss east-west at 1s for 5min p 10%"], ["to try other timer phases"]),
         ("deck-redis", ["kill redis@a01 at 1s"], [NOT_OVER]),
         (
             "deck-redis",

@@ -106,10 +106,10 @@ def test_without_out_the_file_has_the_name_of_the_kind(
 @pytest.mark.parametrize(
     ("words", "message"),
     [
-        (["ccfd", "STUDY"], "there is no figure 'ccfd'; did you mean 'ccdf'?"),
+        (["ccfd", "STUDY"], "unknown figure 'ccfd'; did you mean 'ccdf'?"),
         (["ccdf", "EMPTY"], "contains no study"),
         (["paired", "STUDY", "--design", "deck-full"], "paired needs two designs"),
-        (["heat", "STUDY"], "a map needs a sweep over two values"),
+        (["heat", "STUDY"], "a heat map needs a sweep over two parameters"),
         (["tornado", "STUDY"], "is not a sensitivity study"),
         (
             ["nines", "STUDY", "--design", "dekc"],
@@ -117,10 +117,10 @@ def test_without_out_the_file_has_the_name_of_the_kind(
         ),
         (["nines", "STUDY", "--profile", "x"], "no profile 'x'; available: cloud-2015"),
         (["timeline", "STUDY", "a/b/1/2"], "no incident 'a/b/1/2'"),
-        (["ccdf", "STUDY", "a/b/1/2"], "ID is for timeline and names; it has no effect on ccdf"),
+        (["ccdf", "STUDY", "a/b/1/2"], "ID applies only to timeline and names, not to ccdf"),
         (
             ["nines", "STUDY", "--by", "stage"],
-            "--by is for waterfall and curve; it has no effect on nines",
+            "--by applies only to waterfall and curve, not to nines",
         ),
         (
             ["waterfall", "STUDY", "--by", "colour"],

@@ -253,7 +253,7 @@ def test_varied_values_are_shown(tmp_path: Path) -> None:
         (["--sensitivity", "people.crew"], "expected path="),
         (["--sensitivity", "sentinel.foo.nothing=1,2"], "nothing"),
         (["--out", "no/such/place.html"], "no such directory"),
-        (["--out", "review.pdf"], "name an .html file, and print it from a browser"),
+        (["--out", "review.pdf"], "use an .html file, and print it from a browser"),
     ],
 )
 def test_invalid_options_are_reported_before_simulating(

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from sengu.experiments.api.designs import parse_design
-from sengu.experiments.figures.drawings.topology import topology_of
+from sengu.experiments.figures.drawings.topology import build_topology
 from sengu.experiments.simulation.timeline.timeline import trial_timeline
 from sengu.experiments.simulation.trials.trial import TrialConfig, parse_script
 from sengu.models.base.spec.host_ranges import compress_names, expand_range, format_host_range
@@ -30,7 +30,7 @@ def test_instances_with_the_same_history_share_one_row() -> None:
 
 def test_equal_hosts_are_one_box() -> None:
     """The drawing on the review page would be a wall of application servers."""
-    topology = topology_of(SHOP)
+    topology = build_topology(SHOP)
     assert topology.sites == {"fra": ["app[01-10]", "db1"], "ber": ["app11", "app12", "db2", "db3"]}
     assert [program.text for program in topology.programs["app[01-10]"]] == ["shop (10 instances)"]
 

@@ -24,9 +24,9 @@ from sengu.experiments.figures.load import plot_loads
 from sengu.experiments.figures.metrics_table import METRICS, metrics_table
 from sengu.experiments.figures.nines import plot_nines
 from sengu.experiments.figures.paired import paired_values, plot_paired
-from sengu.experiments.figures.pareto import plot_pareto, trades_of
+from sengu.experiments.figures.pareto import design_points, plot_pareto
 from sengu.experiments.figures.picture import NotDrawable, new_figure
-from sengu.experiments.figures.size import size_of
+from sengu.experiments.figures.size import parse_size
 from sengu.experiments.figures.tornado import plot_tornado
 from sengu.experiments.figures.waterfall import plot_waterfall
 from sengu.experiments.fmea.consequences import Consequences
@@ -238,7 +238,7 @@ class Drawn:
 
 def drawn(draw: Callable[[Axes], Axes], size: str = "slide") -> Drawn:
     """Draw a figure, and check that the function returns the same axes."""
-    figure, ax = new_figure(size_of(size))
+    figure, ax = new_figure(parse_size(size))
     assert draw(ax) is ax
     return Drawn(figure, ax)
 
@@ -427,7 +427,7 @@ def test_tornado_bars_start_at_the_baseline_with_the_widest_on_top() -> None:
     widths = plot.widths()
     assert (widths["down-after/low"], widths["down-after/high"]) == (15.0, -4.0)
     assert (widths["flaps/low"], widths["flaps/high"]) == (-6.0, 7.0)
-    assert plot.title == "Downtime a year, with each parameter low and high"
+    assert plot.title == "Downtime a year at the low and high value of each parameter"
     with pytest.raises(NotDrawable, match="at_low"):
         drawn(lambda ax: plot_tornado(sensitivity().drop(columns="at_low"), ax))
 
@@ -441,7 +441,7 @@ def test_heat_map_has_one_cell_for_each_point_and_unseen_is_not_zero() -> None:
     assert [t.get_text() for t in plot.ax.get_yticklabels()] == ["1", "2"]
     assert (plot.ax.get_xlabel(), plot.ax.get_ylabel()) == ("down-after", "quorum")
     assert "none seen" in plot.words and "at most 3.3 min" in plot.words
-    with pytest.raises(NotDrawable, match="two values"):
+    with pytest.raises(NotDrawable, match="two parameters"):
         drawn(lambda ax: plot_heat(metrics(*both_harms("deck", 1.0, 1.0)), ax, title=""))
 
 
@@ -481,7 +481,10 @@ def test_pareto_draws_intervals_and_marks_what_was_never_seen() -> None:
     hosts = {"good": 3, "calm": 5}
     plot = drawn(lambda ax: plot_pareto(table, hosts, ax, dominated("calm")))
     assert plot.title == "No design is significantly best in downtime or split brain"
-    assert [trade.beaten for trade in trades_of(table, hosts, dominated("calm"))] == [False, True]
+    assert [trade.is_dominated for trade in design_points(table, hosts, dominated("calm"))] == [
+        False,
+        True,
+    ]
     crosses = plot.lines()
     assert crosses["good/downtime"] == ([5.0, 20.0], [100.0, 100.0])
     assert crosses["good/split_brain"] == ([10.0, 10.0], [50.0, 200.0])
@@ -492,7 +495,7 @@ def test_pareto_draws_intervals_and_marks_what_was_never_seen() -> None:
                    ("calm", SPLIT_BRAIN.number, 5.0, 1.0, 1e6, 3))  # fmt: skip
     assert "clipped" in drawn(lambda ax: plot_pareto(wide, hosts, ax, dominated())).lines()
     with pytest.raises(NotDrawable, match="calm"):
-        trades_of(table, {"good": 3}, dominated())
+        design_points(table, {"good": 3}, dominated())
 
 
 def test_differences_are_of_the_same_year() -> None:
@@ -502,7 +505,7 @@ def test_differences_are_of_the_same_year() -> None:
     unfinished = other.assign(status=["ok", "ok", "ok", "failed"])
     a, b = paired_values(pd.concat([first, unfinished]), "a", "b", DOWNTIME)
     assert (a - b).tolist() == pytest.approx([2.0, 0.0, -60.0])
-    with pytest.raises(NotDrawable, match="no year"):
+    with pytest.raises(NotDrawable, match="no finished year"):
         paired_values(first, "a", "b", DOWNTIME)
 
 
@@ -571,7 +574,7 @@ def test_name_states_are_shown_in_minutes_a_year() -> None:
     assert {"30 s (95 % CI 15 to 60 s)", "none seen (at most 6 s)"} <= set(plot.words)
     assert plot.title == "DNS has a wrong master for 5 min a year with b and 30 s a year with a"
     silent = metrics(*(("a", name, 0.0, 0.0, 6.0, 0) for name in named()[0].numbers))
-    with pytest.raises(NotDrawable, match="no name"):
+    with pytest.raises(NotDrawable, match="no design publishes"):
         drawn(lambda ax: plot_name_states(silent, ax))
 
 

@@ -15,8 +15,8 @@ from matplotlib.image import imread
 
 from sengu.experiments.figures import fonts, palette
 from sengu.experiments.figures.ccdf import plot_downtime_distribution
-from sengu.experiments.figures.picture import new_figure, picture_on, place_of, save
-from sengu.experiments.figures.size import DOCUMENT, size_of
+from sengu.experiments.figures.picture import make_target, new_figure, save, to_picture
+from sengu.experiments.figures.size import DOCUMENT, parse_size
 from sengu.experiments.figures.style import LOOKS, house_style
 from tests.support.parameters import one_in
 
@@ -55,7 +55,7 @@ def test_missing_glyphs_use_a_fallback_font(
     """If this fails, users see boxes although they have a Japanese font."""
     figure, ax = new_figure()
     ax.set_title("設計", loc="left")
-    monkeypatch.setattr(fonts, "_fonts_with", lambda letters: (["Some Gothic"], set()))
+    monkeypatch.setattr(fonts, "_find_covering_fonts", lambda letters: (["Some Gothic"], set()))
     fonts.use_system_fonts(figure)
     assert ax.title.get_fontfamily() == [fonts.FONT]
     assert ax._left_title.get_fontfamily() == [fonts.FONT, "Some Gothic"]  # type: ignore[attr-defined]
@@ -81,7 +81,7 @@ def test_a_thin_bar_keeps_its_colour_in_a_notebook() -> None:
     plot_downtime_distribution(runs_of("deck", [1.0, 2.0]), ax)
     ax.axvline(1.5, color=palette.DEGRADED, linewidth=3, ymax=0.02)
     ax.axvspan(1.0, 1.2, color=palette.DOWN)
-    pixels = imread(BytesIO(picture_on(ax, "bars").png()))[..., :3]
+    pixels = imread(BytesIO(to_picture(ax, "bars").png()))[..., :3]
     for colour in (palette.DEGRADED, palette.DOWN):
         assert np.abs(pixels - to_rgb(colour)).max(axis=-1).min() < 0.08, colour
 
@@ -104,7 +104,7 @@ def test_a_font_installed_after_matplotlib_cached_its_list_is_found(
     stale = [font for font in known if font.name == fonts.FONT]
     monkeypatch.setattr(font_manager.fontManager, "ttflist", stale)
     monkeypatch.setattr(font_manager, "findSystemFonts", lambda: installed)
-    assert fonts._fonts_with(frozenset(letter)) == (["STIXGeneral"], set())
+    assert fonts._find_covering_fonts(frozenset(letter)) == (["STIXGeneral"], set())
 
 
 def test_other_suffixes_are_refused_and_the_style_does_not_leak(tmp_path: Path) -> None:
@@ -127,7 +127,7 @@ def test_a_size_is_a_name_or_two_lengths(
     size_text: str | tuple[float, float], width_mm: float, height_mm: float
 ) -> None:
     """If this fails, a figure for a text column comes out as a slide."""
-    size = [25.4 * side for side in size_of(size_text)]
+    size = [25.4 * side for side in parse_size(size_text)]
     assert size == pytest.approx([width_mm, height_mm], abs=0.05)
 
 
@@ -135,7 +135,7 @@ def test_a_size_is_a_name_or_two_lengths(
 def test_an_invalid_size_is_refused(size_text: object) -> None:
     """If this fails, matplotlib raises an obscure error, or exhausts the memory."""
     with pytest.raises(ValueError, match=r"expected slide, document|a picture is 60 to 2000 mm"):
-        size_of(size_text)  # type: ignore[arg-type]
+        parse_size(size_text)  # type: ignore[arg-type]
 
 
 @pytest.mark.parametrize("suffix", one_in(3, ["svg", "png", "pdf"]))
@@ -157,7 +157,7 @@ def test_a_figure_fits_into_the_callers_subplots() -> None:
     try:
         left.plot([1, 2], [3, 4])
         right.set_title("my own")
-        place = place_of(left, "slide")
+        place = make_target(left, "slide")
         ax = place.axes()
         assert ax is left and not place.grows and not ax.get_lines()
         plot_downtime_distribution(runs_of("deck-redis-never-moved", [5.0] * 30), ax)
@@ -166,7 +166,7 @@ def test_a_figure_fits_into_the_callers_subplots() -> None:
         assert title.x1 <= right.get_tightbbox().x0
         assert 7 < ax.xaxis.label.get_fontsize() < 10
         # pyplot shows its figures by itself.
-        assert picture_on(ax, "two")._repr_png_() is None
+        assert to_picture(ax, "two")._repr_png_() is None
     finally:
         plt.close(figure)
 

@@ -8,7 +8,7 @@ from pathlib import Path
 import pytest
 
 import sengu
-from sengu.experiments.commands.inject.answer import ordered_trials
+from sengu.experiments.commands.inject.answer import plan_trials
 from sengu.experiments.commands.inject.remarks import remarks_on
 from sengu.experiments.commands.inject.report import TrialReport
 from sengu.experiments.fmea.failure_modes import possible_faults
@@ -50,7 +50,7 @@ def _tried(
     file = folder / "design.yaml"
     file.write_text(design)
     chosen = sengu.design(str(file), scripts=scripts)
-    trial = run_trial(ordered_trials(chosen, faults, until=until)[1][0])
+    trial = run_trial(plan_trials(chosen, faults, until=until)[1][0])
     return trial, harm_of(trial)
 
 
@@ -133,7 +133,7 @@ def test_who_is_down_is_named_where_others_are_served() -> None:
         " stall: {instances: [web], stores: [there]}}\n"
     )
     struck = AffectedApplications()
-    orders = ordered_trials(design, ["down b at 60s for 1min"], until="10min")[1]
+    orders = plan_trials(design, ["down b at 60s for 1min"], until="10min")[1]
     trial = run_trial(orders[0], struck.attach)
     assert struck.names == ["stall"]
     assert TrialReport(trial.config).summary().startswith("Users of stall were down for")
@@ -144,7 +144,7 @@ def test_a_fault_that_strikes_what_is_gone_is_told_why(tmp_path: Path) -> None:
     design = f"hosts: [a, b, c, web]\n{STORES['redis']}{CLIENT}"
     faults = "down redis@a at 60s", "restart redis@a at 8min after 1s"
     trial, _ = _tried(design, tmp_path, *faults, until="10min")
-    assert "To end it then: down redis@a at 60s for 7min" in " ".join(remarks_on(trial))
+    assert "To end it at this time: down redis@a at 60s for 7min" in " ".join(remarks_on(trial))
 
 
 def test_some_users_are_not_all_users(tmp_path: Path) -> None:

@@ -7,7 +7,7 @@ from itertools import pairwise
 import pandas as pd
 import pytest
 
-from sengu.experiments.figures.picture import Place, picture_on
+from sengu.experiments.figures.picture import PlotTarget, to_picture
 from sengu.experiments.figures.style import LOOKS
 from sengu.experiments.figures.timeline import draw_timeline
 from sengu.experiments.simulation.recording.driven_world import RunOrder, build_run
@@ -157,7 +157,7 @@ def test_a_window_of_a_year_is_clipped_to_its_bounds() -> None:
 def test_pictures_are_written(tmp_path) -> None:
     """If this fails, the demo has no picture of its worst incident."""
     again = picture("sentinel-3-hosts", "kill redis@a at 60s")
-    lanes = picture_on(draw_timeline(again, Place(), title="again"), "again")
+    lanes = to_picture(draw_timeline(again, PlotTarget(), title="again"), "again")
     assert lanes.save(tmp_path / "a.png").read_bytes()[:4] == b"\x89PNG"
     assert "<svg" in lanes.save(tmp_path / "b.svg").read_text()
     with pytest.raises(ValueError, match=r"\.png, \.svg or \.pdf"):

@@ -11,7 +11,7 @@ import pytest
 
 import sengu
 from sengu.experiments.cli import main
-from sengu.experiments.commands.review.plan import page_plan
+from sengu.experiments.commands.review.plan import plan_page
 from sengu.experiments.results.formatting import format_minutes
 from sengu.experiments.results.statistics.decision import distance
 from sengu.experiments.study.analysis.comparison_table import describe_decisions
@@ -173,7 +173,7 @@ def test_run_rejects_conflicting_options(
 def test_a_review_page_quotes_an_equivalent_command() -> None:
     """If this fails, the command on the page would produce a different page."""
     designs = [sengu.design("sentinel-2-hosts"), "sentinel-3-hosts"]
-    plan = page_plan(designs, "no-faults", years=40, decide="writes-lost", worth=0.2, max_years=500)
+    plan = plan_page(designs, "no-faults", years=40, decide="writes-lost", worth=0.2, max_years=500)
     assert plan.study.precision == Decision("writes-lost", 0.2, 40, incidents=True)
     assert plan.command == (
         "sengu review sentinel-2-hosts sentinel-3-hosts --profile no-faults --years 40 --seed 0"

@@ -86,4 +86,4 @@ def test_few_years_are_no_evidence_of_no_difference(capsys: pytest.CaptureFixtur
     words = ["--profile", "cloud-2015", "--years", "3", "--workers", "1"]
     vary = "hosts.a.boot=2min,3min"
     assert main(["sweep", "sentinel-3-hosts", *words, "--vary", vary]) == 0
-    assert "Conclusion: none yet" in capsys.readouterr().out
+    assert "Conclusion: none, as the sample is too small" in capsys.readouterr().out

@@ -163,7 +163,7 @@ def test_title_and_axis_labels_can_be_replaced(pings: sengu.Results) -> None:
     ("choice", "message"),
     [
         ({"metric": "detection"}, "did you mean 'detection-time'"),
-        ({"metric": "busiest-share"}, "no point has busiest-share"),
+        ({"metric": "busiest-share"}, "no point of the sweep has a value for busiest-share"),
         ({"metric": "downtime,pages,split-brain"}, "one metric, or two"),
         ({"by": "quorum"}, "pings"),
     ],

@@ -9,7 +9,7 @@ import pytest
 
 import sengu
 from sengu.experiments.api.configs import check_configs, check_design
-from sengu.experiments.commands.inject.answer import ordered_trials
+from sengu.experiments.commands.inject.answer import plan_trials
 from sengu.experiments.commands.tune.waits import master_hosts
 from sengu.experiments.simulation.trials.trial import run_trial
 from sengu.experiments.spec.configs.drafts.build import draft_yaml
@@ -41,7 +41,7 @@ def harm_s(fault: str, drafted: sengu.Design, inputs: tuple[str, ...] = ()) -> f
 
     A master that rejects writes thus does as much harm as one that loses them.
     """
-    _, orders = ordered_trials(
+    _, orders = plan_trials(
         drafted, fault.split("; "), trials=1, until="15min", seed=0, settings=inputs
     )
     trial = run_trial(orders[0])
@@ -94,7 +94,7 @@ def test_an_unsynced_log_makes_replicas_diverge() -> None:
     for synced in (0, 1):
         server = f"[mysqld]\nlog-bin = b\nreport-host = {A}\nsync_binlog = {synced}"
         assert ("log-not-synced" in findings({"server": server})) == (synced == 0)
-        _, orders = ordered_trials(
+        _, orders = plan_trials(
             design({"server": server}),
             [f"down {A} at 60s for 20s"],
             trials=1,
@@ -126,7 +126,7 @@ def test_a_failover_loses_unacknowledged_writes() -> None:
         results = {entry.rule.name for entry in check_design(drafted)}
         assert ("nobody-acknowledges" in results) != acknowledges
         death = {"trials": 1, "until": "40min", "seed": 0, "settings": []}
-        _, orders = ordered_trials(drafted, ["down a at 60s"], **death)
+        _, orders = plan_trials(drafted, ["down a at 60s"], **death)
         lost[acknowledges] = run_trial(orders[0]).writes_lost
     assert lost[False] > lost[True] == 0
 
@@ -149,7 +149,7 @@ def test_servers_without_their_group_take_writes_of_their_own() -> None:
         files = {"my.cnf": group(super_read_only=value)}
         assert ("writes-without-a-group" in findings(files)) == (value == "OFF")
         killed = [f"kill mysql@{host} at 60s" for host in (A, B, C)]
-        _, orders = ordered_trials(design(files), killed, trials=1, until="4min")
+        _, orders = plan_trials(design(files), killed, trials=1, until="4min")
         alone[value] = len(run_trial(orders[0]).world.service.accepting)
     assert alone == {"OFF": 3, "ON": 0}
 

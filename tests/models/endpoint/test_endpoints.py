@@ -7,7 +7,7 @@ from typing import Any
 import pytest
 
 import sengu
-from sengu.experiments.commands.inject.answer import ordered_trials
+from sengu.experiments.commands.inject.answer import plan_trials
 from sengu.experiments.fmea.consequences import simulate_consequences
 
 HOSTS = {"zone1": ["a", "web"], "zone2": ["b"]}
@@ -123,7 +123,7 @@ def test_old_master_returns_as_a_replica() -> None:
                 "app": {"instances": ["web"], "stores": {"db": {"read-timeout": "2s"}}}
             },
         }
-        _, (order,) = ordered_trials(design, "isolate a at 60s for 5min", until="20min")
+        _, (order,) = plan_trials(design, "isolate a at 60s for 5min", until="20min")
         outcome = simulate_consequences(order, passes=False)
         assert 25.0 < outcome.down_s < 60.0, store
         assert (outcome.split_brain_s, outcome.protection) == (0.0, "after repair"), store

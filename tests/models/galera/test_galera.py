@@ -7,7 +7,7 @@ from typing import Any
 import pytest
 
 import sengu
-from sengu.experiments.figures.drawings.topology import topology_of
+from sengu.experiments.figures.drawings.topology import build_topology
 from sengu.experiments.simulation.trials.trial import Trial, TrialConfig, parse_script, run_trial
 from sengu.experiments.spec.profile import PeopleSpec
 from sengu.models.base.changes import propose_local_proxies
@@ -206,7 +206,7 @@ BEHIND_ONE_PROXYSQL: dict[str, Any] = {
 
 def test_no_node_is_drawn_as_a_master() -> None:
     """A review would draw the cluster as a master with replicas."""
-    arrows = topology_of(sengu.design(BEHIND_ONE_PROXYSQL).spec).replication
+    arrows = build_topology(sengu.design(BEHIND_ONE_PROXYSQL).spec).replication
     assert len(arrows) == 6
     assert {(target, source) for source, target in arrows} == {*arrows}
 

@@ -14,7 +14,7 @@ from typing import Any, Final, NamedTuple
 
 from ruamel.yaml import YAML
 
-from sengu.experiments.commands.inject.answer import ordered_trials
+from sengu.experiments.commands.inject.answer import plan_trials
 from sengu.experiments.simulation.trials.harm import harm_of
 from sengu.experiments.simulation.trials.trial import Trial, inject_faults, trial_at_rest
 from sengu.experiments.simulation.world.world import World
@@ -131,7 +131,7 @@ def _simulate(scenario: dict[str, Any], trials: int) -> Iterator[dict[str, Any]]
     settings = [f"{key}={json.dumps(value)}" for key, value in scenario.get("set", {}).items()]
     until = f"{scenario['until']}s"
     design, faults = str(DATA / "cache.yaml"), scenario["faults"]
-    _, configs = ordered_trials(design, faults, trials=8 * trials, until=until, settings=settings)
+    _, configs = plan_trials(design, faults, trials=8 * trials, until=until, settings=settings)
     for trial in map(trial_at_rest, configs):
         consul = trial.world.consul
         assert consul is not None and consul.leader is not None

@@ -10,7 +10,7 @@ from dataclasses import dataclass, replace
 from pathlib import Path
 from typing import Final
 
-from sengu.experiments.commands.inject.instruments import AS_USUAL, Setup
+from sengu.experiments.commands.inject.instruments import DEFAULT_SETUP, Setup
 from sengu.experiments.commands.inject.milestones import milestones
 from sengu.experiments.simulation.trials.event_log import Milestones
 from sengu.experiments.simulation.trials.trial import Attach, TrialConfig, parse_script, run_trial
@@ -43,7 +43,7 @@ class Configuration:
     faults: tuple[str, ...]
     observed_s: float
     overrides: tuple[str, ...] = ()
-    setup: Setup = AS_USUAL
+    setup: Setup = DEFAULT_SETUP
     restarts: bool = False
     settled_briefly: bool = False
 

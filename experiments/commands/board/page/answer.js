@@ -1,4 +1,4 @@
-// The right half of the page: requests the faults and then the year, and summarises a change.
+// The right half of the page: single faults, the annual estimate and the effect of a change.
 import { $, button, fill, heading, joinUnits, make, openDialog } from "./dom.js";
 import { resetFindings, setFindings } from "./finding.js";
 import { cancel, request } from "./requests.js";
@@ -7,7 +7,7 @@ import { columnHeads, drawTable, resetTable } from "./table.js";
 
 const YEAR_ROWS = ["downtime", "split brain", "lost writes"];
 
-/** Tests and benchmarks wait for these: "editing", "first", "faults", "year". */
+/** Set the phase that tests and benchmarks wait for: "editing", "first", "faults" or "year". */
 const setPhase = (phase) => document.body.dataset.phase = phase;
 
 function drawYear(columns) {
@@ -21,7 +21,7 @@ function drawYear(columns) {
   fill($("year"), make("thead", {}, columnHeads(title)), make("tbody", {}, ...rows));
 }
 
-/** "Faults: 2 better, 1 worse.", until the yearly verdict replaces it. */
+/** Summarise the verdicts of the rows, as in "Single faults: 2 better, 1 worse." */
 function countVerdicts({ rows, complete }) {
   const counts = ["better", "worse", "trade-off"]
     .map((verdict) => [rows.filter((row) => row.verdict === verdict).length, verdict])
@@ -36,7 +36,7 @@ export async function analyse() {
   const { rates, prices } = session;
   const body = { text: active().text, before: baseline()?.text, rates, prices };
   ["year", "remedy"].forEach(cancel);
-  setPhase("editing"); // The previous analysis may have ended while the edit was on its way.
+  setPhase("editing"); // The previous analysis may have ended while the edit was in flight.
   resetFindings();
   resetTable();
   $("summary").classList.add("stale");
@@ -63,7 +63,7 @@ export async function analyse() {
   }
 }
 
-/** What sengu guessed or left out when it made this design from configuration files. */
+/** Show what sengu guessed or omitted when it drafted this design from configuration files. */
 function drawCaveats({ provenance }) {
   const sections = Object.entries({
     "Not simulated": provenance?.not_simulated,

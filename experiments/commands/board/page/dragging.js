@@ -8,7 +8,7 @@ import { edit, view } from "./session.js";
 const THRESHOLD_PX = 6;
 let drag = null;
 
-/** The part under the pointer that accepts the dragged item; "+ site" is a nameless site. */
+/** Return the drop target under the pointer; the "+ site" button is a site without a name. */
 function dropTarget(event) {
   const node = document.elementFromPoint(event.clientX, event.clientY), part = partAt(node);
   if (node === $("add-site")) return { kind: "site", name: "" };
@@ -46,7 +46,7 @@ $("drawing").addEventListener("pointerdown", (event) => {
   drag = { box: part.name, program, x: event.clientX, y: event.clientY };
 });
 
-// A finger that holds a host must not scroll the page.
+// Dragging a host on a touch screen must not scroll the page.
 $("drawing").addEventListener("touchmove", (event) => drag && event.preventDefault(), {
   passive: false,
 });
@@ -64,7 +64,7 @@ addEventListener("pointermove", (event) => {
 addEventListener("pointerup", (event) => {
   const dragged = drag, target = drag?.hasMoved && dropTarget(event);
   endDrag();
-  // Deferred: a menu that opened during this event would be dismissed by it.
+  // Defer the drop, because this event would dismiss a menu that opens during it.
   if (target) setTimeout(() => drop(dragged, target));
 });
 addEventListener("pointercancel", endDrag);

@@ -23,59 +23,59 @@ function showLine(line) {
   $("yaml").focus();
 }
 
-function problemOf({ level, title, detail, line }) {
+function renderProblem({ level, title, detail, line }) {
   const link = line > 0 && button(`line ${line}`, () => showLine(line), { className: "link" });
   return make("p", { className: `problem ${level}` }, make("b", {}, title), ` ${detail} `, link);
 }
 
-function settingOf(setting, index) {
+function renderSetting(setting, index) {
   const { value, values } = setting;
   const change = (to) => edit({ settings: setting.paths.map((path) => `${path}=${to}`) });
   const options = values.includes(value) ? values : [value, ...values];
   const field = select(setting.name, options, value, change);
   const problems = view.problems.filter((problem) => problem.setting === index);
   field.lastChild.ariaInvalid = String(problems.some(({ level }) => level === "error"));
-  return make("div", {}, row(field), ...problems.map(problemOf));
+  return make("div", {}, row(field), ...problems.map(renderProblem));
 }
 
 function drawSettings() {
-  const ideaOf = ({ text, settings }) =>
+  const renderSuggestion = ({ text, settings }) =>
     make("div", { className: "idea" }, button("Try", () => edit({ settings })), text);
   const others = view.problems.filter((problem) => problem.setting === null);
   fill(
     $("settings"),
     view.settings.length > 0 && heading("Timeouts"),
-    ...view.settings.map(settingOf),
+    ...view.settings.map(renderSetting),
     others.length > 0 && heading("sengu check"),
-    ...others.map(problemOf),
+    ...others.map(renderProblem),
     view.ideas.length > 0 && heading("Changes to try"),
-    ...view.ideas.map(ideaOf),
+    ...view.ideas.map(renderSuggestion),
   );
   const errors = view.problems.filter(({ level }) => level === "error").length;
   $("problem-count").textContent = errors ? `${errors} error${errors > 1 ? "s" : ""}` : "";
 }
 
-function assume(values, key, value) {
+function setAssumption(values, key, value) {
   values[key] = value;
   remember();
   analyse();
 }
 
-function rateOf({ path, cause, meaning, values }) {
-  const change = (value) => assume(session.rates, path, value);
+function renderRate({ path, cause, meaning, values }) {
+  const change = (value) => setAssumption(session.rates, path, value);
   const field = select(cause, Object.entries(values), session.rates[path] ?? "", change);
   return make("div", {}, row(field), hint(meaning));
 }
 
-function priceOf([id, label, placeholder], index) {
-  const onchange = (event) => assume(session.prices, index, event.target.value);
+function renderPrice([id, label, placeholder], index) {
+  const onchange = (event) => setAssumption(session.prices, index, event.target.value);
   const value = session.prices[index];
   return row(
     make("label", {}, label, make("input", { id, value, placeholder, size: 9, onchange })),
   );
 }
 
-/** The rates come with the yearly estimate, as it decides which of them matter most. */
+/** Draw the most important rates, which are known once the annual estimate has arrived. */
 function drawRates(rates) {
   const changeKind = (kind) => edit({ settings: [`network.sites=${kind}`] });
   const { site_kind: kind, site_kinds: kinds } = view;
@@ -83,8 +83,8 @@ function drawRates(rates) {
     fill(
       $("rates"),
       kind && row(select("The sites are", Object.entries(kinds), kind, changeKind)),
-      ...rates.map(rateOf),
-      !rates.length && hint("The rates that matter most follow with the yearly estimate."),
+      ...rates.map(renderRate),
+      !rates.length && hint("The main rates appear once the annual estimate is ready."),
     )
   );
 }
@@ -100,12 +100,12 @@ function drawAssumptions() {
     heading("Failure rates"),
     rates,
     heading("Prices"),
-    ...prices.map(priceOf),
+    ...prices.map(renderPrice),
   );
   drawRates([]);
 }
 
-/** Rebuild controls, and give the keyboard focus back to the list that had it. */
+/** Rebuild the controls, and restore the keyboard focus. */
 function redraw(draw) {
   const name = document.activeElement.name;
   draw();

@@ -3,7 +3,7 @@ import { $ } from "./dom.js";
 
 const NARROW_PX = 500;
 
-/** Whether only the small drawing is legible: on a phone, or beside a drawer. */
+/** Return whether only the small drawing is legible, as on a phone or beside a drawer. */
 export const isNarrow = () => $("stage").offsetWidth < NARROW_PX;
 
 export function onNarrowChange(listener) {
@@ -11,14 +11,14 @@ export function onNarrowChange(listener) {
   new ResizeObserver(() => {
     if (wasNarrow === isNarrow()) return;
     wasNarrow = !wasNarrow;
-    requestAnimationFrame(listener); // It may resize the stage, which an observer must not.
+    requestAnimationFrame(listener); // It may resize the stage, which an observer must not do.
   }).observe($("stage"));
 }
 
 const KINDS = ["host", "path", "site"];
 const parts = () => [...$("drawing").querySelectorAll(KINDS.map((kind) => `[data-${kind}]`))];
 
-/** The host, link ("path") or site that contains a node, or null. */
+/** Return the host, link ("path") or site that contains a node, or null. */
 export function partAt(node) {
   const kind = KINDS.find((kind) => node?.closest?.(`#drawing [data-${kind}]`));
   return kind ? { kind, name: node.closest(`[data-${kind}]`).dataset[kind] } : null;
@@ -26,7 +26,7 @@ export function partAt(node) {
 
 export const nodeOf = (part) => parts().find((node) => node.dataset[part.kind] === part.name);
 
-/** Give a CSS class to these parts, and to no others. */
+/** Set a CSS class on these parts, and remove it from all others. */
 export function mark(className, marked) {
   const nodes = marked.map(nodeOf);
   parts().forEach((node) => node.classList.toggle(className, nodes.includes(node)));
@@ -50,8 +50,8 @@ export function showDrawing(svg) {
   if (focused) nodeOf(focused)?.focus();
 }
 
-/** The drawing as it is shown, as the text of an SVG file. */
-export function drawingFile() {
+/** Return the current drawing as the text of an SVG file. */
+export function serialiseDrawing() {
   const holder = Object.assign(document.createElement("div"), { innerHTML: shown });
   return new XMLSerializer().serializeToString(holder.querySelector("svg"));
 }

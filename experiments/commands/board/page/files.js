@@ -1,19 +1,19 @@
 // Saving the design, exporting pictures and the review, and choosing a design to start from.
 import { $, button, closeMenu, heading, make, notify, openDialog, openMenu, row } from "./dom.js";
-import { drawingFile } from "./drawing.js";
+import { serialiseDrawing } from "./drawing.js";
 import { request } from "./requests.js";
 import { active, baseline, onView, session, view } from "./session.js";
 
 const PNG_SCALE = 3;
 
-function download(ending, content) {
+function download(suffix, content) {
   const href = URL.createObjectURL(new Blob([content]));
-  make("a", { href, download: view.file.replace(/\.[^.]*$/, "") + ending }).click();
+  make("a", { href, download: view.file.replace(/\.[^.]*$/, "") + suffix }).click();
   setTimeout(() => URL.revokeObjectURL(href), 60000);
 }
 
 async function exportPng() {
-  const image = make("img", { src: `data:image/svg+xml,${encodeURIComponent(drawingFile())}` });
+  const image = make("img", { src: `data:image/svg+xml,${encodeURIComponent(serialiseDrawing())}` });
   await image.decode();
   const [width, height] = [PNG_SCALE * image.width, PNG_SCALE * image.height];
   const canvas = make("canvas", { width, height }), context = canvas.getContext("2d");
@@ -43,7 +43,7 @@ $("export").onclick = () => {
   openMenu(
     $("export"),
     item("Picture as shown (PNG)", exportPng),
-    item("Picture as shown (SVG)", () => download(".svg", drawingFile())),
+    item("Picture as shown (SVG)", () => download(".svg", serialiseDrawing())),
     item("Review page (HTML)", exportReview),
     item("This variant (YAML)", exportYaml),
     baseline() && item("The changed lines (diff)", () => download(".diff", view.diff)),
@@ -67,7 +67,7 @@ function save(overwrite) {
       make("pre", {}, diff),
       row(
         dialogButton("Cancel", () => {}),
-        dialogButton("Download mine instead", exportYaml),
+        dialogButton("Download my version", exportYaml),
         dialogButton("Overwrite", () => save(true)),
       ),
     );
@@ -85,6 +85,6 @@ export function offerStarters(starters, start) {
     return card;
   });
   openDialog(heading("Start from a design"), make("div", { id: "starters" }, ...cards));
-  // There is nothing behind this dialog, so Esc takes the first design.
+  // The page is empty behind this dialog, so Esc selects the first design.
   $("dialog").oncancel = () => view || cards[0].click();
 }

@@ -1,11 +1,11 @@
-// The card above the table: one finding with its cause, and a change that was simulated against it.
+// The card above the table: one finding, with its cause and a simulated fix.
 import { $, button, fill, joinUnits, make } from "./dom.js";
 import { request } from "./requests.js";
 import { active, edit, session } from "./session.js";
 
 /** The top findings, and the one that the user has selected instead of the first. */
 let ranked = [], selected = null;
-/** Remedies need the complete table. They are stored by key, each with the verified cause. */
+/** Fixes require the complete table. They are cached by finding key, with the verified cause. */
 let isComplete = false, remedies = new Map();
 
 export function resetFindings() {
@@ -40,7 +40,7 @@ function remedyOf(finding) {
     return make("p", {}, apply, " ", joinUnits(remedy.text));
   }
   if (remedy === undefined) findRemedy(finding);
-  const text = remedy ? "No simulated change removes this." : "Simulating changes …";
+  const text = remedy ? "None of the simulated changes fixes this." : "Simulating changes …";
   return make("p", { className: "hint" }, text);
 }
 
@@ -53,7 +53,7 @@ function drawCard() {
   const pages = ranked.map((other, index) =>
     button(String(index + 1), () => selectFinding(other), {
       ariaPressed: String(other.key === finding.key),
-      title: `Finding ${index + 1} by harm a year`,
+      title: `Finding ${index + 1} by annual harm`,
     })
   );
   const cause = remedies.get(finding.key)?.cause ?? finding.cause;

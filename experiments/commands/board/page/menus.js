@@ -8,7 +8,7 @@ import { edit, view } from "./session.js";
 let duration = "30min";
 let selection = [];
 
-/** The kinds of fault by kind of part, each with its label and whether it has a duration. */
+/** The faults that each kind of part offers, as [kind, label, has a duration]. */
 const FAULTS = {
   host: [
     ["down", "Power off", true],
@@ -58,7 +58,7 @@ export function askForSite(anchor, change) {
   );
 }
 
-/** Buttons, not a list: an arrow key in a list would already move the host. */
+/** Offer the sites as buttons; in a drop-down list, an arrow key would move the host at once. */
 function moveRow(part, box, current) {
   const sites = view.sites.filter((site) => site !== current);
   return row(
@@ -120,13 +120,13 @@ function linkRows() {
   return [row(select("One-way delay of all links", delays, view.delay, change))];
 }
 
-/** Whether the drawing shows the baseline, which cannot be edited; if so, show a notice. */
+/** Return whether the drawing shows the baseline, which cannot be edited; if so, show a notice. */
 function isReadOnly() {
-  if (isShowingBaseline()) notify("This is the earlier design. Esc returns.", "notice");
+  if (isShowingBaseline()) notify("The baseline is read-only. Press Esc to go back.", "notice");
   return isShowingBaseline();
 }
 
-/** Open the menu of a part. With Shift, add it to the selection, for one fault of several. */
+/** Open the menu of a part. With Shift, add the part to the selection to fail several at once. */
 function choose(event) {
   const part = partAt(event.target);
   if (!part || isReadOnly()) return;
@@ -172,9 +172,9 @@ $("add-program").onclick = () => {
   };
   openMenu(
     $("add-program"),
-    heading("One more"),
+    heading("Add an instance"),
     ...view.groups.map(addGroup),
-    heading("A new data store"),
+    heading("Add a data store"),
     row(...view.stores.map((store) => button(store, () => edit({ store })))),
   );
 };

@@ -11,7 +11,7 @@ const FIRST_FAULT_S = 60;
 
 /** The faults that are played: `{orders, label, seed}`, and a table row's `fault` and `variant`. */
 let script = null;
-/** The server's recording of them: `{frames, steps, lanes, lost}`. */
+/** The server's recording of those faults: `{frames, steps, lanes, lost}`. */
 let recording = null;
 /** The position on the track, from 0 to 1, and the position at which each frame starts. */
 let position = 0, starts = [];
@@ -19,12 +19,12 @@ let animation = 0;
 
 export const isShowingBaseline = () => Boolean(recording && script.variant);
 
-function clock(seconds) {
+function formatTime(seconds) {
   const whole = Math.round(seconds), rest = whole % 60;
   return whole < 90 ? `${whole} s` : `${Math.floor(whole / 60)} min${rest ? ` ${rest} s` : ""}`;
 }
 
-/** A failover takes seconds and a repair half an hour, so frames get logarithmic widths. */
+/** Return the start of each frame. Widths are logarithmic, as repairs dwarf failovers. */
 function layOut(frames) {
   const widths = frames.map((frame) => 0.05 + Math.log1p((frame.to_s - frame.from_s) / 3));
   const total = widths.reduce((sum, width) => sum + width);
@@ -50,7 +50,7 @@ function seek(target) {
   $("stage").dataset.service = frame.service;
   fill(
     $("status"),
-    make("time", {}, index ? clock(currentTime()) : "before"),
+    make("time", {}, index ? formatTime(currentTime()) : "before"),
     make("b", {}, script.label),
     recording.lost && make("span", { className: "harm lost-writes" }, recording.lost),
   );
@@ -91,7 +91,7 @@ export function step(direction) {
   jump(ahead.at(direction > 0 ? 0 : -1) ?? position);
 }
 
-function barsOf(lane) {
+function renderBars(lane) {
   let end = 0;
   return lane.bars.map(({ frames, state, background, color }) => {
     const first = end;
@@ -105,22 +105,22 @@ function barsOf(lane) {
 
 function drawTimeline() {
   const [users, ...lanes] = recording.lanes;
-  const laneOf = (lane) => [
+  const renderLane = (lane) => [
     make("span", { title: lane.name }, lane.name),
-    make("div", { className: "bars" }, ...barsOf(lane)),
+    make("div", { className: "bars" }, ...renderBars(lane)),
   ];
-  const stepOf = ({ frame, text }) => {
+  const renderStep = ({ frame, text }) => {
     const node = button("", () => jump(starts[frame]), { title: text });
-    node.append(make("time", {}, clock(recording.frames[frame].from_s)), " ", text);
+    node.append(make("time", {}, formatTime(recording.frames[frame].from_s)), " ", text);
     return node;
   };
-  fill($("users"), ...barsOf(users));
-  fill($("lanes"), ...lanes.flatMap(laneOf));
+  fill($("users"), ...renderBars(users));
+  fill($("lanes"), ...lanes.flatMap(renderLane));
   // Omit a label that does not fit; the tooltip still has it.
   $("users").querySelectorAll("span").forEach((text) =>
     text.hidden = text.scrollWidth > text.clientWidth
   );
-  fill($("steps"), ...recording.steps.map(stepOf));
+  fill($("steps"), ...recording.steps.map(renderStep));
 }
 
 function highlightRow(fault) {
@@ -130,13 +130,13 @@ function highlightRow(fault) {
 }
 
 /** Simulate faults and play them, from the start or from a time in seconds. */
-export function play(wanted, from_s = -Infinity, onError = undefined) {
-  const { text } = wanted.variant ?? active();
-  const body = { text, orders: wanted.orders, seed: wanted.seed, small: isNarrow() };
+export function play(requested, from_s = -Infinity, onError = undefined) {
+  const { text } = requested.variant ?? active();
+  const body = { text, orders: requested.orders, seed: requested.seed, small: isNarrow() };
   notify("");
-  highlightRow(wanted.fault);
+  highlightRow(requested.fault);
   const start = (received) => {
-    [script, recording, starts] = [wanted, received, layOut(received.frames)];
+    [script, recording, starts] = [requested, received, layOut(received.frames)];
     $("playback").hidden = false;
     $("invitation").hidden = true;
     drawTimeline();
@@ -150,14 +150,14 @@ export function play(wanted, from_s = -Infinity, onError = undefined) {
 const injectionTime = () => recording ? Math.max(0, Math.round(currentTime())) : 0;
 
 export const injectionNote = () =>
-  recording && `Adds to the running fault, at ${clock(injectionTime())}.`;
+  recording && `Adds to the running fault, at ${formatTime(injectionTime())}.`;
 
 /** Inject a fault into each target; during playback, add it at the time that is shown. */
 export function inject(kind, targets, ending, label) {
   const at = injectionTime();
   const orders = targets.map((target) => `${kind} ${target} at ${FIRST_FAULT_S + at}s${ending}`);
   if (!recording) return play({ orders, label, seed: 0 });
-  const both = `${script.label}; at ${clock(at)}: ${label}`;
+  const both = `${script.label}; at ${formatTime(at)}: ${label}`;
   return play({ orders: [...script.orders, ...orders], label: both, seed: script.seed }, at);
 }
 
@@ -178,7 +178,7 @@ export function stop() {
   fill($("notes"), ...legend.map((entry) => make("span", {}, entry)));
 }
 
-/** Redraw the design. The same faults are played in it, unless their target is gone. */
+/** Redraw the design. Replay the same faults, unless their target no longer exists. */
 function restart() {
   const previous = script;
   stop();

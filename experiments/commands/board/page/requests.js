@@ -17,11 +17,11 @@ export async function request(route, body, onMessage, onError = ({ error }) => n
   cancel(route);
   const controller = new AbortController(), { signal } = controller;
   running.set(route, controller);
-  // The server may handle requests in another order, so each says when it was sent.
+  // The server may handle requests out of order, so each carries the time it was sent.
   const json = JSON.stringify({ ...body, sent: performance.timeOrigin + performance.now() });
   const options = { method: "POST", headers: { "X-Key": TOKEN }, body: json };
   const unreachable = () => {
-    if (!signal.aborted) notify("The board does not respond. Is the command still running?");
+    if (!signal.aborted) notify("The board is not responding. Is the command still running?");
   };
   const response = await fetch(`/${route}`, { ...options, signal }).catch(unreachable);
   if (!response) return false;

@@ -15,7 +15,7 @@ export const onView = (listener) => listeners.push(listener);
 
 export const active = () => session.variants[session.active];
 
-/** The variant that the active one is compared with, or null. */
+/** Return the variant that the active one is compared with, or null. */
 export function baseline() {
   const variant = session.variants[session.baseline];
   return session.active && variant.text !== active().text ? variant : null;
@@ -34,7 +34,7 @@ export function fork() {
   session.active = session.variants.length - 1;
 }
 
-/** Ask for the view of a design; `onAccepted` gets its text before the listeners run. */
+/** Request the view of a design; `onAccepted` gets its text before the listeners run. */
 function load(body, onAccepted = () => {}, onError = undefined) {
   const before = session.variants[session.baseline].text;
   closeMenu();
@@ -59,18 +59,18 @@ function record(text) {
   Object.assign(active(), { text, past, future: [] });
 }
 
-/** Apply an edit, as `edits.py` defines them. If it is refused, the controls are reset. */
+/** Apply an edit, as `edits.py` defines them. If it is rejected, the controls are reset. */
 export const edit = (edit) =>
   load({ edit }, record, ({ error }) => refresh().then(() => notify(error)));
 
 export const replaceText = (text, onError) => load({ text }, record, onError);
 
-function travel(from, to) {
+function moveInHistory(from, to) {
   if (!from.length) return;
   to.push(active().text);
   active().text = from.pop();
   refresh();
 }
 
-export const undo = () => travel(active().past, active().future);
-export const redo = () => travel(active().future, active().past);
+export const undo = () => moveInHistory(active().past, active().future);
+export const redo = () => moveInHistory(active().future, active().past);

@@ -9,7 +9,7 @@ const [head, body] = $("faults").querySelectorAll("thead, tbody");
 /** The rows on the page by the name of their fault. */
 const nodes = new Map();
 
-/** The hosts, sites and links in the drawing that a fault affects. */
+/** Return the hosts, sites and links in the drawing that a fault affects. */
 function affectedParts({ target }) {
   const box = Object.keys(view.boxes).find((name) => view.boxes[name].hosts.includes(target));
   if (box) return [{ kind: "host", name: box }];
@@ -26,7 +26,7 @@ function playRow(data, side) {
   play({ orders, seed, fault, variant, label: side ? `Before: ${label}` : label });
 }
 
-function cellOf(data, side, complete) {
+function renderCell(data, side, complete) {
   const cell = data.cells[side];
   if (!cell) return make("td", { className: "hint" }, complete ? "no such fault" : "…");
   const before = data.cells[1]?.harms;
@@ -67,7 +67,7 @@ function drawRow(data, complete) {
     data.assumed && make("span", { className: "hint" }, " (assumed)"),
     data.verdict && make("span", { className: `verdict ${data.verdict}` }, data.verdict),
   );
-  fill(node, label, ...data.cells.map((_, side) => cellOf(data, side, complete)).reverse());
+  fill(node, label, ...data.cells.map((_, side) => renderCell(data, side, complete)).reverse());
 }
 
 export const columnHeads = (first) =>
@@ -82,7 +82,7 @@ export function resetTable() {
   fill(head, columnHeads("If this happens"));
   nodes.forEach((node) => {
     node.classList.add("stale");
-    // Keep the columns in step with the head: what was "now" is "before" after the first edit.
+    // Match the header's columns: after the first edit, the "now" column becomes "before".
     if (baseline() && node.cells.length === 2) node.append(make("td", { className: "hint" }, "…"));
     if (!baseline() && node.cells.length === 3) node.lastChild.remove();
     node.signature = "";
@@ -92,7 +92,7 @@ export function resetTable() {
 export function drawTable({ rows, tried, complete }) {
   rows.forEach((data) => drawRow(data, complete));
   $("progress").textContent = `${tried} single faults simulated` +
-    (complete ? ". The others do no harm, or the same as a row above." : " so far …");
+    (complete ? ". The others are harmless, or have the same effect as a row above." : " so far …");
   if (!complete) return;
   for (const [fault, node] of nodes) {
     if (!node.classList.contains("stale")) continue;
@@ -100,7 +100,7 @@ export function drawTable({ rows, tried, complete }) {
     nodes.delete(fault);
   }
   rows.forEach(({ fault }, index) => {
-    // Moving a row takes its focus away, so only move those that are out of place.
+    // A row loses the focus when it moves, so only move those that are out of place.
     const node = nodes.get(fault);
     if (body.rows[index] !== node) body.insertBefore(node, body.rows[index]);
   });

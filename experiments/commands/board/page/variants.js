@@ -2,7 +2,7 @@
 import { $, button, fill, nameField, openMenu, row, select } from "./dom.js";
 import { active, fork, onView, redo, refresh, session, undo, view } from "./session.js";
 
-/** A variant without a name is called after its changes. */
+/** Return a variant's name or, if it has none, a summary of its changes. */
 const nameOf = (variant) => variant.name || variant.summary || "Copy";
 
 function update(change) {
@@ -26,7 +26,7 @@ function openVariantMenu(tab) {
   );
 }
 
-function tabOf(variant, index) {
+function renderTab(variant, index) {
   const isActive = index === session.active, hasMenu = isActive && index > 0;
   const activate = () => {
     session.active = index;
@@ -43,7 +43,7 @@ function tabOf(variant, index) {
 onView(() => {
   document.title = $("title").textContent = $("title").title = view.title;
   const add = button("+", () => update(fork), { ariaLabel: "New variant", title: "New variant" });
-  fill($("variants"), ...session.variants.map(tabOf), add);
+  fill($("variants"), ...session.variants.map(renderTab), add);
   $("undo").disabled = !active().past.length;
   $("redo").disabled = !active().future.length;
 });

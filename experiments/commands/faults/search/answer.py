@@ -99,13 +99,13 @@ class FaultChains(Rows):
         ``ax`` and ``size`` are those of :meth:`sengu.Results.figure`.
         """
         from sengu.experiments.api.designs import display_title
-        from sengu.experiments.figures.picture import NotDrawable, place_of
+        from sengu.experiments.figures.picture import NotDrawable, make_target
         from sengu.experiments.figures.timeline import draw_trial
 
         if not self._findings:
             raise NotDrawable("no chain was found, so there is nothing to draw")
         order = self._search.experiment.order(self._findings[0].run.chain)
-        return draw_trial(order, display_title(self.design), place_of(ax, size))
+        return draw_trial(order, display_title(self.design), make_target(ax, size))
 
     def json(self) -> object:
         search = self._search

@@ -233,7 +233,7 @@ def test_another_design_is_not_overwritten(tmp_path: Path) -> None:
     """Opening a shipped design would lose yesterday's `my-design.yaml`."""
     file = tmp_path / "my-design.yaml"
     file.write_text("title: of yesterday\n")
-    board = board_of(DESIGN, file, is_own=False)
+    board = board_of(DESIGN, file, owns_file=False)
     assert "-title: of yesterday" in board.save(DESIGN)["diff"]
     assert file.read_text() == "title: of yesterday\n"
     assert "saved" in board.save(DESIGN, overwrite=True)

@@ -6,9 +6,13 @@ import math
 
 import pytest
 
-from sengu.experiments.commands.inject.instruments import AS_USUAL, Instruments, Setup
+from sengu.experiments.commands.inject.instruments import DEFAULT_SETUP, Instruments, Setup
 from sengu.experiments.commands.inject.milestones import milestones, outcome
-from sengu.experiments.commands.inject.tables import csv_of, describe_user_impact, spreads
+from sengu.experiments.commands.inject.tables import (
+    column_quantiles,
+    describe_user_impact,
+    format_csv,
+)
 from sengu.experiments.simulation.trials.event_log import Milestones
 from sengu.experiments.simulation.trials.trial import (
     REST_NS,
@@ -109,21 +113,21 @@ def test_instrument_delays_match_the_measured_ones() -> None:
     """If this fails, a poll reads before the change, or later than it can."""
     for replication in range(50):
         kernel = Kernel(replication=replication)
-        tools = Instruments(kernel, AS_USUAL)
-        assert 0 <= tools.address_read(6.2) - 6.2 <= 0.05
+        tools = Instruments(kernel, DEFAULT_SETUP)
+        assert 0 <= tools.address_observed_s(6.2) - 6.2 <= 0.05
         assert 0.02 <= tools.first_write(5.4) - 5.4 <= 0.065
-        assert 0.05 <= tools.role_read(20.0, killed=True) - 20.0 <= 0.1
-        assert 0 <= tools.role_read(20.0) - 20.0 <= 0.05
+        assert 0.05 <= tools.role_observed_s(20.0, killed=True) - 20.0 <= 0.1
+        assert 0 <= tools.role_observed_s(20.0) - 20.0 <= 0.05
     assert math.isinf(Setup().writer_stops_s)
 
 
 def test_events_that_did_not_occur_are_left_empty(tmp_path) -> None:
     """If this fails, a quantile counts trials in which nothing happened."""
     rows: list[Milestones] = [{"a": 1.0, "who": "x"}, {"a": 3.0, "b": 2.0}]
-    by_column = {spread.column: spread for spread in spreads(rows)}
+    by_column = {spread.column: spread for spread in column_quantiles(rows)}
     assert (by_column["a"].n, by_column["a"].median, by_column["b"].n) == (2, 2.0, 1)
     assert "who" not in by_column
-    (tmp_path / "t.csv").write_text(csv_of(rows))
+    (tmp_path / "t.csv").write_text(format_csv(rows))
     assert (tmp_path / "t.csv").read_text() == "trial,a,who,b\n0,1.0,x,\n1,3.0,,2.0\n"
 
 

@@ -7,7 +7,7 @@ import pytest
 from sengu.experiments.api.designs import parse_design
 from sengu.experiments.commands.review.assumptions import main_cause, profile_entries, source_status
 from sengu.experiments.commands.review.differences import describe_differences
-from sengu.experiments.commands.review.plan import page_plan
+from sengu.experiments.commands.review.plan import plan_page
 from sengu.experiments.fmea.annual.estimator import estimate_year
 from sengu.experiments.fmea.annual.sources import list_sources
 from sengu.experiments.results.formatting import format_clock, format_elapsed
@@ -95,4 +95,4 @@ def test_assumptions_are_marked(source: str, mark: str) -> None:
 def test_a_sensitivity_needs_exactly_two_values(text: str) -> None:
     """If this fails, one or three values are accepted and their meaning is guessed."""
     with pytest.raises(ValueError, match=r"^sensitivity: "):
-        page_plan("sentinel-2-hosts", "no-faults", varied=[text])
+        plan_page("sentinel-2-hosts", "no-faults", varied=[text])
