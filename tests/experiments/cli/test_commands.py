@@ -343,7 +343,7 @@ def test_error_is_attributed_to_its_override(
         ("outages.csv", "this is a CSV file; to build a profile from a list of outages"),
         ("my-design", "there is no such design; did you mean the file 'my-design.yaml'?"),
         ("results", "this is a directory, not a design; name a YAML file"),
-        ("x" * 300, "there is no such design, nor a file 'xxxxx"),
+        ("x" * 300, "there is no such design, and no file 'xxxxx"),
     ],
 )
 def test_unknown_design_error_says_what_was_tried(

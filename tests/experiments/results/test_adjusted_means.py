@@ -107,5 +107,5 @@ def test_a_fold_is_not_corrected_with_its_own_weights() -> None:
 
 def test_shapes_must_match() -> None:
     """If this fails, years would be corrected with the draws of other years."""
-    with pytest.raises(ValueError, match="do not fit"):
+    with pytest.raises(ValueError, match="incompatible shapes"):
         adjusted(np.zeros(3), np.zeros((4, 1)))

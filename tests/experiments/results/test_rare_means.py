@@ -191,7 +191,7 @@ def test_few_outages_have_bounds_and_state_their_assumption() -> None:
         ([], None, "at least one"),
         ([1.0, float("nan")], None, "failed runs"),
         ([1.0, -1.0], None, "below 0"),
-        ([1.0, 2.0], [1.0, 1.0], "add up to"),
+        ([1.0, 2.0], [1.0, 1.0], "the parts sum to"),
         ([1.0, 0.0], [1.0, 0.0], "parts must be above 0"),
     ],
 )

@@ -432,7 +432,7 @@ def test_range_expands_to_its_names() -> None:
         ("app[1-3: x", "2:3: 'app[1-3': write a range as app[01-20] or app[1-3,7]"),
         ("app[01-100]: x", "2:3: 'app[01-100]': 01 and 100 must have the same length"),
         ("app[1-3]: [a, b]\n  app2: x", "3:3: duplicate name 'app2', first on line 2"),
-        ("app[1-3]: x[1-2]", "2:13: 'x[1-2]' expands to 2 names, but its key to 3"),
+        ("app[1-3]: x[1-2]", "2:13: 'x[1-2]' expands to 2 names, but its key expands to 3"),
         ("a[1-9999]: {also: [b[1-9]]}", "2:14: the ranges so far expand to more than 50,000"),
         ("a[1-999][1-999]: x", "2:3: 'a[1-999][1-999]' expands to 998,001 names"),
     ],
