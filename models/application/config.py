@@ -283,8 +283,8 @@ def _resolver_options(
     if reached and not servers & {*reached}:
         if servers:  # otherwise all servers are already reported as assumed
             draft.doubts.append(
-                f"{origin}: {reached[0]} is no server of your files. It is taken for a proxy or an "
-                "address that leads to the primary at once"
+                f"{origin}: {reached[0]} is not a server in your files; it is assumed to be a "
+                "proxy or an address that routes to the primary immediately"
             )
         return {}
     if (
@@ -301,7 +301,7 @@ def _resolver_options(
             )
             draft.omitted.append(
                 f"{origin}: that the driver {behaviour}. "
-                "Here it stays with the first host that answers"
+                "In the simulation, it stays with the first host that responds"
             )
         return {"resolver": Sourced("first-host", origin)}
     finds_primary = (
@@ -324,7 +324,7 @@ def _client_options(draft: Draft, connection: Connection) -> dict[str, Sourced]:
     else:
         if connection.driver.store != "redis" or connection.driver.clients:
             draft.doubts.append(
-                f"{origin} does not say which client uses it. Name yours, such as "
+                f"{origin} does not say which client library uses it. Specify yours, such as "
                 f"--client {connection.driver.like}"
             )
         for key in ("connect_timeout", "read_timeout"):

@@ -29,7 +29,7 @@ _HANG_CONSEQUENCE: Final = (
 )
 
 
-_ONE_ADDRESS: Final = "one address that leads to the primary"
+_ONE_ADDRESS: Final = "one address that routes to the primary"
 
 
 def _format_minutes(time_s: float) -> str:
@@ -62,9 +62,9 @@ def _describe_hang(connection: Connection) -> tuple[str, str, str]:
         name = next(name for name in driver.write if connection.options[name].key in ENDS_SILENCE)
         unset = f", {name} not set"
     if driver.clients:
-        instead = f"{instead} for {driver.clients}; for others, name yours with --client"
+        instead = f"{instead} for {driver.clients}; for other clients, pass --client"
     if KERNEL not in instead and "tcp_user_timeout" not in instead:
-        instead += "; it ends slow queries too, so take 3 times your longest"
+        instead += "; this also aborts slow queries, so use 3 times your longest query"
     return (
         f"{connection.name}{unset}: up to {_format_minutes(connection.max_hang_s)}",
         instead,
@@ -145,7 +145,7 @@ def takes_any_host(deployment: Deployment) -> Iterator[Breach]:
     for connection in connections(deployment):
         if len(connection.hosts) > 1 and connection.writes_to_first_host:
             values = (
-                f"{len(connection.hosts)} hosts, and {connection.name} writes only at the first"
+                f"{len(connection.hosts)} hosts, and {connection.name} writes only to the first"
             )
             instead = _ONE_ADDRESS
             if any(map(is_galera, mysql_servers(deployment))) and not connection.option(
@@ -222,7 +222,7 @@ def retries_first_host(deployment: Deployment) -> Iterator[Breach]:
     "warning",
     "Each new connection waits for a silent host first",
     happens="The driver tries the hosts in order. While the first is silent, every new connection "
-    "takes a full connect timeout, by when most requests have given up.",
+    "takes a full connect timeout, by which time most requests have given up.",
     source=KERNEL_DOCS,
 )
 def no_connect_timeout(deployment: Deployment) -> Iterator[Breach]:
@@ -267,7 +267,7 @@ def timeout_as_text(deployment: Deployment) -> Iterator[Breach]:
     for connection in connections(deployment, "postgresql"):
         line = connection.option("timeout")
         if connection.directive.words[1] == "asyncpg" and line and line.words[1] == "timeout=":
-            instead = f'connect_args={{"timeout": {line.value}}} where the engine is made'
+            instead = f'connect_args={{"timeout": {line.value}}} where the engine is created'
             yield Breach(line.mark, f"timeout={line.value} in the URL", instead)
 
 

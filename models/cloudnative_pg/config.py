@@ -80,7 +80,7 @@ def _add(draft: Draft) -> None:
         assert config.pod_set is not None
         spec, name = config.root.last("spec") or config.root, config.pod_set.group
         pods, origin = draft.servers_of(name), draft.groups["postgresql", name].listed.origin
-        server = draft.roles(pods, "primary", "replicas")
+        server = draft.role_options(pods, "primary", "replicas")
         server |= {
             f"wal-{side}-timeout": Sourced("5s", _SET_BY_OPERATOR)
             for side in ("sender", "receiver")
@@ -91,7 +91,7 @@ def _add(draft: Draft) -> None:
         nested = ((key, spec.at(*path)) for key, path in _NESTED_OPTIONS.items())
         others = [Directive((key, line.value), line.mark) for key, line in nested if line]
         cluster: dict[str, Any] = {
-            **draft.version("cloudnative-pg"),
+            **draft.version_option("cloudnative-pg"),
             **draft.options(OPTIONS, [*with_dashed_names(spec), *others]),
             **_synchronous_block(draft, config.root, spec),
             **_operator_hosts(draft, name, pods),
@@ -162,9 +162,9 @@ def _operator_hosts(draft: Draft, name: str, pods: list[str]) -> dict[str, Sourc
         read_int(pod_set.at("spec", "replicas"), 1) > 1 for pod_set in sets
     ):
         draft.omitted.append(
-            "where the operator's pod is: here it is never lost. If it is lost with the primary, "
-            "there is no failover for 6 min with the default tolerations. "
-            f"Try it: --set cloudnative-pg.{name}.operator=[{pods[0]}]"
+            "the operator's pod, which never fails in the simulation. If it fails with the "
+            "primary, there is no failover for 6 min with the default tolerations. "
+            f"To simulate this: --set cloudnative-pg.{name}.operator=[{pods[0]}]"
         )
     return {}
 

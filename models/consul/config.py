@@ -43,7 +43,7 @@ def _add(draft: Draft) -> None:
         return
     agents = [config.root for config in draft.deployment.of(CONSUL_FILES)]
     servers = draft.groups["consul", ""].listed
-    block: dict[str, Any] = {**draft.version("consul", "1.19.2"), "servers": servers}
+    block: dict[str, Any] = {**draft.version_option("consul", "1.19.2"), "servers": servers}
     for agent in agents:
         block |= draft.options(AGENT, agent.inside)
         for section, options, key in (
@@ -62,7 +62,7 @@ def _add(draft: Draft) -> None:
         draft.origin(*bootstraps)
     if services := draft_services(draft, draft.deployment.of(CONSUL_FILES)):
         block["services"] = services
-    draft.blocks["consul"] = {**block, **draft.restart("consul")}
+    draft.blocks["consul"] = {**block, **draft.restart_option("consul")}
 
 
 def _locate(inventory: Inventory) -> None:

@@ -138,7 +138,7 @@ def _add(draft: Draft) -> None:
         if is_filled_in(line)
     )
     if len(names) > 1:
-        draft.uncertain.append(f"that {' and '.join(names)} are one cluster (give each alone)")
+        draft.uncertain.append(f"that {' and '.join(names)} are one cluster (pass each separately)")
     settings = {host: server for host, _, server in group.members if server}
     weights = {
         host: Sourced(int(option.value), draft.origin(option))
@@ -154,7 +154,7 @@ def _add(draft: Draft) -> None:
         cluster["begins-alone"] = Sourced([*bootstraps], draft.origin(*bootstraps.values()))
     if arbitrators := [host for host in group.voters if host not in group.hosts]:
         cluster["garbd"] = Sourced(arbitrators, draft.hosts[arbitrators[0]])
-    draft.blocks["galera"] = {STORE: {**cluster, **draft.restart("mysqld")}}
+    draft.blocks["galera"] = {STORE: {**cluster, **draft.restart_option("mysqld")}}
     draft.stores[STORE] = {"resolver": "hosts"}
 
 

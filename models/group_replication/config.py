@@ -61,7 +61,7 @@ def _locate(inventory: Inventory) -> None:
         _drop_spares(roster)
     group = locate_peers(inventory, "group-replication", [*roster.members("db")])
     if len(group.known) < 2 and routed:
-        doubt = "leads to a group whose members no file names; `cluster.status()` in mysqlsh does"
+        doubt = "routes to a group with unknown members; add the output of `cluster.status()`"
         inventory.doubts.append(f"{inventory.place(routed[0])}: {doubt}")
     added = {line.words[2] for line in topology_lines(inventory.deployment, "server", "added")}
     is_partial = topology_lines(inventory.deployment, "unnamed") or len(added) == len(group.hosts)
@@ -109,7 +109,7 @@ def _add(draft: Draft) -> None:
         )
     names = {server.text("group-replication-group-name") for server in servers} - {""}
     if len(names) > 1 or topology_lines(draft.deployment, "creates", "clusterset"):
-        draft.uncertain.append("that all servers are in one group (give each group alone)")
+        draft.uncertain.append("that all servers are in one group (pass each group separately)")
     weights = {
         host: Sourced(int(line.value), draft.origin(line))
         for host, _, server in members.members
@@ -117,7 +117,7 @@ def _add(draft: Draft) -> None:
     }
     if weights:
         group["member-weights"] = weights
-    draft.blocks["group-replication"] = {STORE: {**group, **draft.restart("mysqld")}}
+    draft.blocks["group-replication"] = {STORE: {**group, **draft.restart_option("mysqld")}}
     draft.stores[STORE] = {"resolver": "hosts"}
 
 
@@ -134,7 +134,7 @@ def _version(draft: Draft) -> dict[str, Sourced]:
     """Return the nearest simulated version: 8.0 before 8.4, and otherwise 8.4."""
     nearest = "8.0" if draft.deployment.older("mysql", "8.4") else "8.4"
     if draft.deployment.older("mysql", "8"):
-        draft.guesses.append("that Group Replication 5.7 acts as 8.0")
+        draft.guesses.append("that Group Replication 5.7 behaves like 8.0")
     return {"version": Sourced(nearest, release_origin(draft) or ASSUMED)}
 
 

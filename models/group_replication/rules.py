@@ -44,7 +44,7 @@ def begins_a_second_group(deployment: Deployment) -> Iterator[Breach]:
     "warning",
     "An expelled member does not rejoin by itself",
     happens="After a partition it refuses writes until an operator restarts its replication. "
-    "Meanwhile the group tolerates one failure less.",
+    "Meanwhile the group tolerates one fewer failure.",
     source=f"{_MANUAL}/group-replication-responses-failure-rejoin.html",
 )
 def never_comes_back(deployment: Deployment) -> Iterator[Breach]:
@@ -64,7 +64,7 @@ def never_comes_back(deployment: Deployment) -> Iterator[Breach]:
     "warning",
     "After a restart, this server does not rejoin its group",
     happens="It joins only when an operator starts its replication. Meanwhile the group tolerates "
-    "one failure less.",
+    "one fewer failure.",
     source=f"{_MANUAL}/group-replication-configuring-instances.html",
 )
 def stays_out_after_restart(deployment: Deployment) -> Iterator[Breach]:
@@ -94,7 +94,7 @@ def even_number_in_group(deployment: Deployment) -> Iterator[Breach]:
 @rule(
     "warning",
     "A restarted member may fail to rejoin, and accept writes on its own",
-    happens="The group still lists the dead process and refuses the new one. That gives up after "
+    happens="The group still lists the dead process and refuses the new one, which gives up after "
     "60 s, and then accepts writes unless super_read_only is on.",
     source="https://github.com/mysql/mysql-server/blob/8.4/plugin/group_replication/include/plugin.h",
 )

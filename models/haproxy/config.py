@@ -170,7 +170,9 @@ def _add(draft: Draft) -> None:
             name = as_name(backend.section.words[1])
             if draft.stores and _is_internal(draft.deployment, backend):
                 place = draft.place(backend.section)
-                draft.omitted.append(f"{place}: HAProxy's {backend.name}; clients bypass it here")
+                draft.omitted.append(
+                    f"{place}: HAProxy's {backend.name}; simulated clients bypass it"
+                )
             elif name not in listen:
                 listen[name] = application_section(draft, backend, name)
                 limits = limits or proxy_timeouts(draft, backend)
@@ -179,7 +181,7 @@ def _add(draft: Draft) -> None:
         draft.guesses.append(f"that clients bypass HAProxy ({_bypass_reason(draft, files)})")
     if listen:
         proxy = {"hosts": draft.groups["haproxy", "proxy"].listed, **limits, "listen": listen}
-        draft.blocks["haproxy"] = {"proxy": {**proxy, **draft.restart("haproxy")}}
+        draft.blocks["haproxy"] = {"proxy": {**proxy, **draft.restart_option("haproxy")}}
 
 
 def _store_sections(draft: Draft) -> Iterable[Section]:
@@ -215,11 +217,11 @@ def _bypass_reason(draft: Draft, files: Sequence[Config]) -> str:
     if proxy := max((backend.proxy for backend in backends(draft.deployment)), default=""):
         return f"it is not simulated in front of {proxy}"
     if draft.has_co_primaries:
-        return "it leads to several sources"
+        return "it routes to several sources"
     if any(backend.store and not backend.checked for backend in backends(draft.deployment)):
         return "it does not check the servers"
     names = ", ".join({draft.label(config.name): None for config in files if config.root.inside})
-    return f"{names} leads to no server above" if names else "its configuration is not here"
+    return f"{names} routes to none of these servers" if names else "its configuration is not here"
 
 
 def _proxy_ports(deployment: Deployment) -> set[str]:

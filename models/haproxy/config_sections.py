@@ -137,7 +137,7 @@ def application_section(draft: Draft, backend: Backend, listen: str) -> dict[str
     if (backend.store or backend.check.passes == "leader") and len(hosts) > 1:
         # Replicas are not interchangeable, as the servers of an application are.
         hosts = hosts[:1]
-        reason = "leads to a data store of which there is no file: it is taken for a single server"
+        reason = "routes to a data store that no file configures; a single server is assumed"
         draft.doubts.append(f"{draft.place(backend.section)} {reason}")
         servers = ", ".join(server.name for server in backend.servers)
         draft.uncertain.append(f"that {servers} are a single server (add their own files)")

@@ -130,7 +130,7 @@ def writes_go_to_replicas(deployment: Deployment) -> Iterator[Breach]:
             continue
         check = backend.check
         behaviour = (
-            f"asks for {check.asks}" if check.asks else "only checks that the server responds"
+            f"requests {check.asks}" if check.asks else "only checks that the server responds"
         )
         yield Breach(
             check.line.mark,
@@ -201,7 +201,7 @@ def check_misses_patroni(deployment: Deployment) -> Iterator[Breach]:
         if backend.store != "postgresql" or check.kind != "httpchk":
             continue
         if check.passes == "unknown" and check.asks:
-            values = f"{backend.name} asks for {check.asks}"
+            values = f"{backend.name} requests {check.asks}"
             yield Breach(check.line.mark, values, _leader_check_advice(deployment, backend))
         for server in backend.checked:
             port = backend.port(server)

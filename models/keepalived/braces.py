@@ -50,7 +50,7 @@ def read_braces(text: str, name: str) -> Directive:
                     open_blocks[-1][2].append(Directive(tuple(words), mark))
                     words = []
                 if len(open_blocks) == 1:
-                    raise mark.error("this } closes nothing")
+                    raise mark.error("this } has no matching {")
                 head, start, lines = open_blocks.pop()
                 open_blocks[-1][2].append(Directive(head, start, tuple(lines)))
             else:

@@ -108,7 +108,7 @@ def _add(draft: Draft) -> None:
     queries = {script["asks"].value for script in scripts.values() if "asks" in script}
     if not proxy and "operator" in draft.blocks and "role:master" not in queries:
         draft.doubts.append(
-            "keepalived moves the address to a server that has not been promoted. Here an operator "
+            "keepalived moves the address to an unpromoted server. In the simulation, an operator "
             "promotes it; if yours accepts writes at once, its outages are shorter"
         )
     other_addresses = {
@@ -121,7 +121,7 @@ def _add(draft: Draft) -> None:
             f"Only the first vrrp_instance is simulated. Users of "
             f"{', '.join(sorted(other_addresses))} see similar outages when its host fails"
         )
-    draft.blocks["keepalived"] = {"address": {**block, **draft.restart("keepalived")}}
+    draft.blocks["keepalived"] = {"address": {**block, **draft.restart_option("keepalived")}}
     for use in (*draft.stores.values(), *draft.service_resolvers.values()):
         if "haproxy" in use:
             use["resolver"] = "keepalived"
@@ -158,7 +158,7 @@ def _priorities(draft: Draft, sharing: list[Instance], hosts: list[str]) -> Sour
     origin = draft.origin(*lines) if lines else ASSUMED
     for host in hosts[len(sharing) :]:
         priorities.append(max(1, min(priorities) - 1))
-        origin += f"; that of {host} {ASSUMED}"
+        origin += f"; {ASSUMED} for {host}"
     return Sourced(dict(zip(hosts, priorities, strict=True)), origin)
 
 
@@ -194,7 +194,7 @@ def _nopreempt_option(draft: Draft, sharing: list[Instance]) -> dict[str, Source
     origin = draft.origin(*lines)
     if max(sharing, key=lambda instance: instance.priority).has_nopreempt:
         return {"nopreempt": Sourced("yes", origin)}
-    reason = "nopreempt (it has no effect: the host of the highest priority takes the address back)"
+    reason = "nopreempt (it has no effect: the highest-priority host takes the address back)"
     draft.left_out.setdefault(lines[0].mark.source, []).append(reason)
     return {}
 
@@ -300,10 +300,10 @@ def _edits(deployment: Deployment, path: Sequence[str], value: str) -> Iterator[
 
 
 _ADVERT_INT: Final = (
-    "# keepalived: hosts that differ in advert_int all take the address. So",
-    "#   1. stop keepalived where the address is not",
+    "# keepalived: hosts with different advert_int values all claim the address. Therefore:",
+    "#   1. stop keepalived on the hosts without the address",
     "#   2. write the new value on every host",
-    "#   3. reload keepalived where the address is",
+    "#   3. reload keepalived on the host with the address",
     "#   4. start the others",
 )
 

@@ -97,7 +97,7 @@ def _place_pods(draft: Draft) -> None:
         draft.guesses += pod_set.guesses
         draft.uncertain += pod_set.uncertain
         if "templates/" in pod_set.mark.source:
-            draft.guesses.append("that the templates get no other values than those beside them")
+            draft.guesses.append("that the templates use only the chart's own values files")
     for pooler in manifests_of_kind(draft.deployment, "Pooler")[:1]:
         draft.left_out.setdefault(pooler.mark.source, []).append("the connection pooler")
         count, place = pooler.text("spec", "instances") or 1, draft.place(pooler)
@@ -136,14 +136,14 @@ def _assume_zones(draft: Draft, sets: list[PodSet], pods: list[str], servers: li
         allowed = [as_name(zone.value) for zone in members.zones] or zones
         draft.zones |= dict(zip(members.pods, cycle(allowed), strict=False))
     together = [pod for pod in pods if not any(pod in members for members in spread)]
-    reason = f"For the true places give what {TABLES} print"
+    reason = f"For the actual placement, pass the output of {TABLES}"
     if len(together) > 1:
         draft.omitted.append(
-            f"in which zones the nodes of {together[0]} and the others are: nothing in the files "
-            f"keeps them apart, so here all are in one. {reason}"
+            f"the zones of {together[0]} and the other pods: nothing in the files "
+            f"separates them, so all are simulated in one zone. {reason}"
         )
     elif spread and not pinned:
-        draft.omitted.append(f"whether there are three zones with room, as is assumed. {reason}")
+        draft.omitted.append(f"whether three zones have capacity, as is assumed. {reason}")
 
 
 def _read_kubectl(text: str, name: str) -> Directive:

@@ -57,7 +57,7 @@ def pods_without_sentinel(deployment: Deployment) -> Iterator[Breach]:
         for pods in {
             pods: None for pods in servers if pods and pods.store == "redis" and pods.pods[1:]
         }:
-            instead = "sentinel.enabled: true in Bitnami's chart, or three pods of Sentinel"
+            instead = "sentinel.enabled: true in Bitnami's chart, or three Sentinel pods"
             yield Breach(pods.mark, f"{pods.pods[0]} stays the master", instead)
 
 
@@ -91,7 +91,7 @@ _CHART_ALTERNATIVES: Final = {
     "error",
     "Pods that start at the same time each become a master",
     happens="A pod that finds no Sentinel and no saved sentinel.conf makes itself the master. "
-    "After a restart of all pods several accept writes, and stay so. This is not simulated.",
+    "After a restart of all pods several remain masters and accept writes. This is not simulated.",
     source="https://github.com/bitnami/charts/blob/main/bitnami/redis/templates/scripts-configmap.yaml",
 )
 def pods_start_as_masters(deployment: Deployment) -> Iterator[Breach]:
@@ -110,7 +110,7 @@ def _replicated_sets(deployment: Deployment) -> Iterator[PodSet]:
 @rule(
     "warning",
     "All pods of this cluster may run on one node",
-    happens="The loss of that node takes the primary and all replicas.",
+    happens="The loss of that node takes down the primary and all replicas.",
     source=_SCHEDULING,
 )
 def pods_may_share_a_node(deployment: Deployment) -> Iterator[Breach]:
@@ -139,8 +139,8 @@ def pods_apart_if_possible(deployment: Deployment) -> Iterator[Breach]:
 @rule(
     "warning",
     "All pods of this cluster must run in one zone",
-    happens="The loss of that zone takes them all. Their volumes belong to it, so none can start "
-    "elsewhere.",
+    happens="The loss of that zone takes down all of them. Their volumes are in it, so none can "
+    "start elsewhere.",
     source=_SCHEDULING,
 )
 def pods_in_one_zone(deployment: Deployment) -> Iterator[Breach]:
@@ -163,13 +163,14 @@ def single_pooler(deployment: Deployment) -> Iterator[Breach]:
     for pooler in manifests_of_kind(deployment, "Pooler"):
         count = pooler.at("spec", "instances")
         if count is None or count.value == "1":
-            yield Breach((count or pooler).mark, "1 pod of PgBouncer", "2 pods, on different nodes")
+            yield Breach((count or pooler).mark, "1 PgBouncer pod", "2 pods, on different nodes")
 
 
 @rule(
     "warning",
     "Two pods of one cluster are on the same node",
-    happens="The loss of that node takes both, so the cluster has one copy less than it seems.",
+    happens="The loss of that node takes down both, so the cluster has less redundancy than "
+    "it seems to have.",
     source=_SCHEDULING,
 )
 def pods_on_one_node(deployment: Deployment) -> Iterator[Breach]:

@@ -133,7 +133,7 @@ def _add(draft: Draft) -> None:
         return
     sections = [*mysql_servers(draft.deployment)]
     group: dict[str, Any] = {"version": _version(draft, sections)}
-    group |= draft.roles(members.hosts, "master", "slaves")
+    group |= draft.role_options(members.hosts, "master", "slaves")
     # A design has one set of options. For semi-sync, the source's and any replica's count.
     for section in sorted(
         sections, key=lambda options: bool(_semi_sync_lines(options, "master", "source"))
@@ -156,7 +156,7 @@ def _add(draft: Draft) -> None:
         )
         origin = draft.origin(*(line for read_only in lines for line in read_only))
         group["read-only"] = Sourced("replicas" if writable else "yes", origin)
-    group |= draft.restart("mysqld")
+    group |= draft.restart_option("mysqld")
     draft.blocks["mysql"] = {STORE: group}
     # An application that stayed with the first master would gain nothing from a failover.
     draft.stores[STORE] = {"resolver": "hosts"}

@@ -82,7 +82,7 @@ def nobody_acknowledges(deployment: Deployment) -> Iterator[Breach]:
                 instead = f"{option} = ON"
                 if not is_mariadb(deployment, server):
                     instead += f", plugin_load_add = semisync_{other}.so"
-                values = f"rpl_semi_sync_{side}_enabled = ON, {option} nowhere"
+                values = f"rpl_semi_sync_{side}_enabled = ON, {option} is not set anywhere"
                 yield Breach(line.mark, values, f"{instead}; on all servers")
 
 

@@ -67,13 +67,13 @@ def _add(draft: Draft) -> None:
     if not files:
         return
     if (line := next(fixed_routes(draft.deployment), None)) and STORE in draft.stores:
-        reason = "MySQL Router is left out; clients go to the first server that answers, as it does"
+        reason = "MySQL Router is left out; like it, clients use the first server that responds"
         draft.doubts.append(f"{draft.place(line)}: {reason}")
         draft.stores[STORE] = {"resolver": Sourced("first-host", draft.origin(line))}
         return
     if not (group := draft.groups.get(("mysql-router", STORE))):
         names = ", ".join(draft.label(config.name) for config in files)
-        draft.doubts.append(f"{names}: leads to no group, so applications go to servers directly")
+        draft.doubts.append(f"{names}: routes to no group, so applications connect directly")
         return
     # A route has a ``connect_timeout`` of its own, which does not affect the metadata cache.
     sections = [
@@ -89,7 +89,7 @@ def _add(draft: Draft) -> None:
         uris = " ".join(section.text("destinations") for section in config.root.inside)
         parameters = re.findall(r"[?&](?!role=)(\w+)=", uris)
         draft.left_out.setdefault(config.name, []).extend(parameters)
-    router = {"hosts": group.listed, **options, **draft.restart("mysqlrouter")}
+    router = {"hosts": group.listed, **options, **draft.restart_option("mysqlrouter")}
     draft.blocks["mysql-router"] = {STORE: router}
     draft.stores[STORE] = {"resolver": "router"}
 

@@ -81,7 +81,7 @@ def _add(draft: Draft) -> None:
     members = draft.members([host], draft.label(monitors[0].name)) if host else None
     draft.add(Group("mysqlfailover", members or draft.members(["admin1"]), "monitor"))
     if paths := _unresolved_login_paths(draft.deployment, command):
-        draft.guesses.append(f"which servers the login paths {', '.join(paths)} stand for")
+        draft.guesses.append(f"which servers the login paths {', '.join(paths)} refer to")
     group["version"] = _version(draft)
     if group.pop("read-only", None):
         # A design cannot express a script that turns read_only off, and the user may have one.
@@ -103,7 +103,7 @@ def _version(draft: Draft) -> Sourced:
     if deployed is None and minimum is not None:
         deployed = f"{minimum.release} or later ({draft.place(minimum.line)})"
     nearest = (
-        f"{deployed} is simulated as the nearest version that it works with"
+        f"{deployed} is simulated as the nearest version that mysqlfailover supports"
         if deployed
         else ASSUMED
     )
@@ -132,7 +132,7 @@ def _monitor_block(draft: Draft, call: Directive, group: dict[str, Any]) -> dict
         "master": group["master"],
         "slaves": group["slaves"],
         **options,
-        **draft.restart("mysqlfailover"),
+        **draft.restart_option("mysqlfailover"),
     }
 
 

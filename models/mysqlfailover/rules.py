@@ -31,7 +31,7 @@ def monitor_needs_gtids(deployment: Deployment) -> Iterator[Breach]:
     for server in mysql_servers(deployment) if deployment.of(MYSQLFAILOVER_FILES) else ():
         if is_mariadb(deployment, server):
             instead = "a monitor for MariaDB, such as MaxScale: this one knows only MySQL's GTIDs"
-            yield Breach(server.mark, "a server of MariaDB", instead)
+            yield Breach(server.mark, "a MariaDB server", instead)
         elif deployment.older("mysql", "8") is False:
             instead = "a monitor for MySQL 8, such as Orchestrator: this one is for 5.6 and 5.7"
             yield Breach(server.mark, "MySQL 8 or later", instead)

@@ -218,7 +218,7 @@ def _names_block(draft: Draft) -> dict[str, Any]:
             if wait := draft.options(_WAIT, template.inside_of("wait")):
                 template_block["wait"] = wait
     if draft.deployment.unit_of("consul-template"):
-        template_block |= draft.restart("consul-template") or {"restart": None}
+        template_block |= draft.restart_option("consul-template") or {"restart": None}
     for config in draft.deployment.of(DNSMASQ_FILES):
         lines = (config.root.each(name) for name in ("addn-hosts", "hostsdir"))
         if hosts_files := [line for group in lines for line in group]:

@@ -106,7 +106,7 @@ def _add(draft: Draft) -> None:
     if not files:
         return
     if "mysqlfailover" in draft.blocks or "mysql" not in draft.blocks:
-        reason = "Orchestrator is left out, as something else replaces the master"
+        reason = "Orchestrator is left out, because another program handles failover"
         draft.omitted.append(f"{draft.label(files[0].name)}: {reason}")
         return
     root, group = files[0].root, draft.blocks["mysql"][STORE]
@@ -114,7 +114,7 @@ def _add(draft: Draft) -> None:
         group["gtid-mode"] = Sourced("yes", ASSUMED)
     modes = (server.last("gtid-mode") for server in mysql_servers(draft.deployment))
     if gtid_off := next((line for line in modes if line and line.value.upper() == "OFF"), None):
-        draft.guesses.append(f"that GTIDs are on, against {draft.place(gtid_off)}")
+        draft.guesses.append(f"that GTIDs are on, despite {draft.place(gtid_off)}")
     if not root.inside:
         draft.guesses.append("that Orchestrator recovers this cluster (its file is not here)")
     nodes = draft.groups["orchestrator", STORE]
@@ -138,7 +138,7 @@ def _add(draft: Draft) -> None:
         draft.guesses.append(f"that RecoverMasterClusterFilters ({filters}) matches this cluster")
     if not any(root.values(name) for name in ("datacenterpattern", "detectdatacenterquery")):
         block.pop("prevent-cross-data-center-master-failover", None)  # all in one data center
-    draft.blocks["orchestrator"] = {STORE: {**block, **draft.restart("orchestrator")}}
+    draft.blocks["orchestrator"] = {STORE: {**block, **draft.restart_option("orchestrator")}}
     draft.add_operator(
         STORE, "orchestrator" if has_recovery_filter(root) else "an Orchestrator that promotes"
     )

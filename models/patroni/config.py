@@ -113,7 +113,7 @@ def _add(draft: Draft) -> None:
     configs = first_cluster(draft, draft.deployment.of(PATRONI_FILES))
     files = [config.root for config in configs]
     _refuse_unsupported(files)
-    server = draft.roles(group.hosts, "primary", "replicas")
+    server = draft.role_options(group.hosts, "primary", "replicas")
     for section in _sections(files, "parameters"):
         server |= draft.options(SERVER, section.inside)
     draft.blocks["postgresql"] = {group.name: server}
@@ -126,7 +126,7 @@ def _add(draft: Draft) -> None:
             line for config in draft.deployment.of(ETCD_FILES) for line in config.root.inside
         ]
         members, timers = draft.groups[store, ""].listed, draft.options(ETCD_MEMBER, etcd_lines)
-        draft.blocks["etcd"] = {"members": members, **timers, **draft.restart("etcd")}
+        draft.blocks["etcd"] = {"members": members, **timers, **draft.restart_option("etcd")}
     elif store == "kubernetes":
         section = next(filter(None, (root.at(store) for root in files)))
         add_control_plane(draft, draft.origin(*section.everywhere()))
@@ -161,7 +161,7 @@ def _patroni_block(
     draft: Draft, files: list[Directive], tags: dict[str, dict[str, Sourced]]
 ) -> dict[str, Any]:
     """Return Patroni's timers and modes; ``patronictl show-config`` overrides the files."""
-    block: dict[str, Any] = {**draft.version("patroni", otherwise="4.1")}
+    block: dict[str, Any] = {**draft.version_option("patroni", otherwise="4.1")}
     for root in sorted(files, key=lambda file: file.at("bootstrap") is None):
         block |= draft.options(DYNAMIC, (root.at("bootstrap", "dcs") or root).inside)
     rewind: dict[str, Sourced] = {}
@@ -177,7 +177,7 @@ def _patroni_block(
         block["watchdog"] = watchdog
     if tags := {host: host_tags for host, host_tags in tags.items() if host_tags}:
         block["tags"] = tags
-    return {**block, **draft.restart("patroni")}
+    return {**block, **draft.restart_option("patroni")}
 
 
 def rest_api_ports(deployment: Deployment, *, filled_in: bool = True) -> set[str]:
@@ -295,7 +295,7 @@ def _commands(values: Values, deployment: Deployment | None) -> Iterator[str]:
     ]
     if options:
         # patronictl needs a file to find the cluster (``CONFIG_FILE_PATH`` in ``ctl.py``).
-        yield "# on a host of Patroni, with the file that it runs with:"
+        yield "# on a Patroni host, using its configuration file:"
         yield f"{PATRONICTL} edit-config {' '.join(options)}"
 
 

@@ -97,7 +97,7 @@ def _members_on_etcd_hosts(inventory: Inventory, configs: Sequence[Config]) -> l
     if len(members) < 2:
         return []
     inventory.shared[files[0]] = [member.host for member in members]
-    inventory.guesses.append(f"that each host of etcd runs {inventory.label(files[0])}")
+    inventory.guesses.append(f"that each etcd host runs {inventory.label(files[0])}")
     return members
 
 

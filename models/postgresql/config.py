@@ -76,7 +76,7 @@ def _locate(inventory: Inventory) -> None:
     standbys = [config for config in signalled or files if "host" in primary_conninfo(config)]
     if not standbys:
         reason = (
-            "this file does not show the replication topology; add a standby's postgresql.auto.conf"
+            "this file does not show the replication topology; add a replica's postgresql.auto.conf"
         )
         raise files[0].root.mark.error(reason)
     lines = [line for config in standbys if (line := config.root.last("primary_conninfo"))]
@@ -118,7 +118,7 @@ def _add(draft: Draft) -> None:
         draft.origin(line)
         draft.doubts.append(
             f"{draft.place(line)}: commits wait for a synchronous standby, which is not simulated "
-            "without Patroni. Empty synchronous_standby_names before the last such standby stops"
+            "without Patroni. Clear synchronous_standby_names before the last such standby stops"
         )
 
 

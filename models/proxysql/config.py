@@ -125,7 +125,7 @@ def _add(draft: Draft) -> None:
         return
     block, label = next(filter(draft.blocks.get, HOSTGROUPS), ""), draft.label(configs[0].name)
     if not block:
-        draft.doubts.append(f"{label}: there is no file of the MySQL behind this ProxySQL")
+        draft.doubts.append(f"{label}: no file configures the MySQL servers behind this ProxySQL")
         return
     if block == "mysql" and "read-only" not in draft.blocks[block][STORE]:
         if "mysqlfailover" in draft.blocks:
@@ -143,7 +143,7 @@ def _add(draft: Draft) -> None:
             PROXY, (line for section in sections if section for line in section.inside)
         )
         options |= _weights(draft, config)
-    draft.blocks["proxysql"] = {STORE: {**options, **draft.restart("proxysql")}}
+    draft.blocks["proxysql"] = {STORE: {**options, **draft.restart_option("proxysql")}}
     draft.stores[STORE] = {"resolver": "proxysql"}
 
 

@@ -48,7 +48,9 @@ def single_master_configs(
         if (line := multi_master.get(id(config))) and line.words[0] != "cluster-enabled":
             if len(multi_master) == len(configs) and not others:
                 raise line.mark.error("KeyDB with several masters is not simulated")
-            leave_out(inventory, config, line, "KeyDB with several masters, which is not simulated")
+            report_left_out(
+                inventory, config, line, "KeyDB with several masters, which is not simulated"
+            )
     plain = [config for config in configs if id(config) not in multi_master]
     is_sharded = any(c.program.block == "redis-cluster" for c in inventory.deployment.configs)
     replicates = others or any(master_line(config.root) for config in plain)
@@ -58,7 +60,7 @@ def single_master_configs(
     return plain
 
 
-def leave_out(inventory: Inventory, config: Config, line: Directive, kind: str) -> None:
+def report_left_out(inventory: Inventory, config: Config, line: Directive, kind: str) -> None:
     """Report a file that is not simulated because of this line."""
     inventory.origin(*config.root.everywhere())
     inventory.doubts.append(f"{inventory.place(line)} belongs to {kind}: the file is left out")
@@ -135,7 +137,11 @@ def block_of(draft: Draft, group: Group) -> dict[str, Any]:
     """Return the block of a master and its replicas."""
     files = draft.deployment.of(REDIS_FILES)
     options = server_options(draft, [file for file in files if not any(_multi_master_lines(file))])
-    block = draft.version("redis") | draft.roles(group.hosts, "master", "replicas") | options
+    block = (
+        draft.version_option("redis")
+        | draft.role_options(group.hosts, "master", "replicas")
+        | options
+    )
     priorities = {
         host: priority
         for host, _, settings in group.members
@@ -146,7 +152,7 @@ def block_of(draft: Draft, group: Group) -> dict[str, Any]:
     if len({priority.value for priority in priorities.values()}) > 1:
         del block["replica-priority"]
         block["replica-priorities"] = priorities
-    return block | draft.restart("redis-server")
+    return block | draft.restart_option("redis-server")
 
 
 def server_options(
@@ -213,7 +219,7 @@ def _to_configs(writer: DesignFileBuilder, store: str) -> Iterator[Config]:
     yield writer.unit("redis-server", spec, path)
 
 
-def servers_in(container: Container, *, sentinel: bool = False) -> Iterator[Directive]:
+def command_line_options(container: Container, *, sentinel: bool = False) -> Iterator[Directive]:
     """Yield the options of the last Redis or Sentinel that a container starts.
 
     Source: redis ``src/server.c``, ``main``: each ``--name`` begins a line.
@@ -282,5 +288,5 @@ REDIS_FILES: Final = ConfiguredProgram(
     store="redis",
     listens=_listen_addresses,
     written=_to_configs,
-    from_command=servers_in,
+    from_command=command_line_options,
 )

@@ -15,7 +15,7 @@ from sengu.models.base.files.hosts import is_generic_host
 from sengu.models.base.files.options import Options
 from sengu.models.base.files.programs import ConfiguredProgram
 from sengu.models.base.files.sourced import Sourced, Values
-from sengu.models.redis.config import REDIS_FILES, leave_out, server_options
+from sengu.models.redis.config import REDIS_FILES, report_left_out, server_options
 from sengu.models.redis_cluster.creation import created, creation_by_image, creation_in, node_files
 
 if TYPE_CHECKING:
@@ -139,10 +139,10 @@ def _locate(inventory: Inventory) -> None:
         line = file.root.section("cluster-enabled")
         if not inventory.groups_of("redis"):
             raise line.mark.error(
-                "a node of Redis Cluster, but no file lists the other nodes; add the script that "
+                "a Redis Cluster node, but no file lists the other nodes; add the script that "
                 "creates the cluster, or: redis-cli CLUSTER NODES > nodes.txt"
             )
-        leave_out(inventory, file, line, "Redis Cluster, whose other nodes no file lists")
+        report_left_out(inventory, file, line, "Redis Cluster, whose other nodes no file lists")
 
 
 def _add(draft: Draft) -> None:
@@ -154,9 +154,9 @@ def _add(draft: Draft) -> None:
         origin = draft.origin(*(node for shard in shards for node in shard.nodes))
         draft.blocks.setdefault("redis-cluster", {})[group.name] = {
             "shards": Sourced(hosts, origin),
-            **draft.version("redis"),
+            **draft.version_option("redis"),
             **_options(draft),
-            **draft.restart("redis-server"),
+            **draft.restart_option("redis-server"),
         }
         draft.stores[group.name] = {"resolver": "cluster"}
 

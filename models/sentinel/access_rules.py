@@ -132,7 +132,7 @@ def protected_mode_refuses_peers(deployment: Deployment) -> Iterator[Breach]:
 @rule(
     "error",
     "Several Sentinels have the same ID",
-    happens="Each takes the hello messages of the others for its own, so they never discover each "
+    happens="Each mistakes the others' hello messages for its own, so they never discover each "
     "other and cannot reach their quorum. This happens when a file is copied after a first start.",
     source="https://github.com/redis/redis/issues/5742",
 )

@@ -28,8 +28,8 @@ from sengu.models.redis.config import (
     address_from_words,
     block_of,
     collect_servers,
+    command_line_options,
     locate_servers,
-    servers_in,
     single_master_configs,
 )
 from sengu.models.sentinel.blockers import (
@@ -172,7 +172,7 @@ def _locate_sentinels(inventory: Inventory, watch: MonitoredMaster, servers: lis
     missing = 2 * quorum - 1 - len(machines) if len(machines) < quorum and not is_declared else 0
     if missing and has_run:
         inventory.uncertain.append(
-            f"{missing} more Sentinels than the {len(machines)} that the files know (without "
+            f"{missing} more Sentinels than the {len(machines)} in the files (without "
             f"them there is no failover: quorum {quorum})"
         )
     peers = watch.each("known-sentinel")
@@ -247,11 +247,11 @@ def _add_sentinels(draft: Draft, watch: MonitoredMaster) -> bool:
     existing = sum(len(block["processes"].value) for block in blocks.values())
     processes = {f"s{number}": host for number, host in enumerate(group.hosts, existing + 1)}
     blocks[watch.name] = {
-        **draft.version("redis"),
+        **draft.version_option("redis"),
         "quorum": quorum,
         **options,
         "processes": Sourced(processes, group.origin),
-        **draft.restart("redis-sentinel"),
+        **draft.restart_option("redis-sentinel"),
     }
     return True
 
@@ -400,5 +400,5 @@ SENTINEL_FILES: Final = ConfiguredProgram(
     edits=edits,
     written=_to_configs,
     commands=commands,
-    from_command=lambda container: servers_in(container, sentinel=True),
+    from_command=lambda container: command_line_options(container, sentinel=True),
 )

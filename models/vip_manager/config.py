@@ -50,9 +50,9 @@ def _add(draft: Draft) -> None:
     members = [Member(host, draft.origin(*named) or ASSUMED) for host in draft.servers_of(store)]
     block = {
         "hosts": draft.add(Group("vip-manager", members, "address")).listed,
-        **draft.version("vip-manager"),
+        **draft.version_option("vip-manager"),
         **options,
-        **draft.restart("vip-manager"),
+        **draft.restart_option("vip-manager"),
     }
     draft.blocks["vip-manager"] = {"address": block}
     if "haproxy" not in draft.stores[store]:

@@ -420,7 +420,7 @@ ADVICE = {
         given=("postgresql.shop.crash-recovery=20min",),
     ),
     "no-socket-timeout": Advice(
-        "socketTimeout=30 in the URL; it ends slow queries too",
+        "socketTimeout=30 in the URL; this also aborts slow queries",
         {"db": patroni(), "application": url(PRIMARY)},
         {"application": url(f"{PRIMARY}&{PATIENT}")},
         DEAD_HOST,

@@ -258,7 +258,7 @@ CASES = {
     ),
     "writes-go-to-replicas": Case(
         files(patroni=patroni(REST), haproxy=haproxy("option httpchk GET /health")),
-        "listen shop asks for /health",
+        "listen shop requests /health",
         files(patroni=patroni(REST), haproxy=haproxy("option httpchk")),
     ),
     "check-misses-patroni": Case(
@@ -421,7 +421,7 @@ CASES = {
     ),
     "nobody-acknowledges": Case(
         files(one="[mysqld]\nrpl_semi_sync_master_enabled = 1", two="[mysqld]\nport = 3306"),
-        "rpl_semi_sync_master_enabled = ON, rpl_semi_sync_slave_enabled nowhere",
+        "rpl_semi_sync_master_enabled = ON, rpl_semi_sync_slave_enabled is not set anywhere",
         files(
             one="[mysqld]\nrpl_semi_sync_master_enabled = 1",
             two="[mysqld]\nloose_rpl_semi_sync_slave_enabled",
@@ -513,7 +513,7 @@ CASES = {
     ),
     "single-pooler": Case(
         {"db.yaml": CLUSTER.replace("Cluster", "Pooler").format("")},
-        "1 pod of PgBouncer",
+        "1 PgBouncer pod",
         {"db.yaml": CLUSTER.replace("Cluster", "Pooler").format("instances: 2")},
     ),
     "pods-without-sentinel": Case(

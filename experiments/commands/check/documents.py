@@ -89,5 +89,5 @@ def _describe_design(design: DesignSpec) -> str:
 
 def _describe_profile(profile: ProfileSpec) -> str:
     """Summarise a profile: ``9 kinds of fault, a crew of 1``."""
-    people = f"a crew of {profile.people.crew}" if profile.people else "nobody to repair"
+    people = f"a crew of {profile.people.crew}" if profile.people else "no repair crew"
     return f"{pluralise(len(profile.faults), 'kind')} of fault, {people}"

@@ -30,6 +30,6 @@ class Drafted(Answer):
         return {"design": self.text}
 
 
-def example(name: str) -> Drafted:
+def template_design(name: str) -> Drafted:
     """Return a template design by name."""
     return Drafted(template(read_choice("template", name, templates())))

@@ -42,7 +42,7 @@ def design(
     """
     from sengu.experiments.api.arguments import ArgumentError
     from sengu.experiments.api.configs import draft
-    from sengu.experiments.commands.draft.answer import Drafted, example
+    from sengu.experiments.commands.draft.answer import Drafted, template_design
 
     if bool(files) == bool(template):
         raise ArgumentError("", "design: name configuration files, or --template")
@@ -52,4 +52,4 @@ def design(
         )
     if sites or versions or clients or places:
         raise ArgumentError("template", "an example takes no other options")
-    return example(template)
+    return template_design(template)

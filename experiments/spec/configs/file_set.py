@@ -54,7 +54,7 @@ _GENERIC_SUFFIXES: Final = (".yml", ".yaml", ".json", ".hcl", ".ini")
 """Suffixes that many programs use. An invalid file is an error only if it is named after a program.
 """
 
-_NO_SETTINGS: Final = "has only documents and files of tools such as Terraform"
+_NO_SETTINGS: Final = "contains only documentation and files for tools such as Terraform"
 
 _CODE: Final = re.compile(
     r"\.(?:sh|bash|bat|ps1|ya?ml)(?:\.j2)?$|(?:Dockerfile|Vagrantfile|compose|stack)[^/]*$"
@@ -130,7 +130,7 @@ class FileSet:
             [Path(error.file).absolute().parent for error in self.skipped]
         )
         hints = (
-            f"for {name} ({path}), give the files as they are on the servers"
+            f"for {name} ({path}), pass the files as they are on the servers"
             for name, path in find_mentions(self.paths).items()
         )
         reason = f"no file here has failover settings that sengu reads; {next(hints, SUPPORTED)}"

@@ -35,7 +35,7 @@ class DirectoryWalk:
             if depth > _MAX_DEPTH:
                 _skip(f"{Path(*directory.parts[: 3 - depth])}/...", "nested too deeply")
             elif is_linked and self._linked_entries > _MAX_LINKED_ENTRIES:
-                _skip(str(directory), "too many files behind links")
+                _skip(str(directory), "too many files in linked directories")
             else:
                 try:
                     yield from self._list(directory, depth, is_linked=is_linked)

@@ -225,9 +225,11 @@ class _Service(ContainerPrograms):
             self.project.report_unknown_keys(entry)
             count = entry.at("deploy", "replicas") or entry.last("scale")
             if count and (count.mark.gap or not count.value.isdecimal()):
-                self.project.skip(f"a variable number of replicas of {entry.words[0]}", count.mark)
+                self.project.report_unevaluated(
+                    f"a variable number of replicas of {entry.words[0]}", count.mark
+                )
             for subject, mark in self._skipped:
-                self.project.skip(subject, mark)
+                self.project.report_unevaluated(subject, mark)
 
     @property
     def label(self) -> str:

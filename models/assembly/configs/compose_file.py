@@ -157,12 +157,12 @@ class ComposeFile:
         self.aliases = {alias: owner for alias, owner in sorted(pairs) if owners[alias] == 1}
         for line in self.document.inside:
             if not _TOP_LEVEL_KEYS.fullmatch(line.words[0]):
-                self.skip(line.words[0], line.mark)
+                self.report_unevaluated(line.words[0], line.mark)
         for name, line in self.variables.items():
             if re.fullmatch(r"COMPOSE_(?:FILE|ENV_FILES|DISABLE_ENV_FILE)", name):
-                self.skip(name, line.mark)
+                self.report_unevaluated(name, line.mark)
 
-    def skip(self, subject: str, mark: Mark) -> None:
+    def report_unevaluated(self, subject: str, mark: Mark) -> None:
         """Report a construct that may change any setting of the project."""
         files = (self.source, *map(str, self.inputs))
         report_gap(replace(unevaluated_gap(subject, mark, self.remedy), affects=files))
@@ -172,9 +172,9 @@ class ComposeFile:
         for section, keys in _SERVICE_KEYS.items():
             for line in service.inside_of(section) if section else service.inside:
                 if not (keys.fullmatch(line.words[0]) or keys.fullmatch(" ".join(line.words))):
-                    self.skip(f"{section}.{line.words[0]}".lstrip("."), line.mark)
+                    self.report_unevaluated(f"{section}.{line.words[0]}".lstrip("."), line.mark)
         if foreign := service.last("x-extends-elsewhere"):
-            self.skip("paths that extends takes from another directory", foreign.mark)
+            self.report_unevaluated("paths that extends takes from another directory", foreign.mark)
 
     def is_active(self, service: Directive) -> bool:
         """Return whether ``docker compose up`` starts a service, given the profiles in ``.env``."""
@@ -227,7 +227,7 @@ class ComposeFile:
         except SpecError:
             documents = []
         if not os.path.isfile(file) or (not documents and ":" in read_text_or_empty(file)):
-            self.skip("a Compose file that cannot be read", Mark(name, 1, 1))
+            self.report_unevaluated("a Compose file that cannot be read", Mark(name, 1, 1))
         return documents
 
     def _prepare(self, document: Directive) -> Directive:
@@ -237,7 +237,7 @@ class ComposeFile:
             line for entry in _services(document) for line in entry.inside_of("environment")
         ):
             if line.value == "!reset":  # Compose ignores it if the earlier file has a list
-                self.skip("!reset of a variable", line.mark)
+                self.report_unevaluated("!reset of a variable", line.mark)
         services = tuple(self._resolve_extends(entry, document) for entry in _services(document))
         others = document.inside if document.last("services") or not is_compose(document) else ()
         others = tuple(line for line in others if line.words[0] != "services")

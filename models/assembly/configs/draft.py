@@ -129,7 +129,7 @@ class Draft(Inventory):
         """Return the hosts of a data store, starting with the initial primary."""
         return next(group.hosts for group in self.groups.values() if group.name == store)
 
-    def roles(self, hosts: list[str], primary: str, replicas: str) -> dict[str, Any]:
+    def role_options(self, hosts: list[str], primary: str, replicas: str) -> dict[str, Any]:
         """Return the first host under the key ``primary``, and the others under ``replicas``."""
         first, *others = hosts
         origins = dict.fromkeys(self.hosts[host] for host in others)
@@ -153,7 +153,7 @@ class Draft(Inventory):
                         self.report_placeholder(line, line.words[0])
         return values
 
-    def version(self, program: str, otherwise: str = "") -> dict[str, Sourced]:
+    def version_option(self, program: str, otherwise: str = "") -> dict[str, Sourced]:
         """Return the ``version`` of a program: from ``--version``, its files, or else
         ``otherwise``.
         """
@@ -166,7 +166,7 @@ class Draft(Inventory):
             return {"version": Sourced(release.number, self.origin(release.line))}
         return {"version": Sourced(otherwise, ASSUMED)} if otherwise else {}
 
-    def restart(self, program: str) -> dict[str, Any]:
+    def restart_option(self, program: str) -> dict[str, Any]:
         """Return a program's ``restart`` delay, from its systemd unit or else assumed."""
         unit = self.deployment.unit_of(program)
         if unit is None:
@@ -184,14 +184,14 @@ class Draft(Inventory):
         """Assume operators who restore redundancy, and promote a replica if there is no monitor."""
         operator = self.blocks.setdefault("operator", {"alert-after": Sourced("2min", ASSUMED)})
         if monitor not in self.blocks:
-            origin = f"{ASSUMED}, as no file is of {monitor}"
+            origin = f"{ASSUMED}, as no file configures {monitor}"
             others = operator["promote-by-hand"].value if "promote-by-hand" in operator else []
             operator["promote-by-hand"] = Sourced([*others, store], origin)
         operator["restore-redundancy"] = Sourced({"after": "1h"}, ASSUMED)
 
     def not_simulated(self) -> list[str]:
         """List the skipped files and the settings that are not simulated, one line per file."""
-        unfilled = [f"no value that sengu understands: {option}" for option in self.unfilled]
+        unfilled = [f"value not understood: {option}" for option in self.unfilled]
         lines = (*self.deployment.unread, *self.unused_options(), *unfilled, *self.omitted)
         return [*dict.fromkeys(lines)]
 

@@ -55,7 +55,7 @@ class Includes:
             if any(file.samefile(ancestor) for ancestor in self.stack if ancestor.exists()):
                 problem = "which includes this file"
             elif self.remaining <= 0:
-                problem = f"as {_MAX_INCLUDES} files are included already"
+                problem = f"as {_MAX_INCLUDES} files are already included"
             else:
                 self.remaining -= 1
                 self.stack.append(file)

@@ -91,7 +91,7 @@ class Inventory:
         self.errors: list[SpecError] = []
         self.placeable: set[str] = set()
         self.guesses = [
-            f"that the first cluster is meant, not {pods.group} ({pods.mark.source})"
+            f"that the first cluster is the intended one, not {pods.group} ({pods.mark.source})"
             for pods in further_clusters[:3]
             if pods.mark not in {config.pod_set.mark for config in configs if config.pod_set}
         ]
@@ -120,9 +120,9 @@ class Inventory:
         """Report the clusters that are not simulated. A repeated name usually indicates a patch."""
         first = {pods.group for pods in pod_sets(self.deployment)}
         for name, mark in {pods.group: pods.mark for pods in other_clusters}.items():
-            reason = f"{name}, another cluster: give it by itself for its own answers"
+            reason = f"{name} is another cluster; pass it separately to simulate it"
             if name in first:
-                reason = f"{name} once more: of a patch, give what kubectl kustomize prints"
+                reason = f"{name} is defined again; for a patch, use kubectl kustomize"
             yield f"{mark.source}:{mark.line}: {reason}"
 
     def run(self, steps: Iterable[Callable[[Self], None]]) -> None:
@@ -175,7 +175,7 @@ class Inventory:
         address = self._nodes.get(address, address)
         name = "host1" if is_generic_host(address) else as_name(self.machines.name(address))
         if len(self.hosts) > MAX_HOSTS:
-            message = f"asks for more than {MAX_HOSTS} hosts; is a number in the files too high?"
+            message = f"needs more than {MAX_HOSTS} hosts; check the counts in the files"
             raise SpecError(self.deployment.configs[0].name, 0, 0, message)
         if self.hosts.get(name, ASSUMED) == ASSUMED:
             self.hosts[name] = origin
@@ -263,8 +263,8 @@ class Inventory:
             return False
         self.uncertain.append(f"how {store} fails over (only a connection to it is in the files)")
         self.doubts.append(
-            f"{self.place(remote[0].directive)} leads to {store}, of which there is no file: how "
-            "it fails over is assumed"
+            f"{self.place(remote[0].directive)} connects to {store}, but no file configures it; "
+            "its failover is assumed"
         )
         return True
 

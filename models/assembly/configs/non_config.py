@@ -67,8 +67,8 @@ def describe_non_config(text: str, name: str) -> str:
 
 
 POSTGRESQL_HINT: Final = (
-    "this is a file of PostgreSQL itself; sengu reads that of Patroni, which replaces a failed "
-    "primary: patroni.yml; without Patroni, a standby's postgresql.auto.conf"
+    "this file configures PostgreSQL, not its failover; pass patroni.yml or, without Patroni, "
+    "a replica's postgresql.auto.conf"
 )
 
 

@@ -7,7 +7,7 @@ from itertools import takewhile
 from pathlib import PurePath
 
 
-def production_first(files: Iterable[str]) -> list[str]:
+def sort_production_first(files: Iterable[str]) -> list[str]:
     """Sort the files of several environments: production first, then the least nested."""
     paths = {file: PurePath(file).parts for file in files}
     shared = set.intersection(*map(set, paths.values())) if paths else set()
@@ -23,7 +23,7 @@ def production_first(files: Iterable[str]) -> list[str]:
     return sorted(paths, key=rank)
 
 
-def closeness(first: str | PurePath, second: str | PurePath) -> int:
+def shared_path_depth(first: str | PurePath, second: str | PurePath) -> int:
     """Count the leading components that two paths share."""
     same = map(str.__eq__, PurePath(first).parts, PurePath(second).parts)
     return len([*takewhile(bool, same)])

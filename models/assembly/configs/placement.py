@@ -116,7 +116,7 @@ def _drop_declared(configs: list[Config], others: Mapping[str, str]) -> list[Con
     for config in configs:
         file = config.pod_set.mark.source if config.pod_set else _source_of(config) or config.name
         if file in others:
-            reasons[id(config)] = f"{file} (another deployment than {others[file]})"
+            reasons[id(config)] = f"{file} (another deployment besides {others[file]})"
     return _leave_out(configs, reasons)
 
 

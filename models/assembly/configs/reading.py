@@ -119,7 +119,7 @@ def describe_skipped(errors: Iterable[ForeignFileError]) -> list[str]:
         else:
             named = ", ".join(error.file for error in group[:_MAX_NAMED])
             lines.append(f"left out: {named} and {len(group) - _MAX_NAMED} more (each: {reason})")
-    return [*lines, f"not read of the manifests: {', '.join(kinds)}"] if kinds else lines
+    return [*lines, f"manifests not read: {', '.join(kinds)}"] if kinds else lines
 
 
 def read_configs(
@@ -191,12 +191,12 @@ def parse_configs(
         return [*configs, *mentioned]
     if program is None:
         if is_yaml(name) and "values" in Path(name).name and not may_be_design_or_profile(text, ""):
-            reason = "values of a chart that sengu does not know: give what helm template prints"
+            reason = "values of an unknown Helm chart: pass the output of helm template"
             raise ForeignFileError(name, 1, 1, reason)
         return []
     is_code = text.startswith("#!") or Path(name).name.startswith(("Dockerfile", "Vagrantfile"))
     if is_code and program not in _IN_SCRIPTS:
-        reason = f"a script that sengu cannot follow; give the files of {program.name}"
+        reason = f"a script that sengu cannot evaluate; pass the files of {program.name}"
         raise ForeignFileError(name, 1, 1, reason)
     return parse_detected(program, text, name)
 
@@ -261,7 +261,7 @@ def _no_settings_error(name: str, documents: Sequence[Directive], text: str) -> 
     place = name, documents[0].mark.line, documents[0].mark.column
     if not is_manifest(documents[0]):
         wanted_file = "the file that the program reads, such as patroni.yml"
-        reason = f"a docker-compose file without settings that sengu reads; give {wanted_file}"
+        reason = f"a docker-compose file without settings that sengu reads; pass {wanted_file}"
         return ForeignFileError(*place, reason)
     kinds = unknown_kinds(documents)
     named = ", ".join(

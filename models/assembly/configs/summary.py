@@ -60,7 +60,7 @@ class Summary:
         for name, group in self.programs:
             is_store = group.block in _STORES or (group.block == "consul" and not draft.stores)
             if (guessed := _guessed_hosts(group)) and is_store:
-                counts = f"the files show {len(group.known)}, simulated are {len(group.hosts)}"
+                counts = f"{len(group.known)} in the files, {len(group.hosts)} simulated"
                 uncertain.append(f"the number of servers of {name} ({counts})")
             elif guessed:
                 guesses.append(f"{name} on {_format_hosts(guessed)}")
@@ -77,7 +77,9 @@ class Summary:
             level = guesses if name in _PROXIES or is_absent else uncertain
             level.append(f"that {name} plays no part (see {path})")
         timers = (timer for timer in draft.deployment.overlooked if timer.block in draft.blocks)
-        guesses += [f"that {timer.setting} ({timer.place}) is not in force" for timer in timers][:3]
+        guesses += [f"that {timer.setting} ({timer.place}) is not in effect" for timer in timers][
+            :3
+        ]
         guesses += self._version_guesses()
         if any(instance.is_container for instance in instances):
             guesses.append("that each container has a host of its own")
@@ -103,7 +105,7 @@ class Summary:
                 yield f"the number of servers of {name} (the files are templates)"
         for (name, group), (other_name, other) in combinations(stores, 2):
             if group.name == other.name:
-                yield f"that {name} and {other_name} are one deployment (give each alone)"
+                yield f"that {name} and {other_name} are one deployment (pass each separately)"
 
     def _unsimulated_programs(self, reported: str) -> Iterator[tuple[str, str]]:
         """Yield each program that has a file, or appears in a path, but is not simulated."""
@@ -207,7 +209,7 @@ def describe_gaps(gaps: Iterable[Gap]) -> list[str]:
         remedies.add(gap.remedy)
         lines.append(f"{gap.guess} ({gap.place}{remedy})")
     if rest := distinct[_MAX_GAPS:]:
-        lines.append(f"{len(rest)} more of this kind, such as {rest[0].guess} ({rest[0].place})")
+        lines.append(f"{len(rest)} more like these, such as {rest[0].guess} ({rest[0].place})")
     return lines
 
 

@@ -9,7 +9,7 @@ from pathlib import PurePath
 from typing import Final
 
 from sengu.models.assembly.configs.config import Config
-from sengu.models.assembly.configs.paths import closeness
+from sengu.models.assembly.configs.paths import shared_path_depth
 from sengu.models.assembly.configs.programs import PROGRAMS, SYSTEMD
 from sengu.models.base.files.containers import Container, start_command
 from sengu.models.base.files.directives import Directive
@@ -26,7 +26,7 @@ _WITH_COMMAND_LINE_OPTIONS: Final = ("mysqld", "redis-server", "redis-sentinel",
 """The programs whose command line can set the options of their configuration file."""
 
 
-def program_started(unit: Directive) -> str:
+def started_program(unit: Directive) -> str:
     """Return the program that a unit starts, such as ``redis-server``; empty if unknown.
 
     With ``--sentinel``, ``redis-server`` is a Sentinel (redis ``src/server.c``,
@@ -49,7 +49,7 @@ def supervises_itself(unit: Directive) -> bool:
     """
     flags = {*unit.text("service", "execstart").split()}
     without_parent = {"-f", "--foreground", "-e", "--exit-on-error"}
-    return program_started(unit) == "proxysql" and not flags & without_parent
+    return started_program(unit) == "proxysql" and not flags & without_parent
 
 
 def apply_unit_options(configs: Sequence[Config]) -> list[Config]:
@@ -59,13 +59,13 @@ def apply_unit_options(configs: Sequence[Config]) -> list[Config]:
     """
     result = [*configs]
     for unit in (config for config in configs if config.program is SYSTEMD):
-        name = program_started(unit.root)
+        name = started_program(unit.root)
         if name not in _WITH_COMMAND_LINE_OPTIONS or " -" not in unit.root.text(
             "service", "execstart"
         ):
             continue
         distances = {
-            index: closeness(config.name, unit.name)
+            index: shared_path_depth(config.name, unit.name)
             for index, config in enumerate(configs)
             if config.program.started_as[:1] == (name,) and config.hosts == unit.hosts
         }

@@ -75,7 +75,7 @@ def report_gap(gap: Gap) -> None:
         log.gaps.append(gap)
 
 
-def refuse(error: SpecError) -> None:
+def refuse_file(error: SpecError) -> None:
     """Refuse a file that exceeds a limit. Evaluators continue without it; the command fails."""
     if (log := _LOG.get()) is not None and all(old.file != error.file for old in log.refusals):
         log.refusals.append(error)

@@ -46,7 +46,7 @@ def no_break_space_error(text: str, name: str) -> SpecError | None:
         return None
     line, column = _line_and_column(text, match.end() - 1)
     character = f"U+{ord(match.group()[-1]):04X}"
-    message = f"a no-break space ({character}) stands here; type a plain space"
+    message = f"a no-break space ({character}) is not allowed here; use a plain space"
     return SpecError(name, line, column, message)
 
 
@@ -70,14 +70,14 @@ def syntax_error(error: Exception, last: Mark, text: str) -> SpecError:
     mark = getattr(error, "problem_mark", None) or getattr(error, "context_mark", None)
     if isinstance(error, OverflowError) or str(error).startswith("chr()"):
         # Python's message for this differs between versions.
-        return last.error("not valid YAML after this: \\U has the number of no character")
+        return last.error("not valid YAML after this: \\U is not followed by a valid code point")
     if not isinstance(error, MarkedYAMLError) or mark is None:
         return last.error(f"not valid YAML after this: {_one_line(str(error))}")
     context, problem = error.context or "", error.problem or ""
     message = _describe_problem(problem)
     line = text.splitlines()[mark.line] if "\\t" in problem else ""
     if line[: mark.column].strip():
-        message = "a tab is not allowed here; type a space"
+        message = "a tab is not allowed here; use a space"
     if unclosed := _describe_unclosed(context, problem, mark):
         # Point to the opening bracket or quote, not to where parsing failed.
         mark, message = error.context_mark, unclosed
@@ -94,7 +94,7 @@ def _describe_unclosed(context: str, problem: str, mark: Any) -> str:
         return "this quote is never closed"
     if context.startswith("while parsing a flow"):
         bracket = "[" if "sequence" in context else "{"
-        return f"this {bracket} is not closed where it should be, before {_format_position(mark)}"
+        return f"this {bracket} is not closed before {_format_position(mark)}"
     return ""
 
 
@@ -103,7 +103,7 @@ def _describe_problem(problem: str) -> str:
         return "a tab is not allowed here; indent with spaces"
     if "cannot start any token" in problem:
         character = problem.split("'")[1]
-        fence = ", or leave out the ``` of Markdown" if character == "`" else ""
+        fence = ", or remove the ``` Markdown fence" if character == "`" else ""
         return f"a value cannot begin with {character}; write it in quotes{fence}"
     if "mapping values are not allowed" in problem:
         return _COLON

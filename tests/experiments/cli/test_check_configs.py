@@ -141,7 +141,7 @@ def test_an_invalid_value_is_reported(capsys: pytest.CaptureFixture[str]) -> Non
     [
         ("redis.conf", f'appendonly no\nrequirepass "{SECRET}', "2:1: a quote is never closed"),
         ("patroni.yml", f"scope: a\nrestapi: *{SECRET}\n", "2:10: not valid YAML here"),
-        ("patroni.yml", "scope:\u00a0a\nttl: 3", "1:7: a no-break space (U+00A0) stands here"),
+        ("patroni.yml", "scope:\u00a0a\nttl: 3", "1:7: a no-break space (U+00A0) is not allowed"),
         ("patroni.yml", f"scope: a\npostgresql:\n\tpassword: {SECRET}", "3:1: not valid YAML here"),
         (
             "consul.json",
@@ -207,7 +207,8 @@ def test_the_last_line_says_what_to_do_next(capsys: pytest.CaptureFixture[str]) 
     """If this fails, the suggested command would refuse the user's files."""
     for text, last in {
         SENTINEL: "to see what each failure does: sengu a.conf --version=redis=7.0",
-        "vrrp_script a {\n}": "keepalived alone cannot be simulated; add a file of Redis",
+        "vrrp_script a {\n}": "keepalived alone cannot be simulated; "
+        "add a configuration file for Redis",
     }.items():
         Path("a.conf").write_text(text)
         words = ["--version", "redis=7.0"] if text == SENTINEL else []

@@ -156,7 +156,7 @@ def test_a_no_break_space_is_named(tmp_path: Path, capsys: pytest.CaptureFixture
     wrong = DESIGN.replace("quorum: 2", "quorum:\u00a02")
     (tmp_path / "d.yaml").write_text(wrong, encoding="utf-8")
     assert main(["check", str(tmp_path / "d.yaml")]) == 2
-    assert "a no-break space (U+00A0) stands here" in capsys.readouterr().err
+    assert "a no-break space (U+00A0) is not allowed" in capsys.readouterr().err
 
 
 def test_a_version_may_be_a_number(tmp_path: Path) -> None:

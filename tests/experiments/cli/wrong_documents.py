@@ -49,7 +49,7 @@ WRONG_DOCUMENTS = [
     (
         "tab behind a key",
         HEAD + "note:\tx\n",
-        "4:6: a tab is not allowed here; type a space",
+        "4:6: a tab is not allowed here; use a space",
     ),
     (
         "decimal comma in braces",
@@ -83,12 +83,12 @@ WRONG_DOCUMENTS = [
     (
         "unclosed bracket",
         "name: two\nhosts: [{name: a01}\nnote: x\n",
-        "2:8: this [ is not closed where it should be, before 3:1",
+        "2:8: this [ is not closed before 3:1",
     ),
     (
         "unclosed brace",
         "name: two\nload: {writes: 1/s\n",
-        "2:7: this { is not closed where it should be, before 3:1",
+        "2:7: this { is not closed before 3:1",
     ),
     (
         "stray bracket",
@@ -114,12 +114,12 @@ WRONG_DOCUMENTS = [
     (
         "escape beyond Unicode",
         'name: "\\UFFFFFFFF"\n',
-        "1:1: not valid YAML after this: \\U has the number of no character",
+        "1:1: not valid YAML after this: \\U is not followed by a valid code point",
     ),
     (
         "escape just beyond Unicode",
         'name: "\\U00110000"\n',
-        "1:1: not valid YAML after this: \\U has the number of no character",
+        "1:1: not valid YAML after this: \\U is not followed by a valid code point",
     ),
     ("undefined alias", "name: *two\n", "1:7: alias '*two' has no anchor '&two' before it"),
     ("NUL", "name: t\x00wo\n", "1:8: character U+0000 is not allowed in a file"),

@@ -214,7 +214,7 @@ def test_writes_go_through_the_first_section_for_the_leader() -> None:
 def test_a_proxy_for_other_servers_is_reported() -> None:
     """Its file would be skipped silently, and its virtual IP assigned to the servers."""
     text = draft(FIRST, "listen web\n  server a 192.0.2.31:80 check\n", ADDRESS.format(100))
-    assert "that clients bypass HAProxy (f2.conf leads to no server above)" in text
+    assert "that clients bypass HAProxy (f2.conf routes to none of these servers)" in text
     app = sengu.parse_design(text).spec.applications["app"]
     assert app.stores["shop"].haproxy is None
     assert (app.calls["web"].resolver, app.calls["web"].haproxy) == ("keepalived", "web")
@@ -223,7 +223,7 @@ def test_a_proxy_for_other_servers_is_reported() -> None:
 def test_a_url_may_point_to_a_proxy() -> None:
     """An application behind a proxy would never leave the initial primary."""
     text = draft(FIRST, "url=jdbc:postgresql://proxy:5000/shop")
-    assert "f2.conf:1: proxy is no server of your files" in text
+    assert "f2.conf:1: proxy is not a server in your files" in text
     assert sengu.parse_design(text).spec.applications["app"].stores["shop"].resolver == "hosts"
 
 

@@ -185,7 +185,7 @@ def test_values_are_yaml() -> None:
         ("name=", "name: no value after '='; write null for no value, or '' for an empty string"),
         (
             "name=[1",
-            "name: this [ is not closed where it should be, before 1:3 (in the value '[1')",
+            "name: this [ is not closed before 1:3 (in the value '[1')",
         ),
         ("note=*foo", "note: alias '*foo' has no anchor '&foo' before it (in the value '*foo')"),
         (

@@ -309,7 +309,7 @@ def test_each_option_round_trips(name: str) -> None:
     text = draft_yaml(Deployment(configs))
     spec = sengu.parse_design(text).spec
     text = text.replace('"', "")
-    assert "No value that sengu understands" not in text
+    assert "value not understood" not in text
     for path, table in tables.items():
         actual = {key: words for key, words in file_options(table, block(spec, path))}
         lost = {option.key for option in table.values()} - ELSEWHERE - {*actual}
@@ -481,7 +481,7 @@ def test_only_significant_values_are_reported(
         ("sentinel: {enabled: true, configuration: 'maxclients 9'}", "sentinel.configuration"),
         ("sentinel: {enabled: true, parallelSyncs: 2}", "sentinel.parallelSyncs"),
         ("hardAntiAffinity: true\nredis: {customConfig: 'port 1'}", "redis.customConfig"),
-        ("hardAntiAffinity: true\npersistentVolume: {enabled: false}", "persistence that is off"),
+        ("hardAntiAffinity: true\npersistentVolume: {enabled: false}", "disabled persistence"),
     ],
 )
 def test_chart_values_that_are_not_read_are_reported(values: str, reported: str) -> None:

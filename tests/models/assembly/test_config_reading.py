@@ -84,13 +84,13 @@ def test_a_program_is_detected_from_its_file(
     ("text", "message"),
     [
         ("[pgbouncer]\nlisten_port = 6432\n", "has no connection to a data store"),
-        ("max_connections = 100\n#wal_level = replica\n", "of PostgreSQL itself; .* patroni.yml"),
-        ("primary_conninfo 'host=192.0.2.11 user=a'\n", "of PostgreSQL itself"),
-        ("local all all peer\nhost all all 192.0.2.0/24 md5\n", "of PostgreSQL itself"),
+        ("max_connections = 100\n#wal_level = replica\n", "configures PostgreSQL, .* patroni.yml"),
+        ("primary_conninfo 'host=192.0.2.11 user=a'\n", "configures PostgreSQL"),
+        ("local all all peer\nhost all all 192.0.2.0/24 md5\n", "configures PostgreSQL"),
         ("DATABASES = {\n'ENGINE' 'django.db.backends.mysql' {}}", "file:2:1: not valid Python"),
         (
             "#!/bin/sh\ncat > a <<E\nserver = true\ndatacenter = 1\nE\n",
-            "a script that sengu cannot follow",
+            "a script that sengu cannot evaluate",
         ),
         (
             '{"datacenter": {% if a %}"b"{% endif %}, {% if c %}1{% endif %}',
@@ -335,7 +335,7 @@ def test_includes_are_bounded(tmp_path: Path) -> None:
     for number in range(12):
         (tmp_path / f"{number}.conf").write_text("include *.conf\n")
     (config,) = read_configs(str(tmp_path / "1.conf"))
-    assert "as 100 files are included already" in " ".join(config.unread)
+    assert "as 100 files are already included" in " ".join(config.unread)
     assert len(config.unread) < 30
 
 

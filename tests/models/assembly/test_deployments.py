@@ -70,7 +70,7 @@ def test_inventory_rules_and_design_agree(
         ("proxy-alone", "ga, gb, gc are a single server"),
         ("three-on-one-host", "several on box"),
         ("multi-primary", "multi-primary mode fails (simulated with one primary, ma.cnf:8)"),
-        ("spare-slots", "the files show 1, simulated are 2"),
+        ("spare-slots", "1 in the files, 2 simulated"),
     ],
 )
 def test_a_guessed_store_is_inconclusive(
@@ -89,7 +89,7 @@ def test_a_guessed_store_is_inconclusive(
     ("name", "guess"),
     [
         ("one-file-for-three", "that sa is the source"),
-        ("gtids-turned-on", "that GTIDs are on, against sa.cnf:5"),
+        ("gtids-turned-on", "that GTIDs are on, despite sa.cnf:5"),
         ("proxy-before-proxy", "that clients bypass HAProxy"),
         ("dead-sentinels", "3 have no file here"),
     ],

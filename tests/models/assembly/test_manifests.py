@@ -80,7 +80,7 @@ def test_pods_are_in_one_zone_unless_spread() -> None:
     """The design would survive a zone loss that the real cluster does not."""
     text = RESOURCES["CloudNativePG"].replace(ZONES, "affinity: {}")
     deployment = Deployment(parse_configs(text, "orders.yaml"))
-    assert "in which zones the nodes" in " ".join(list_not_simulated(deployment))
+    assert "simulated in one zone" in " ".join(list_not_simulated(deployment))
     assert len(design_of(text).sites) == 1
 
 

@@ -236,7 +236,7 @@ CASES: Final[dict[str, Case]] = {
 """The cases by client and server; ``_hosts`` has several hosts, and ``_age`` a lifetime."""
 
 
-ONE_ADDRESS: Final = "one address that leads to the primary"
+ONE_ADDRESS: Final = "one address that routes to the primary"
 """Advice that is not an option; it holds in all trials whose name does not end in ``_hosts``."""
 
 

@@ -89,9 +89,12 @@ def _format(draft: Draft) -> str:
         missing += "".join([f". Note: {cause}" for cause in causes if not NOISE.search(cause)][:1])
         subject = f"{' and '.join(programs)} alone"
         if any(connection.is_in_same_compose_file for connection in connections(draft.deployment)):
-            subject = "an application beside its database, in one file of Docker Compose,"
+            subject = "an application and its database in one Compose file"
         raise SpecError(
-            configs[0].name, 0, 0, f"{subject} cannot be simulated; add a file of {missing}"
+            configs[0].name,
+            0,
+            0,
+            f"{subject} cannot be simulated; add a configuration file for {missing}",
         )
     # These two have their options in the files of MySQL.
     programs += (

@@ -149,11 +149,11 @@ def _extend_by_subnet(
             # Assume the worse case: a witness whose site is unknown is not at a third site.
             site_of[host] = min(candidates or {*known_sites.values()})
     sites = sorted({*site_of.values()})
-    draft.sites_note = f"sites are the {source}: {', '.join(sites)}"
+    draft.sites_note = f"sites were inferred from the {source}: {', '.join(sites)}"
     if unknown:
         draft.sites_note += (
-            f". No file says where {join_words(unknown)} stand{'s' * (len(unknown) == 1)}: "
-            f"{site_of[unknown[-1]]} is assumed. If not: --site {sites[-1]}={unknown[-1]}"
+            f". No file gives the site of {join_words(unknown)}; "
+            f"{site_of[unknown[-1]]} is assumed. To change it: --site {sites[-1]}={unknown[-1]}"
         )
     draft.doubts.append(draft.sites_note)
     return site_of

@@ -97,7 +97,9 @@ class Renderer:
             for name, function in (table | ansible_functions).items():
                 is_aware = name in ("defined", "undefined")
                 table[name] = (
-                    function if is_aware else _propagate_undefined(budget.bounded(name, function))
+                    function
+                    if is_aware
+                    else _propagate_undefined(budget.with_limits(name, function))
                 )
         environment.filters |= dict.fromkeys(("default", "d"), self._default)
         environment.filters |= {
@@ -134,7 +136,7 @@ class Renderer:
             gap = unevaluated_gap(f"{name}, which is known only at run time", self.mark, REMEDY)
             self.gaps.append(replace(gap, value=replacement))
 
-    def unknown(self, name: str) -> Undefined:
+    def runtime_placeholder(self, name: str) -> Undefined:
         """Return a placeholder for a value that exists only while Ansible runs."""
         return self.environment.undefined(_AT_RUN_TIME, name=name)
 
@@ -174,14 +176,14 @@ class Renderer:
         if header := re.match("#jinja2:.*", text):  # options for this template
             strips = re.search(r"(?i)lstrip_blocks *: *[\"']?true", header[0]) is not None
             if re.search(r"_string|trim_blocks\W+[Ff]", header[0]):
-                raise ValueError("options of a template that are not implemented")
+                raise ValueError("unsupported template options")
             environment = environment.overlay(lstrip_blocks=strips)
             text = "{# #}" + text[header.end() :]
         tree = environment.parse(re.sub(r"\.iter(items|keys|values)\(", r".\1(", text))  # Python 2
         for node in tree.find_all((nodes.Filter, nodes.Test)):
             known: Any = environment.tests if isinstance(node, nodes.Test) else environment.filters
             name = node.name = node.name.rpartition(".")[2]
-            known.setdefault(name, lambda *_, _name=name, **__: self.unknown(_name))
+            known.setdefault(name, lambda *_, _name=name, **__: self.runtime_placeholder(_name))
         for data in tree.find_all(nodes.TemplateData) if marked else ():
             parts = enumerate(data.data.split("\n"), data.lineno)
             data.data = "\n".join(f"\x1e{number}\x1f{part}" for number, part in parts)
@@ -233,7 +235,7 @@ class Scope(Mapping[str, Any]):
             is_template = isinstance(raw, str) and ("{{" in raw or "{%" in raw)
             return self._renderer.evaluate(raw, self) if is_template else raw
         except _FAILURES:
-            return self._renderer.unknown("value")
+            return self._renderer.runtime_placeholder("value")
 
     def evaluate_condition(self, condition: object) -> bool | None:
         """Evaluate a ``when`` condition; return None if the result depends on unknown values."""

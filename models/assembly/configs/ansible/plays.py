@@ -142,7 +142,7 @@ class PlaybookRun(InventoryState):
             )
             frame.variables.update(self.sources.variables_in(file))
             if not file and not re.search("secret|vault|pass", str(values)):
-                self._skip("a file of vars_files that is not here", frame.file, play)
+                self._skip("a missing file in vars_files", frame.file, play)
         roles = _as_tasks(play.get("roles"))
         for task in roles:  # all roles of a play see each other's defaults and variables
             if role := self.sources.role(str(task["import_role"]["name"]), Path(frame.file)):
@@ -177,7 +177,7 @@ class PlaybookRun(InventoryState):
             if _PRINTS_ADDRESS.search(command):
                 host.facts[variable] = {"stdout": host.names[:2][-1]}
             else:
-                host.facts[variable] = self.renderer.unknown(variable)
+                host.facts[variable] = self.renderer.runtime_placeholder(variable)
 
     def _run_task(self, task: Variables, key: str, hosts: list[str], frame: Frame) -> None:
         module = key.rpartition(".")[2]
@@ -294,7 +294,7 @@ class PlaybookRun(InventoryState):
             self.inventory.add(call.text("key"), host, {})
             self.groups |= self.inventory.groups()
             if self.sources.variables(Path(self._top).parent / "group_vars" / call.text("key")):
-                self._skip("the variables of a group of group_by", call.mark.source, task)
+                self._skip("the variables of a group_by group", call.mark.source, task)
         elif call.module == "include_vars":
             name = call.text("file", "free_form") or f"{call.text('dir')}/*"
             file = self.find(name, call.directories)

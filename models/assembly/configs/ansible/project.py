@@ -27,11 +27,11 @@ from sengu.models.assembly.configs.ansible.results import (
 from sengu.models.assembly.configs.ansible.sources import Sources, Variables
 from sengu.models.assembly.configs.config import Config
 from sengu.models.assembly.configs.parsing import Parser
-from sengu.models.assembly.configs.paths import closeness, production_first
+from sengu.models.assembly.configs.paths import shared_path_depth, sort_production_first
 from sengu.models.assembly.configs.programs import program_of
 from sengu.models.base.files.contents import is_stream
 from sengu.models.base.files.errors import Mark, SpecError
-from sengu.models.base.files.gaps import Gap, refuse, report_gap, unevaluated_gap
+from sengu.models.base.files.gaps import Gap, refuse_file, report_gap, unevaluated_gap
 from sengu.models.base.files.hosts import is_generic_host
 from sengu.models.base.files.placeholders import strip_template
 from sengu.models.consul.config import CONSUL_FILES
@@ -101,9 +101,12 @@ def read_project(files: Sequence[str], parse: Parser) -> Project:
             project.skipped |= dict.fromkeys(broken, "a playbook that is not valid YAML")
             return project
         if names := ", ".join(filter(COMPONENT_NAME.search, run.missing)):
-            reason = f"needs {names}, which is not here; ansible-galaxy install -p roles gets roles"
+            reason = f"needs {names}, which is missing; try ansible-galaxy install -p roles"
             skipped.setdefault(next(iter(plays)), reason)
-    unused = {hosts.file: "Ansible sets up no supported data store there" for hosts in inventories}
+    unused = {
+        hosts.file: "Ansible installs no supported data store on these hosts"
+        for hosts in inventories
+    }
     return Project([], ansible_files if sources.roles else set(), skipped or unused)
 
 
@@ -113,7 +116,7 @@ def _refuse_template(template: str, sources: Sources) -> None:
     files = sorted(file for file in sources.used if file)
     file = max(files, key=lambda file: sum(word in sources.text(file) for word in words))
     reason = "a Jinja expression takes too many steps or builds more than 1,000,000 characters"
-    refuse(SpecError(file, 0, 0, reason))
+    refuse_file(SpecError(file, 0, 0, reason))
 
 
 def _report_gaps(run: PlaybookRun, inventories: list[AnsibleInventory]) -> None:
@@ -209,7 +212,7 @@ def _find_inventories(sources: Sources, playbooks: list[str]) -> list[AnsibleInv
     vagrant = dict.fromkeys(str(directory / "Vagrantfile") for directory in directories)
     inventories: list[AnsibleInventory] = [*filter(None, [_configured_inventory(sources)])]
     for file in (
-        *production_first({*sources.files} - {*vagrant, *sources.inventory_parts}),
+        *sort_production_first({*sources.files} - {*vagrant, *sources.inventory_parts}),
         *vagrant,
     ):
         is_json = file.endswith(".json") or is_stream(file)
@@ -246,14 +249,14 @@ def _candidates(
     """Yield inventories with their playbooks, the most likely first and the fallbacks last."""
     inventory_files = [other.file for other in inventories[:20] if not sources.is_test(other.file)]
     best = {
-        file: max((closeness(file, other) for other in inventory_files), default=0)
+        file: max((shared_path_depth(file, other) for other in inventory_files), default=0)
         for file in playbooks
     }
     for inventory in inventories[:3]:  # of several projects, a playbook belongs to the nearest
         nearest = [
             file
             for file in playbooks
-            if closeness(file, inventory.file) >= best[file] or inventory.is_resolved
+            if shared_path_depth(file, inventory.file) >= best[file] or inventory.is_resolved
         ]
         yield inventory, {file: sources.load(file) for file in nearest or playbooks}
     names = _host_patterns(sources) if playbooks else []
@@ -302,7 +305,7 @@ def _build_project(
         configs[index] = replace(config, unread=notes, instance=instance)
         reported |= {*notes}
     others = {inventory.file for inventory in inventories} & {*sources.files} - {run.inventory.file}
-    skipped = dict.fromkeys(sorted(others), "another inventory of Ansible")
+    skipped = dict.fromkeys(sorted(others), "another Ansible inventory")
     unused = (file for file, _ in _find_templates(sources) if file not in sources.used)
     skipped |= dict.fromkeys(unused, "no task installs it")
     templates = (file for file in sources.files if file.endswith(".j2"))

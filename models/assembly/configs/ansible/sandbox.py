@@ -84,9 +84,9 @@ class Budget:
         ):
             raise LimitExceeded
         if name in _PATTERNS and any(map(_NESTED_REPEAT.search, texts[1:2])):
-            raise ValueError("a pattern that may backtrack without end")
+            raise ValueError("a pattern that may backtrack indefinitely")
 
-    def bounded(self, name: str, function: Callable[..., Any]) -> Callable[..., Any]:
+    def with_limits(self, name: str, function: Callable[..., Any]) -> Callable[..., Any]:
         """Wrap a filter or test, so that its arguments and its result are checked."""
 
         @wraps(function)

@@ -10,7 +10,7 @@ from functools import cache
 from pathlib import Path
 from typing import Any, Final
 
-from sengu.models.assembly.configs.paths import closeness
+from sengu.models.assembly.configs.paths import shared_path_depth
 from sengu.models.assembly.configs.text import read_text_or_empty
 from sengu.models.base.files.gaps import Gap
 
@@ -66,7 +66,7 @@ class Sources:
             str(parent) for name in self._within for parent in Path(name, "_").parents
         }
         self.yaml = [file for file in self.files if file.endswith((".yml", ".yaml"))]
-        self._depth = closeness(min(self.files, default=""), max(self.files, default=""))
+        self._depth = shared_path_depth(min(self.files, default=""), max(self.files, default=""))
         directories = map(Path, self._within)
         self.roles = [
             *dict.fromkeys(directory.parent for directory in directories if directory.name in _ROLE)
@@ -127,7 +127,7 @@ class Sources:
         self.used.add(file)
         return file
 
-    def included(self, name: str, template: str) -> str:
+    def read_included(self, name: str, template: str) -> str:
         """Return the text of a template that another one includes."""
         if not (file := self.find(name, Path(template).parents[:3])):
             self.gaps[name] = Gap(f"that {name} has no settings", f"{template} includes it")
@@ -138,4 +138,6 @@ class Sources:
         names = {Path(name).name, name.rpartition(".")[2]}
         named = [role for role in self.roles if role.name in names]
         enclosing = [role for role in self.roles if playbook.is_relative_to(role)]
-        return max(named or enclosing, key=lambda role: closeness(role, playbook), default=None)
+        return max(
+            named or enclosing, key=lambda role: shared_path_depth(role, playbook), default=None
+        )

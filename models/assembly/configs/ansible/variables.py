@@ -64,7 +64,11 @@ class InventoryState:
     def __init__(
         self, inventory: AnsibleInventory, sources: Sources, source_files: Iterable[str]
     ) -> None:
-        self.inventory, self.sources, self.renderer = inventory, sources, Renderer(sources.included)
+        self.inventory, self.sources, self.renderer = (
+            inventory,
+            sources,
+            Renderer(sources.read_included),
+        )
         self.groups, self.hostvars = inventory.groups(), dict[str, Scope]()
         self.special: Variables = {"groups": self.groups, "hostvars": self.hostvars, "omit": None}
         self.role_defaults: Variables = {}

@@ -77,7 +77,7 @@ _OTHER_CLUSTER_KEYS: Final = r"services|roles|initdb|additionalLabels|annotation
 """The other keys under ``cluster`` in its ``values.yaml``."""
 
 _NO_HAPROXY: Final = "that clients ask the Sentinels (the chart's HAProxy is not simulated)"
-_VOLATILE: Final = "persistence that is off: a pod that is deleted comes back without its data"
+_VOLATILE: Final = "disabled persistence: a deleted pod restarts without its data"
 
 
 def _full_name(values: Directive, release: str, chart: str) -> str:
@@ -99,7 +99,7 @@ def _bitnami_pods(name: str, section: Directive, key: str, default: int) -> PodS
         pods,
         called=rf"(?:.+-)?{pods.called}",
         apart=(*pods.apart, *anti_affinity),
-        remedy="podAntiAffinityPreset: hard, and no affinity beside it",
+        remedy="podAntiAffinityPreset: hard, without a custom affinity",
         budget=section.last("pdb"),
         unsimulated=(_VOLATILE,) if persistence is not None and not is_enabled(persistence) else (),
     )
@@ -243,8 +243,8 @@ def _bitnami_galera_files(values: Directive, release: str) -> Iterator[PodFile]:
 
 def _refuse_repmgr(values: Directive, release: str) -> Iterator[PodFile]:
     raise values.mark.error(
-        "repmgr and Pgpool are not simulated. With one pod of Pgpool (replicaCount), the loss of "
-        "its node ends all writes for 6 min, whatever repmgr does"
+        "repmgr and Pgpool are not simulated. With a single Pgpool pod (replicaCount), the loss of "
+        "its node stops all writes for 6 min, regardless of repmgr"
     )
 
 
@@ -263,8 +263,8 @@ def _bitnami_mysql_files(values: Directive, release: str) -> Iterator[PodFile]:
 
 def _refuse_without_failover(values: Directive, release: str) -> Iterator[PodFile]:
     raise values.mark.error(
-        "nothing promotes a replica of this chart: if the node or the zone of the primary is lost, "
-        "nobody can write until it is back, or an operator acts"
+        "this chart has no automatic failover: if the primary's node or zone is lost, "
+        "writes fail until it is back or an operator intervenes"
     )
 
 

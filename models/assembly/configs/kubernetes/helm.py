@@ -90,9 +90,9 @@ def render(text: str, path: str, *, reports: bool = True) -> Text | None:
             number = int(marker[1]) if (marker := _LINE_MARKER.search(line)) else number
             lines.append(Span(_LINE_MARKER.sub("", line), Mark(path, number, 1)))
     except RecursionError:
-        chart.skip("a template that includes itself")
+        chart.record_skipped("a template that includes itself")
     for subject, number in chart.skipped.items() if reports else ():
-        files.skip(subject, Mark(path, number, 1))
+        files.report_unevaluated(subject, Mark(path, number, 1))
     return tuple(lines) or None
 
 
@@ -183,13 +183,13 @@ class _Chart:
             "semverCompare": self._assume_recent,
         }
 
-    def skip(self, subject: str) -> None:
+    def record_skipped(self, subject: str) -> None:
         """Record a construct that is not evaluated."""
         if not self._is_cosmetic:
             self.skipped.setdefault(subject, self._line)
 
     def _assume_recent(self, *_: Any) -> bool:
-        self.skip("the function semverCompare")
+        self.record_skipped("the function semverCompare")
         return True
 
     def _read_file(self, name: str) -> str:
@@ -214,7 +214,7 @@ class _Chart:
         for position, node in enumerate(nodes):
             self.steps += 1 + len(node.text) // 100
             if self.steps >= _MAX_STEPS:
-                self.skip("the rest of a template that takes too many steps")
+                self.record_skipped("the rest of a template that takes too many steps")
                 return
             if not node.action:
                 yield node.text
@@ -264,7 +264,7 @@ class _Chart:
             return self._evaluate_pipeline(_TOKEN.findall(source)[::-1], dot, variables)
         except _ERRORS as error:
             is_named = isinstance(error, _UnsupportedError)
-            self.skip(str(error) if is_named else "an action that fails")
+            self.record_skipped(str(error) if is_named else "an action that fails")
             return fallback
 
     def _range_items(self, value: Any) -> list[tuple[Any, Any]]:
@@ -273,12 +273,12 @@ class _Chart:
             return sorted(value.items(), key=lambda pair: str(pair[0]))
         if isinstance(value, list):
             return [*enumerate(value)]
-        self.skip("range over a scalar")
+        self.record_skipped("range over a scalar")
         return [(0, value)]
 
     def _format(self, value: Any) -> str:
         if value and isinstance(value, dict | list):
-            self.skip("a list or mapping that is printed in Go's format")
+            self.record_skipped("a list or mapping that is printed in Go's format")
         text = as_text(value)
         self.steps += len(text) // 1000
         return text
@@ -298,7 +298,7 @@ class _Chart:
                 else:
                     words.append(self._evaluate_operand(end, dot, variables))
             if function is FUNCTIONS["printf"] and prints_values and "%d" in str(words[:1]):
-                self.skip("%d with a number from the values, which is a float")
+                self.record_skipped("%d with a number from the values, which is a float")
             (value,) = [function(*words, *piped)] if function else words
             if isinstance(value, str | list) and len(value) > MAX_SIZE:
                 raise ValueError
@@ -325,6 +325,6 @@ class _Chart:
                 value is table for table in (self.root, self.root["Chart"], self.root["Release"])
             )
             if is_builtin and key not in value:
-                self.skip(word)
+                self.record_skipped(word)
             value = index(value, key)
         return value

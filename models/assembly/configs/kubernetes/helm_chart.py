@@ -86,7 +86,7 @@ class ChartFiles:
         )
         self._report_dependencies()
 
-    def skip(self, subject: str, mark: Mark, affects: str = "") -> None:
+    def report_unevaluated(self, subject: str, mark: Mark, affects: str = "") -> None:
         """Report a construct that is not evaluated. ``affects`` defaults to the file that contains
         it.
         """
@@ -99,7 +99,7 @@ class ChartFiles:
         for number, line in enumerate(read_text_or_empty(file).split("\n"), 1):
             pattern = line.strip().strip("/")
             if pattern and any(fnmatch(name, pattern) for name in (inner, *Path(inner).parts)):
-                self.skip(".helmignore", Mark(str(file), number, 1), template)
+                self.report_unevaluated(".helmignore", Mark(str(file), number, 1), template)
 
     def _overrides(self) -> dict[str, Any]:
         """Return the values for production, or else those on which all environments agree."""
@@ -134,10 +134,10 @@ class ChartFiles:
             directory = self.directory / "charts" / name
             if os.path.isdir(directory):
                 for key in sorted(map(str, dependency.keys() - _PLAIN_DEPENDENCY)):
-                    self.skip(f"{key} of the dependency {name}", mark, str(directory))
+                    self.report_unevaluated(f"{key} of the dependency {name}", mark, str(directory))
             elif PROGRAM_NAMES.search(name) and not _KNOWN_REPOSITORIES.search(str(dependency)):
-                self.skip(f"the dependency {name}, which is not unpacked", mark)
+                self.report_unevaluated(f"the dependency {name}, which is not unpacked", mark)
         names = str(declared)
         for archive in sorted(self.directory.glob("charts/*.tgz")):
             if PROGRAM_NAMES.search(archive.name) and archive.name.rpartition("-")[0] not in names:
-                self.skip("a packed chart", Mark(str(archive), 1, 1))
+                self.report_unevaluated("a packed chart", Mark(str(archive), 1, 1))

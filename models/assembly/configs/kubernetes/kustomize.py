@@ -25,7 +25,7 @@ from sengu.models.assembly.configs.kubernetes.kustomize_gaps import (
     unknown_keys,
 )
 from sengu.models.assembly.configs.kubernetes.pod_files import directive
-from sengu.models.assembly.configs.paths import production_first
+from sengu.models.assembly.configs.paths import sort_production_first
 from sengu.models.assembly.configs.text import read_text, read_text_or_empty
 from sengu.models.base.files.directives import Directive
 from sengu.models.base.files.errors import Mark, SpecError
@@ -158,7 +158,7 @@ def read_overlays(files: Sequence[str]) -> Overlays:
     included = {other for file, build in builds.items() for other in build.used - {file}}
     known = {file for build in builds.values() for file in (*build.used, *build.resources)}
     chosen: dict[str, _Build] = {}
-    for file in production_first(builds.keys() - included):
+    for file in sort_production_first(builds.keys() - included):
         build = builds[file]
         conflicting = [chosen[name] for name in build.resources if name in chosen]
         if conflicting and (
@@ -169,7 +169,7 @@ def read_overlays(files: Sequence[str]) -> Overlays:
             )
         ):
             overlays.skipped[file] = (
-                "another overlay of the same resources; give its directory alone"
+                "another overlay of the same resources; to read it, pass only its directory"
             )
             guess = f"that the overlay {Path(conflicting[0].top).parent} is deployed"
             report_gap(

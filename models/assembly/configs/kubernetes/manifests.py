@@ -97,7 +97,7 @@ def rendered_documents(
             )
             return documents or [_stub(Mark(name, 1, 1), "List")], next(open_lines, None)
         if directory := chart_of(name):
-            ChartFiles(directory).skip(
+            ChartFiles(directory).report_unevaluated(
                 "a template whose output is not valid YAML", Mark(name, 1, 1)
             )
     # Flux and envsubst fill in the default of a variable that the cluster does not set.
@@ -173,7 +173,7 @@ def unknown_kinds(documents: Iterable[Directive]) -> list[str]:
         kind = kind_of(document)[1]
         if kind in ("Kustomization", "Component"):
             if any(map(document.last, _PATCHES)):
-                kinds["patches of a Kustomization: give what kubectl kustomize prints"] = None
+                kinds["patches of a Kustomization: pass the output of kubectl kustomize"] = None
         elif kind in _RELEASES:
             if not any(_charts(document)):
                 kinds[f"{kind}s of charts that sengu does not know"] = None

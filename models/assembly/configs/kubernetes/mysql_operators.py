@@ -98,9 +98,7 @@ def innodb_cluster_files(resource: Directive, spec: Directive, name: str) -> Ite
 def mariadb_files(resource: Directive, spec: Directive, name: str) -> Iterator[PodFile]:
     """Yield the files of mariadb-operator's MariaDB. Only its Galera mode is simulated."""
     if not is_enabled(spec.at("galera", "enabled")):
-        raise spec.mark.error(
-            "of mariadb-operator, only a cluster with galera.enabled is simulated"
-        )
+        raise spec.mark.error("mariadb-operator is simulated only with galera.enabled")
     pods = numbered_pod_set("mysql", name, spec, "replicas", 1)
     if is_enabled(
         spec.at("affinity", "antiAffinityEnabled") or spec.at("affinity", "enableAntiAffinity")

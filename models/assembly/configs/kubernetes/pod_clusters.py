@@ -32,7 +32,7 @@ from sengu.models.assembly.configs.kubernetes.pod_groups import (
     store_of,
 )
 from sengu.models.assembly.configs.kubernetes.pod_names import pods_by_name, with_pod_names
-from sengu.models.assembly.configs.paths import closeness, production_first
+from sengu.models.assembly.configs.paths import shared_path_depth, sort_production_first
 from sengu.models.assembly.configs.processes import configs_from_commands, overlay_settings
 from sengu.models.base.files.directives import Directive
 from sengu.models.base.files.errors import SpecError
@@ -115,7 +115,7 @@ def _auxiliary_configs(workload: Workload, others: Sequence[Config]) -> list[Con
 
 def _workloads(manifests: Sequence[Manifest], files: Sequence[str]) -> Iterator[Workload]:
     """Yield the workloads that mention a known program; production first."""
-    names = production_first({manifest.name for manifest in manifests})
+    names = sort_production_first({manifest.name for manifest in manifests})
     order = {name: index for index, name in enumerate(names)}
     by_key: dict[tuple[str, str], list[Manifest]] = {}
     for manifest in manifests:
@@ -132,7 +132,7 @@ def _with_nearest_files(workload: Workload, others: Sequence[Config]) -> Iterato
 
     def rank(file: Config) -> tuple[int, int]:
         roles = {*ROLE.findall(workload.name)} & {*ROLE.findall(file.name)}
-        return len(roles), closeness(str(PurePath(file.name).parent), workload.source)
+        return len(roles), shared_path_depth(str(PurePath(file.name).parent), workload.source)
 
     for config in workload.configs() if workload.kind != "Job" else ():
         assert config.instance is not None

@@ -21,7 +21,7 @@ from sengu.models.assembly.configs.kubernetes.manifests import Manifest
 from sengu.models.assembly.configs.kubernetes.operators import name_of
 from sengu.models.assembly.configs.kubernetes.pod_files import numbered_pod_set
 from sengu.models.assembly.configs.parsing import parse_synthetic
-from sengu.models.assembly.configs.paths import closeness
+from sengu.models.assembly.configs.paths import shared_path_depth
 from sengu.models.assembly.configs.processes import (
     TOOLS,
     ContainerPrograms,
@@ -225,7 +225,9 @@ class Workload:
         kind = "Secret" if "".join(reference.words[:1]).startswith("secret") else "ConfigMap"
         key = kind, reference.text("name") or reference.text("secretName")
         candidates = self._others.get(key, ())
-        return max(candidates, key=lambda other: closeness(other.name, self.source), default=None)
+        return max(
+            candidates, key=lambda other: shared_path_depth(other.name, self.source), default=None
+        )
 
     def _data(self, reference: Directive) -> list[Directive]:
         manifest = self._manifest(reference)
@@ -263,7 +265,7 @@ class Workload:
 
     def _sort_by_closeness(self, files: Iterable[str]) -> list[str]:
         """Sort files, the nearest last."""
-        return sorted(files, key=lambda file: closeness(file, self.source))
+        return sorted(files, key=lambda file: shared_path_depth(file, self.source))
 
     def _image(self, reference: str) -> Image:
         """Return the image built by the Dockerfile whose directory best matches the image name."""

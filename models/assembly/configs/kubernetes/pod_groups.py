@@ -9,7 +9,7 @@ from typing import Final
 
 from sengu.models.assembly.configs.config import Config
 from sengu.models.assembly.configs.kubernetes.pod_containers import Workload
-from sengu.models.assembly.configs.paths import closeness
+from sengu.models.assembly.configs.paths import shared_path_depth
 from sengu.models.base.files.formats.mappings import is_yaml
 from sengu.models.base.files.values import is_enabled
 from sengu.models.redis.config import REDIS_FILES, master_line
@@ -60,7 +60,8 @@ def clusters_of(workloads: Sequence[Workload]) -> list[list[Workload]]:
 
 def _nearest_cluster(clusters: Sequence[list[Workload]], new: Workload) -> list[Workload]:
     return max(
-        clusters, key=lambda other: (closeness(other[0].source, new.source), _pod_count(other))
+        clusters,
+        key=lambda other: (shared_path_depth(other[0].source, new.source), _pod_count(other)),
     )
 
 
@@ -123,7 +124,7 @@ def choose_clusters(
             continue
         first, *further = (other for other in (*ranked, *small) if store_of(other[0]) == store)
         names = [f"{cluster[0].name} ({cluster[0].source})" for cluster in (first, *further[:3])]
-        guess = f"that {names[0]} is meant, not {', '.join(names[1:])}"
+        guess = f"that {names[0]} is the intended one, not {', '.join(names[1:])}"
         yield first, (guess,) if further else ()
 
 
@@ -134,7 +135,9 @@ def select_auxiliary_workloads(
 
     def nearness(workload: Workload) -> int:
         directories = (str(PurePath(server.source).parent) for server in servers)
-        return max((closeness(workload.source, directory) for directory in directories), default=0)
+        return max(
+            (shared_path_depth(workload.source, directory) for directory in directories), default=0
+        )
 
     by_name: dict[str, Workload] = {}
     best: dict[str, int] = {}

@@ -13,7 +13,7 @@ from sengu.models.assembly.configs.config import Config
 from sengu.models.assembly.configs.kubernetes.operators import ZALANDO_ANTI_AFFINITY
 from sengu.models.assembly.configs.kubernetes.pod_clusters import with_pods
 from sengu.models.assembly.configs.kubernetes.pod_files import directive
-from sengu.models.assembly.configs.paths import production_first
+from sengu.models.assembly.configs.paths import sort_production_first
 from sengu.models.base.files.directives import Directive
 from sengu.models.base.files.values import is_enabled
 from sengu.models.kubernetes.config import KUBECTL, MANIFESTS, listed_pods
@@ -32,7 +32,7 @@ def first_clusters(configs: Sequence[Config]) -> tuple[list[Config], list[PodSet
     ``db-old.yaml``.
     """
     sets = [*dict.fromkeys(config.pod_set for config in configs if config.pod_set)]
-    files = production_first({pods.mark.source.rpartition(".")[0] for pods in sets})
+    files = sort_production_first({pods.mark.source.rpartition(".")[0] for pods in sets})
     order = {file: index for index, file in enumerate(files)}
     sets.sort(key=lambda pods: (len(pods.pods) < 2, order[pods.mark.source.rpartition(".")[0]]))
     first: dict[str, PodSet] = {}

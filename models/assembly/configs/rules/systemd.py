@@ -7,7 +7,7 @@ from typing import Final
 
 from sengu.models.assembly.configs.deployment import Deployment
 from sengu.models.assembly.configs.programs import SYSTEMD
-from sengu.models.assembly.configs.units import program_started, supervises_itself
+from sengu.models.assembly.configs.units import started_program, supervises_itself
 from sengu.models.base.files.findings import Breach, rule
 from sengu.models.base.files.placeholders import is_filled_in
 from sengu.models.sentinel.rules import save_lines_without_persistence
@@ -28,7 +28,7 @@ def nobody_restarts_it(deployment: Deployment) -> Iterator[Breach]:
     """Find units whose ``Restart=`` is unset or does not cover crashes."""
     for config in deployment.of(SYSTEMD):
         service = config.root.at("service")
-        program = program_started(config.root)
+        program = started_program(config.root)
         if service is None or not program or supervises_itself(config.root):
             continue
         restart, kind = service.last("restart"), service.last("type")

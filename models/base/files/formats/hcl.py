@@ -45,9 +45,9 @@ def read_hcl(text: str, name: str, *, unescape: bool = False) -> Directive:
     if len(tokens) > _MAX_TOKENS:
         raise tokens[-1].mark.error(f"more than {_MAX_TOKENS:,} tokens")
     reader = _Reader(tokens, Mark(name, 1, 1))
-    if brace := reader.take("{"):
-        return Directive((), brace.mark, tuple(reader.body("}", 1)))
-    return Directive((), Mark(name, 1, 1), tuple(reader.body("", 1)))
+    if brace := reader.accept("{"):
+        return Directive((), brace.mark, tuple(reader.parse_body("}", 1)))
+    return Directive((), Mark(name, 1, 1), tuple(reader.parse_body("", 1)))
 
 
 def _tokens(text: str, name: str, *, unescape: bool) -> Iterator[_Token]:
@@ -74,7 +74,7 @@ class _Reader:
         self.tokens = tokens[::-1]
         self.mark = start
 
-    def next(self) -> _Token | None:
+    def next_token(self) -> _Token | None:
         """Consume the next token; None at the end of the file."""
         if not self.tokens:
             return None
@@ -82,56 +82,56 @@ class _Reader:
         self.mark = token.mark
         return token
 
-    def take(self, *signs: str) -> _Token | None:
+    def accept(self, *signs: str) -> _Token | None:
         """Consume the next token if it is one of these punctuation marks."""
         following = self.tokens[-1] if self.tokens else None
         if following is None or following.kind != "sign" or following.text not in signs:
             return None
-        return self.next()
+        return self.next_token()
 
-    def body(self, end: str, depth: int) -> Iterator[Directive]:
+    def parse_body(self, end: str, depth: int) -> Iterator[Directive]:
         """Yield the settings up to a closing bracket."""
         if depth > _MAX_DEPTH:
             raise self.mark.error(f"nested more than {_MAX_DEPTH} deep")
         while True:
-            while self.take(","):
+            while self.accept(","):
                 pass
-            if (end and self.take(end)) or (not end and not self.tokens):
+            if (end and self.accept(end)) or (not end and not self.tokens):
                 return
-            yield from self.setting(depth)
+            yield from self.parse_setting(depth)
 
-    def setting(self, depth: int) -> Iterator[Directive]:
+    def parse_setting(self, depth: int) -> Iterator[Directive]:
         """Parse ``key = value``, ``"key": value`` or ``kind "name" { ... }``."""
         names: list[str] = []
         mark = self.mark
-        while token := self.next():
+        while token := self.next_token():
             if not names:
                 mark = token.mark
             if token.kind != "sign":
                 names.append(token.text)
             elif names and token.text == "{":
-                yield Directive(tuple(names), mark, tuple(self.body("}", depth + 1)))
+                yield Directive(tuple(names), mark, tuple(self.parse_body("}", depth + 1)))
                 return
             elif len(names) == 1 and token.text in "=:":
-                yield from self.value(names[0], mark, depth)
+                yield from self.parse_value(names[0], mark, depth)
                 return
             else:
                 break
         raise self.mark.error("expected a name and its value here")
 
-    def value(self, name: str, mark: Mark, depth: int) -> Iterator[Directive]:
+    def parse_value(self, name: str, mark: Mark, depth: int) -> Iterator[Directive]:
         """Yield one directive, or one for each item of a list."""
-        token = self.next()
+        token = self.next_token()
         if token is None or (token.text in ("}", "]", ",", "=", ":") and token.kind == "sign"):
             raise self.mark.error("a value is missing here")
         if token.kind != "sign":
             yield Directive((name, token.text) if token.text else (name,), mark)
         elif token.text == "{":
-            yield Directive((name,), mark, tuple(self.body("}", depth + 1)))
+            yield Directive((name,), mark, tuple(self.parse_body("}", depth + 1)))
         else:
             if depth > _MAX_DEPTH:
                 raise self.mark.error(f"nested more than {_MAX_DEPTH} deep")
-            while not self.take("]"):
-                if not self.take(","):
+            while not self.accept("]"):
+                if not self.accept(","):
                     item_mark = self.tokens[-1].mark if self.tokens else self.mark
-                    yield from self.value(name, item_mark, depth + 1)
+                    yield from self.parse_value(name, item_mark, depth + 1)

@@ -12,7 +12,7 @@ from typing import Any, Final
 from sengu.models.base.files.directives import Directive
 from sengu.models.base.files.errors import Mark, SpecError
 from sengu.models.base.files.formats.hcl import read_hcl
-from sengu.models.base.files.gaps import refuse
+from sengu.models.base.files.gaps import refuse_file
 
 _MAX_VALUES: Final = 100_000
 """The maximum number of values in a file. A few lines of aliases could otherwise exhaust memory."""
@@ -46,7 +46,9 @@ def exceeds_limit(node: Any, name: str) -> bool:
             pending += (child for child in node.value if child.id != "scalar")
         count += 0 if node.id == "scalar" else len(node.value)
     if count > _MAX_VALUES:
-        refuse(SpecError(name, 0, 0, f"more than {_MAX_VALUES:,} values, aliases written out"))
+        refuse_file(
+            SpecError(name, 0, 0, f"more than {_MAX_VALUES:,} values once aliases are expanded")
+        )
     return count > _MAX_VALUES
 
 
@@ -127,7 +129,7 @@ class _Builder:
         """Yield one directive, or one for each item of a list."""
         self.remaining -= 1
         if self.remaining < 0:
-            raise mark.error(f"more than {_MAX_VALUES:,} values, aliases written out")
+            raise mark.error(f"more than {_MAX_VALUES:,} values once aliases are expanded")
         if self.exact and node.tag in _COMPOSE_TAGS:
             yield Directive((key, str(node.tag)), mark)
         if self.exact and node.tag == "tag:yaml.org,2002:null":

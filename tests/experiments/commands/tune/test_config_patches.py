@@ -170,7 +170,7 @@ def test_running_programs_need_commands() -> None:
         ("redis-cluster", "cache", "cluster-node-timeout"): "5s",
     }
     assert [*commands(values)] == [
-        "# on a host of Patroni, with the file that it runs with:",
+        "# on a Patroni host, using its configuration file:",
         "patronictl -c /etc/patroni/config.yml edit-config -s ttl=20 -s loop_wait=5",
         "# on the host of each Sentinel:",
         "redis-cli -p 26379 sentinel set shop down-after-milliseconds 5000",
@@ -214,7 +214,7 @@ def test_every_sentinel_gets_the_command() -> None:
 def test_changing_advert_int_needs_a_procedure() -> None:
     """If this fails, two hosts would hold the address between the first reload and the second."""
     values = {("keepalived", "address", "advert-int"): "1s"}
-    assert "stop keepalived where the address is not" in "".join(commands(values))
+    assert "stop keepalived on the hosts without the address" in "".join(commands(values))
     files = parse_configs(f"global_defs {{\n vrrp_version 3\n}}\n{KEEPALIVED}", "keepalived.conf")
     assert not [*commands(values, Deployment(files))]
 
