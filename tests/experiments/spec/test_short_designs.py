@@ -341,8 +341,8 @@ def test_override_keeps_the_rest_of_an_assumed_block() -> None:
         ("hosts: [a, 5]\n", "d.yaml:1:12: expected a name, got 5; write it in quotes"),
         (
             f"```yaml\n{TEN_LINES}```\n",
-            "d.yaml:1:1: a value cannot begin with `; write it in quotes, or remove the ``` of "
-            "Markdown",
+            "d.yaml:1:1: a value cannot begin with `; write it in quotes, or remove the ``` "
+            "Markdown fence",
         ),
         ("hosts: [a, a]\n", "d.yaml:1:12: 'a' is named twice"),
         (

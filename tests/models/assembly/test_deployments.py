@@ -289,7 +289,7 @@ def test_ansible_renders_templates_for_the_hosts_of_their_play(tmp_path: Path) -
     assert "ttl: 40s" in (text := draft_yaml(deployment)) and "patroni.yml.j2:14" in text
     (single,) = (entry for entry in sengu.check(tmp_path) if entry.rule.name == "single-member")
     assert single.breach.mark.line == 10
-    assert "staging/hosts (another inventory" in deployment.unread[0]
+    assert "staging/hosts (another Ansible inventory" in deployment.unread[0]
     assert "do not define from_a_fact" in text
 
 
