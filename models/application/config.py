@@ -323,6 +323,7 @@ def _client_options(draft: Draft, connection: Connection) -> dict[str, Sourced]:
         }
     else:
         if connection.driver.store != "redis" or connection.driver.clients:
+            draft.guesses.append("the client library and its defaults (set it with --client)")
             draft.doubts.append(
                 f"{origin} does not say which client library uses it. Specify yours, such as "
                 f"--client {connection.driver.like}"
