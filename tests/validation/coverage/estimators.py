@@ -99,7 +99,7 @@ class ToyWork(IncidentWork):
         self.number, self.times, self.progress = number, times, progress
         self.parts, self.events = Parts(TOY), 0
 
-    def _streams(self, numbers: range, mixture: Mixture) -> Iterator[list[Cycle]]:
+    def _map_streams(self, numbers: range, mixture: Mixture) -> Iterator[list[Cycle]]:
         return (toy_stream(4096 * self.number + index, mixture) for index in numbers)
 
     def study(self) -> IncidentStudy:
