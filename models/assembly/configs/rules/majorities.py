@@ -64,7 +64,7 @@ def member_named_twice(deployment: Deployment) -> Iterator[Breach]:
 
 @rule(
     "error",
-    "One site has the majority: its loss ends all failover",
+    "No failover once one site is lost",
     happens="The members at the other sites cannot form a majority. If the master's site is "
     "lost, no failover occurs, however many replicas there are.",
     source="https://github.com/patroni/patroni/issues/1182",
