@@ -13,7 +13,9 @@ function download(suffix, content) {
 }
 
 async function exportPng() {
-  const image = make("img", { src: `data:image/svg+xml,${encodeURIComponent(serialiseDrawing())}` });
+  const image = make("img", {
+    src: `data:image/svg+xml,${encodeURIComponent(serialiseDrawing())}`,
+  });
   await image.decode();
   const [width, height] = [PNG_SCALE * image.width, PNG_SCALE * image.height];
   const canvas = make("canvas", { width, height }), context = canvas.getContext("2d");
