@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterable, Iterator, Sequence
 from functools import partial
 from itertools import islice
 from statistics import fmean
@@ -108,15 +108,21 @@ def with_remedies(
     outcomes: Sequence[FaultOutcome],
     map_over: MapInOrder,
 ) -> list[Finding]:
-    """Apply `complete_finding` to each finding; ``outcomes``: the design's table."""
-    evaluator = FixEvaluator(design, map_over, outcomes)
-    return [complete_finding(finding, evaluator) for finding in findings]
+    """Apply `complete_findings`; ``outcomes``: the design's table."""
+    return [*complete_findings(findings, FixEvaluator(design, map_over, outcomes))]
 
 
-def complete_finding(finding: Finding, evaluator: FixEvaluator) -> Finding:
-    """Return a finding with its best fix, and with the settings that are shown to cause it."""
-    finding = verify_cause(finding, evaluator)
-    return finding._replace(remedy=find_remedy(finding, evaluator))
+def complete_findings(findings: Iterable[Finding], evaluator: FixEvaluator) -> Iterator[Finding]:
+    """Yield each finding with its best fix, and with the settings that are shown to cause it.
+
+    The fixes of earlier findings are tried first, so that one change serves as many as it can.
+    """
+    chosen: list[ProposedChange] = []
+    for finding in findings:
+        verified = verify_cause(finding, evaluator)
+        remedy = find_remedy(verified, evaluator, chosen)
+        chosen += [remedy.change] if remedy else []
+        yield verified._replace(remedy=remedy)
 
 
 def verify_cause(finding: Finding, evaluator: FixEvaluator) -> Finding:
@@ -137,13 +143,21 @@ def verify_cause(finding: Finding, evaluator: FixEvaluator) -> Finding:
     return finding._replace(cause=f"{cause}.")
 
 
-def find_remedy(finding: Finding, evaluator: FixEvaluator) -> Remedy | None:
-    """Return the best change that helps: without a serious cost, and complete, if possible."""
+def find_remedy(
+    finding: Finding, evaluator: FixEvaluator, preferred: Sequence[ProposedChange] = ()
+) -> Remedy | None:
+    """Return the best change that helps: without a serious cost, and complete, if possible.
+
+    A brief harm that loses few writes is not worth a serious cost.
+    """
+    is_minor = not finding.is_lasting and finding.outcome.writes_lost < MANY_WRITES
     demerits: dict[Remedy, tuple[bool, bool, int]] = {}
-    for change in islice(_helpful_changes(finding, evaluator), MAX_EVALUATED):
+    for change in islice(_helpful_changes(finding, evaluator, preferred), MAX_EVALUATED):
         remedy, after = _evaluate(finding, change, evaluator)
         serious = sum(regression.is_serious for regression in remedy.regressions)
         serious += is_serious(finding.outcome.balanced, after)
+        if is_minor and serious:
+            continue
         demerits[remedy] = bool(serious), bool(remedy.remains), serious
         if not any(demerits[remedy]):
             break
@@ -158,7 +172,9 @@ def _replay_worst(
     return evaluator.replay(Scenario(settings, finding.placement), [fault], seeds).get(fault)
 
 
-def _helpful_changes(finding: Finding, evaluator: FixEvaluator) -> Iterator[ProposedChange]:
+def _helpful_changes(
+    finding: Finding, evaluator: FixEvaluator, preferred: Sequence[ProposedChange]
+) -> Iterator[ProposedChange]:
     """Yield the changes that reduce a finding's harm over all its trials, and keep redundancy."""
     fault, before = finding.outcome.fault, finding.outcome.balanced
     worst = _replay_worst(finding, evaluator, ())
@@ -172,7 +188,8 @@ def _helpful_changes(finding: Finding, evaluator: FixEvaluator) -> Iterator[Prop
         for change in candidate_fixes(evaluator.design.spec, _TARGETED_HARMS[finding.harm])
         if not change.struck or affects(fault.partition(" ")[2], change.struck)
     )
-    for change in filter(helps_worst, islice(candidates, MAX_SCREENED)):
+    screened = dict.fromkeys((*preferred, *islice(candidates, MAX_SCREENED)))
+    for change in filter(helps_worst, screened):
         if safe := evaluator.preserve_redundancy(change, helps_worst):
             after = evaluator.replay(Scenario(safe.settings, finding.placement), [fault])[fault]
             if _is_reduced(before, after, finding.harm):

@@ -10,6 +10,7 @@ from sengu.experiments.fmea.findings import FEW_WRITES
 from sengu.experiments.fmea.placements import INITIAL
 from sengu.experiments.fmea.wording import NO_HARM, FaultRow, fault_row
 from sengu.experiments.results.formatting import short_number
+from sengu.experiments.simulation.trials.causes import EMPTY_RESTART
 from sengu.experiments.spec.phrases import join_words
 
 if TYPE_CHECKING:
@@ -92,7 +93,9 @@ def _describe_worst(findings: Sequence[Finding]) -> str:
         return "No single fault is worse than a normal failover."
     worst = max(findings, key=_severity)
     row = fault_row(worst.outcome)
-    if worst.harm == "lost writes":
+    if _loses_all_data(worst):
+        harm = "the loss of all data"
+    elif worst.harm == "lost writes":
         harm = f"the loss of {short_number(row.writes_lost)} acknowledged writes"
     else:
         duration = row.worst if worst.harm == "outage" else row.two_masters
@@ -103,15 +106,20 @@ def _describe_worst(findings: Sequence[Finding]) -> str:
 
 
 def _severity(finding: Finding) -> tuple[bool, ...]:
-    """Rank a finding whatever its rate: diverging data, a total outage, then any split brain."""
+    """Rank a finding whatever its rate: lost or diverging data, an outage, any split brain."""
     row = fault_row(finding.outcome)
     is_lossy = finding.harm != "outage" and row.writes_lost >= MANY_WRITES
     is_total = finding.harm == "outage" and not row.share
     return (
         not finding.assumed,
+        _loses_all_data(finding),
         finding.is_lasting and is_lossy,
         finding.is_lasting and is_total,
         finding.is_lasting and finding.harm == "split brain",
         is_lossy,
         finding.is_lasting,
     )
+
+
+def _loses_all_data(finding: Finding) -> bool:
+    return finding.outcome.cause_of(finding.harm) == EMPTY_RESTART

@@ -28,6 +28,16 @@ def propose_track_script(design: DesignSpec, system: System) -> Iterator[Propose
                 yield ProposedChange("Add a track_script for HAProxy to keepalived", (setting,))
 
 
+def propose_probe(design: DesignSpec, system: System) -> Iterator[ProposedChange]:
+    """Propose a track script that sends a request, and so also detects a hung program."""
+    for name, instance in design.keepalived.items():
+        for script, spec in instance.track_script.items():
+            if spec.asks == "alive":
+                text = f"Make keepalived's track_script check that {spec.of} answers"
+                setting = f"keepalived.{name}.track-script.{script}.asks=answers"
+                yield ProposedChange(text, (setting,))
+
+
 def propose_reannouncement(design: DesignSpec, system: System) -> Iterator[ProposedChange]:
     """Propose the option that makes a returning master announce its address again."""
     for name, instance in design.keepalived.items():
@@ -68,5 +78,5 @@ KEEPALIVED: Final = System(
     beliefs={"keepalived": "keepalived"},
     marks={f"Entering {role} STATE": _label_state for role in ("MASTER", "BACKUP", "FAULT")},
     log=KEEPALIVED_LOG,
-    changes=(propose_track_script, propose_reannouncement, propose_supervisor),
+    changes=(propose_track_script, propose_probe, propose_reannouncement, propose_supervisor),
 )

@@ -91,6 +91,17 @@ class PatroniCluster(ManagerOf[PostgresqlStore]):
         return f"{lost}, so no Patroni can hold the leader key"
 
     @property
+    def isolation(self) -> str:
+        """A description of a partition between the initial primary's Patroni and the DCS."""
+        patroni, servers = self.of(self.store.first_master), self.dcs_cluster.servers
+        host = patroni.process.host.name
+        reachable = sum(patroni.network.route(host, other).open for other in servers)
+        if not patroni.process.running or 2 * reachable > len(servers):
+            return ""
+        voters = f"a majority of the {self.dcs_cluster.voters}"
+        return f"Patroni on {host} cannot reach {voters}, and demotes the primary"
+
+    @property
     def stall_option(self) -> str:
         """The option that blocks writes without a synchronous standby: strict mode, if it is on."""
         return "synchronous_mode_strict" if self.spec.synchronous_mode_strict else ""

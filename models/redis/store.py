@@ -55,6 +55,11 @@ class RedisStore(BranchingStore[RedisServer]):
         for link in self.links.values():
             link.settle()
 
+    @property
+    def is_volatile(self) -> bool:
+        """Whether both the append-only file and the dumps are turned off."""
+        return not (self.spec.appendonly or self.spec.save_rules)
+
     def spec_of(self, ground: Infrastructure, name: str) -> RedisGroupSpec:
         """Return the group's block in the design."""
         return ground.design.redis[name]

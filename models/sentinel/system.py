@@ -13,8 +13,6 @@ from sengu.models.sentinel.log_lines import SENTINEL_LOG
 if TYPE_CHECKING:
     from sengu.models.assembly.design.design import DesignSpec
 
-    pass
-
 
 def _label_master_event(event: str, fields: Fields) -> str:
     return event if fields.get("role") == "master" else ""
@@ -26,6 +24,17 @@ def propose_majority_quorum(design: DesignSpec, system: System) -> Iterator[Prop
         if group.quorum > (majority := len(group.processes) // 2 + 1):
             text = f"Set the quorum of the Sentinels of {name} to {majority}"
             yield ProposedChange(text, (f"sentinel.{name}.quorum={majority}",))
+
+
+def propose_third_sentinel(design: DesignSpec, system: System) -> Iterator[ProposedChange]:
+    """Propose three Sentinels, with a quorum of two so that one alone starts no failover."""
+    for change in propose_more_voters(design, system):
+        path = ".".join(change.settings[-1].split(".")[:2])
+        if design.sentinel[path.partition(".")[2]].quorum == 1:
+            settings = (*change.settings, f"{path}.quorum=2")
+            yield change._replace(text=f"{change.text}, and set quorum to 2", settings=settings)
+        else:
+            yield change
 
 
 SENTINEL: Final = System(
@@ -78,5 +87,10 @@ SENTINEL: Final = System(
         "-failover-abort-slave-timeout": by_name,
     },
     log=SENTINEL_LOG,
-    changes=(propose_majority_quorum, propose_voter_move, propose_more_voters, propose_supervisor),
+    changes=(
+        propose_majority_quorum,
+        propose_voter_move,
+        propose_third_sentinel,
+        propose_supervisor,
+    ),
 )

@@ -24,8 +24,8 @@ from sengu.experiments.figures.drawings.drawing import draw
 from sengu.experiments.figures.drawings.html import svg
 from sengu.experiments.fmea.annual.sources import list_sources
 from sengu.experiments.fmea.evaluator import FixEvaluator
-from sengu.experiments.fmea.findings import finding_of, rank_findings
-from sengu.experiments.fmea.remedies import complete_finding, survey_placements
+from sengu.experiments.fmea.findings import SHOWN, finding_of, rank_findings
+from sengu.experiments.fmea.remedies import complete_findings, survey_placements
 from sengu.experiments.fmea.survey import survey_with
 from sengu.experiments.spec.catalogue import PROFILE_PREFIX
 from sengu.experiments.study.analysis.assumed_rates import KINDS
@@ -134,7 +134,9 @@ def _remedy(board: BoardState, body: Body, send: Send) -> None:
         finding for finding in chain(ranked, unranked) if finding_key(finding) == body["key"]
     )
     for finding in islice(matching, 1):
-        complete = complete_finding(finding, evaluator)
+        # The other commands prefer the fixes of the findings that they have printed before.
+        earlier = ranked[: ranked.index(finding)] if finding in ranked[:SHOWN] else []
+        *_, complete = complete_findings([*earlier, finding], evaluator)
         remedy = complete.remedy
         fix = {"text": remedy.text, "settings": remedy.change.settings} if remedy else {}
         send({"cause": complete.cause, **fix})

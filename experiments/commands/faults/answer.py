@@ -33,7 +33,7 @@ from sengu.experiments.fmea.findings import (
     harms_of,
     rank_findings,
 )
-from sengu.experiments.fmea.remedies import complete_finding, survey_placements
+from sengu.experiments.fmea.remedies import complete_findings, survey_placements
 from sengu.experiments.fmea.survey import FaultOutcome, survey_faults, worse_together, worst_first
 from sengu.experiments.fmea.table import (
     alike,
@@ -285,7 +285,7 @@ class Faults(Rows):
         evaluator = FixEvaluator(self.design, map, self.found, lasts_ns=self._lasts_ns)
         moved = survey_placements(evaluator, profile)
         ranked = rank_findings(self.design.spec, profile, self.found, moved)
-        return [*(complete_finding(first, evaluator) for first in ranked[:SHOWN]), *ranked[SHOWN:]]
+        return [*complete_findings(ranked[:SHOWN], evaluator), *ranked[SHOWN:]]
 
     @property
     def harmful(self) -> list[FaultOutcome]:

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
 from functools import cached_property
+from itertools import chain
 from shlex import join
 from typing import TYPE_CHECKING, Final
 
@@ -15,7 +16,7 @@ from sengu.experiments.api.progress import emit
 from sengu.experiments.commands.faults.answer import Faults, analyse_design
 from sengu.experiments.fmea.evaluator import FixEvaluator
 from sengu.experiments.fmea.findings import SHOWN, Finding, rank_findings
-from sengu.experiments.fmea.remedies import complete_finding, survey_placements
+from sengu.experiments.fmea.remedies import complete_findings, survey_placements
 from sengu.experiments.fmea.table import finding_lines, fix_lines, other_findings
 from sengu.experiments.fmea.verdict import design_verdict
 from sengu.experiments.results.formatting import (
@@ -74,10 +75,11 @@ class FirstLook:
             moved = survey_placements(evaluator, self._profile.spec)
             findings = rank_findings(spec, self._profile.spec, faults.found, moved)
             emit(design_verdict(spec, faults.found, findings).text, *[""] * bool(findings))
-            for number, finding in enumerate(findings if everything else findings[:SHOWN], 1):
-                complete = complete_finding(finding, evaluator) if number <= SHOWN else finding
-                emit(*finding_lines(number, complete), *fix_lines(complete, printed))
-                printed.append(complete)
+            others = findings[SHOWN:] if everything else []
+            shown = chain(complete_findings(findings[:SHOWN], evaluator), others)
+            for number, finding in enumerate(shown, 1):
+                emit(*finding_lines(number, finding), *fix_lines(finding, printed))
+                printed.append(finding)
         if not everything:
             emit(*other_findings(findings))
 

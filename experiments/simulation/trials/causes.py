@@ -28,6 +28,9 @@ HarmKind = Literal["split brain", "lost writes", "outage"]
 REPLICATION_LAG: Final = "the promoted replica had not received the last writes"
 """The cause of the few writes that any asynchronous failover loses."""
 
+EMPTY_RESTART: Final = "the master restarts without data, and its replicas copy the empty data set"
+"""The cause of the loss of all data, in a store that writes nothing to disk."""
+
 _DETECTION: Final = "clients wait for {manager} to detect the failure"
 
 _DELAYS: Final[dict[Stage, str]] = {
@@ -178,18 +181,37 @@ class CauseRecorder:
             if obstacle := _describe_obstacle(manager, manager.current_stage, ""):
                 return (f"{cause}, and {obstacle}",) * 2
             return cause, _describe_delay("detect", manager)
+        if stage in ("publish", "false-alarm") and (cause := self._describe_misrouting(blocker)):
+            return cause, cause
         stalled = "" if manager.store.accepting else self._describe_stalled_master(manager)
         if stage in ("detect", "agree", "elect", "promote"):
             is_gone = stage == "detect" and not (first.is_master and first.process.running)
-            return stalled or _describe_hung_manager(manager), (
-                is_gone and stalled
-            ) or _describe_delay(stage, manager)
+            obstacle = stalled or _describe_hung_manager(manager) or manager.isolation
+            return obstacle, (is_gone and stalled) or _describe_delay(stage, manager)
         if stage in _DELAYS:
             cause = (stage == "false-alarm" and stalled) or _describe_delay(stage, manager)
         else:
             cause = _describe_obstacle(manager, stage, stalled) or stalled
         cause = cause or f"{manager.title} considers the master healthy"
         return cause, cause
+
+    def _describe_misrouting(self, blocker: Blocker) -> str:
+        """Return why a pool cannot get to a master that accepts writes; empty if it only waits."""
+        pool, route = blocker.needs, self._world.network.route
+        assert isinstance(pool, Pool)
+        masters, proxy = self._world.stores[pool.store].accepting, pool.resolution.proxy
+        if not masters:
+            return ""
+        if proxy is None:
+            is_fixed = pool.spec.resolver == "fixed" and not pool.spec.haproxy
+            is_stale = is_fixed and not {*masters} & {*pool.resolution.servers}
+            return "clients use a fixed address, and do not follow the failover" * is_stale
+        client = f"{blocker.instance.name} on {pool.process.host.name}"
+        if not route(pool.process.host.name, proxy.host.name).open:
+            return f"{client} cannot reach {_process_name(proxy)}"
+        if not any(route(proxy.host.name, _host(master)).open for master in masters):
+            return self._describe_partition(client, pool)
+        return ""
 
     def _describe_stalled_master(self, manager: Manager) -> str:
         """Return why a running master acknowledges no write; empty if none is running."""
@@ -265,11 +287,13 @@ class CauseRecorder:
         is_alone = sum(group == groups.get(process.path) for group in groups.values()) == 1
         text = f"{_process_name(process)} {'hangs' if process.alive else 'is down'}, and "
         text += "there is no second one" if is_alone else "still gets requests"
-        is_untracked = any(
-            process.host.name in vrrp.hosts and not vrrp.track_script
-            for vrrp in design.keepalived.values()
-        )
-        return text + " (keepalived has no track_script)" * is_untracked
+        for vrrp in design.keepalived.values():
+            checks = {script.asks for script in vrrp.track_script.values()}
+            if process.host.name in vrrp.hosts and not checks:
+                return f"{text} (keepalived has no track_script)"
+            if process.host.name in vrrp.hosts and checks == {"alive"} and process.alive:
+                return f"{text} (keepalived only asks whether the process exists)"
+        return text
 
     # Split brain and lost writes ---------------------------------------------------------------
 
@@ -333,6 +357,8 @@ class CauseRecorder:
         for manager in self._world.managers.values():
             if manager.needs_bootstrap:
                 return f"members diverge, and one side's writes are dropped: {manager.fencing_gap}"
+        if any(store.is_volatile and store.lost for store in stores):
+            return EMPTY_RESTART
         return "the master restarts with older data or none, and its replicas copy that"
 
 

@@ -109,6 +109,11 @@ class ManagerOf(Entity, Generic[D_co]):
         return ""
 
     @property
+    def isolation(self) -> str:
+        """A description of a partition that made it demote the master, or an empty string."""
+        return ""
+
+    @property
     def stall_option(self) -> str:
         """The option that stops a master's writes while its replicas are missing, if any."""
         return ""
@@ -253,7 +258,7 @@ class ManagerOf(Entity, Generic[D_co]):
 def describe_shortfall(available: int, total: int, voters: str, needed: int = 0) -> str:
     """Describe a lost quorum. ``needed`` defaults to a majority."""
     if total == 1 and not available:
-        return f"there is only one of the {voters}, and it is down"
+        return f"the only {voters.removesuffix('s')} is down"
     verb = "is" if available <= 1 else "are"
     purpose = f"a failover needs {needed}" if needed else f"a majority is {total // 2 + 1}"
     return f"{available or 'none'} of {total} {voters} {verb} left; {purpose}"

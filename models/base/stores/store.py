@@ -67,6 +67,11 @@ class StoreOf(Entity, Generic[S_co]):
         """The masters that would acknowledge a write now. Two or more mean a split brain."""
         return tuple(server for server in self.servers.values() if server.accepts_writes)
 
+    @property
+    def is_volatile(self) -> bool:
+        """Whether its servers write no data to disk."""
+        return False
+
     def co_writers(self, master: Server) -> tuple[Server, ...]:
         """Return ``master`` and, in a multi-primary store, the other writers."""
         return (master,)

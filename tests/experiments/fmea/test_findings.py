@@ -46,6 +46,14 @@ galera: {orders: [db1, db2, db3]}
 haproxy: {front: [lb]}
 applications: {shop: {instances: [app1, app2], stores: [orders]}}
 """)
+VOLATILE = Design.of(REDIS, ["redis.shop.save=''"])
+PROXY_PAIR = parse_design("""
+hosts: [db1, db2, db3, lb1, lb2, app]
+galera: {orders: [db1, db2, db3]}
+haproxy: {front: [lb1, lb2]}
+keepalived: {vip: [lb1, lb2]}
+applications: {shop: {instances: [app], stores: [orders]}}
+""")
 ORCHESTRATED = parse_design("""
 hosts: {a: dc, b: dc, o: dc}
 mysql: {db: {master: a, slaves: [b], version: "8.0", gtid-mode: yes}}
@@ -79,7 +87,11 @@ def ranked(design, outcomes, profile="two-regions"):
         (TWO_ROOMS, "hang patroni@pg1", "(there is no watchdog)"),
         ("galera-haproxy", "stop-all db", "an operator must bootstrap it"),
         (TWO_SENTINELS, "hang a", "no failover takes place while Sentinel hangs on a"),
-        (ONE_ETCD, "isolate w", "Patroni stops writes on pg1, although that server has not failed"),
+        (ONE_ETCD, "isolate w", "Patroni on pg1 cannot reach a majority of the etcd members"),
+        (PROXY_IN_MINORITY, "isolate lb", "cannot reach haproxy on lb"),
+        ("sentinel-2-hosts", "kill redis@a", "clients use a fixed address"),
+        (VOLATILE, "kill redis@a", "its replicas copy the empty data set"),
+        (PROXY_PAIR, "hang haproxy@lb1", "(keepalived only asks whether the process exists)"),
         (PROXY_IN_MINORITY, "cut east-west", "haproxy on lb cannot reach the master on db1"),
         (ORCHESTRATED, "hang a", "to detect the failure (slave-net-timeout"),
     ],
@@ -198,6 +210,28 @@ applications: {web: {instances: [app1], stores: [db]}}
     assert proxy.advice.startswith("Run HAProxy on each host of the application.")
     verdict = design_verdict(design.spec, outcomes, [proxy])
     assert verdict.survives.endswith("any host except lb1. All hosts are at one site.")
+
+
+@pytest.mark.parametrize(
+    ("design", "fault", "fix"),
+    [
+        (PROXY_PAIR, "hang haproxy@lb1", "track_script check that front answers"),
+        (Design.of(TWO_SENTINELS, ["sentinel.shop.quorum=1"]), "down a", "and set quorum to 2"),
+    ],
+)
+def test_the_usual_fix_is_offered(design, fault, fix):
+    """If this fails, users get no fix for a common mistake, or only half of one."""
+    outcomes = survey(design, fault)
+    outages = [finding for finding in ranked(design, outcomes) if finding.harm == "outage"]
+    (finding,) = with_remedies(outages, design, outcomes, map)
+    assert fix in finding.advice
+
+
+def test_the_loss_of_all_data_is_the_worst_case():
+    """If this fails, an erased data set is reported as the few writes of one trial."""
+    outcomes = survey(VOLATILE, "kill redis@a", "cut east-west")
+    verdict = design_verdict(VOLATILE.spec, outcomes, ranked(VOLATILE, outcomes))
+    assert verdict.worst == "The worst case is the loss of all data when redis on a crashes."
 
 
 def test_a_cause_does_not_deny_a_second_backend():

@@ -16,7 +16,8 @@ from sengu.experiments.commands.faults.search.story import Event, story_of
 from sengu.experiments.fmea.consequences import simulate_consequences
 from sengu.experiments.fmea.findings import Finding, finding_of
 from sengu.experiments.fmea.survey import FaultOutcome
-from sengu.sim.clock import format_duration
+from sengu.experiments.results.formatting import format_seconds
+from sengu.sim.clock import format_duration, to_seconds
 
 if TYPE_CHECKING:
     from sengu.models.assembly.design.design import DesignSpec
@@ -57,13 +58,16 @@ def preview(design: DesignSpec, called: Sequence[str], seed: int = 0) -> Preview
     failed = f" The simulator failed on {len(search.crashes)} of them." if search.crashes else ""
     worst = max(search.found, key=lambda run: (len(run.chain.steps) > 1, run.harm), default=None)
     if worst is None:
-        text = f"No split brain, lost writes or lasting outage in {scope}; this is not a proof."
+        harms_text = "split brain, lost writes or outage that outlasts the repair"
+        text = f"No {harms_text} in {scope}; this is not a proof."
         story, find = [], "lost-writes"
     else:
         runs = {goal: experiment._replace(goal=goal).run(worst.chain) for goal in GOALS.values()}
         harms = {goal: run.harm for goal, run in runs.items() if run.harm > goal.threshold}
         amounts = ", ".join(goal.amount_text(amount) for goal, amount in harms.items())
-        text = f"Worst chain in {scope}: {worst.chain.name} ({amounts})."
+        span_ns = worst.chain.steps[-1].at_ns - worst.chain.steps[0].at_ns
+        within = f", within {format_seconds(to_seconds(span_ns))}" if span_ns else ""
+        text = f"Worst chain in {scope}: {worst.chain.name}{within} ({amounts})."
         story, find = story_of(worst), next(iter(harms), GOALS["outage"]).name
     release_worlds()
     shown = worst or next(iter(search.crashes), None)

@@ -38,7 +38,7 @@ def test_every_surface_prints_the_same_year(
     tmp_path: Path, capsys: pytest.CaptureFixture[str], monkeypatch: pytest.MonkeyPatch
 ) -> None:
     """If this fails, one design has several annual downtimes, and people quote any of them."""
-    monkeypatch.setattr(remedies, "find_remedy", lambda finding, evaluator: None)
+    monkeypatch.setattr(remedies, "find_remedy", lambda *arguments: None)
     design, profile = tmp_path / "shop.yaml", tmp_path / "crashes.yaml"
     design.write_text(DESIGN)
     profile.write_text(PROFILE)
