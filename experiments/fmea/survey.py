@@ -158,6 +158,10 @@ class FaultOutcome:
         """Return whether a recovery needs an operator in any trial."""
         return any(recovery(trial) == "by a person" for trial in self.trials)
 
+    def ends_by_hand(self, what: Callable[[Consequences], Return]) -> bool:
+        """Call `needs_operator`, of which this is the released name."""
+        return self.needs_operator(what)
+
     @property
     def protection(self) -> Return:
         """The worst kind of recovery of the redundancy in any trial."""

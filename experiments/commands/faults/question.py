@@ -129,7 +129,7 @@ def faults(
     """See what happens when each part of a design fails.
 
     Each host, process, link and site fails in turn; the worst faults come first, with fixes.
-    With ``--find``, search instead for the shortest chain of faults that causes a harm.
+    With ``--find``, search instead for the shortest chain of faults with a given impact.
 
     Args:
         of: a name from ``sengu list``, or a YAML file.
@@ -139,7 +139,7 @@ def faults(
             more lost writes.
         pairs: inject a second fault while a host, a site or a link is down.
         lasts: the time to repair each fault.
-        trials: the trials of each fault; by default 8, or 2 with ``--pairs``.
+        trials: the number of trials per fault; by default 8, or 2 with ``--pairs``.
         seed, workers, dask, settings: as for :func:`run`.
         profile: report the annual cost of each fault under this profile instead. With ``--find``:
             the failure rates from which the frequency of a chain is estimated.

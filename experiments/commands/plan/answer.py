@@ -5,6 +5,7 @@ from __future__ import annotations
 import re
 import shlex
 from collections.abc import Iterable, Iterator, Mapping
+from operator import attrgetter
 from types import MappingProxyType
 from typing import TYPE_CHECKING, Any, Final, NamedTuple
 
@@ -62,6 +63,11 @@ class PlanNotes(NamedTuple):
     saving: Saving | None = None
     faults: tuple[str, ...] = ()
     doubts: tuple[str, ...] = ()
+
+    # Released names.
+    left = property(attrgetter("skipped_hosts"))
+    strangers = property(attrgetter("unknown_hosts"))
+    invented = property(attrgetter("assumed_hosts"))
 
 
 class Plan(Rows):

@@ -56,10 +56,14 @@ class Measured(YearlyTotal):
         """The 90th percentile of the waits."""
         return quantiles(self.waits_s, n=10, method="inclusive")[-1]
 
-    def trouble_s(self, factor: float = 1.0) -> float:
-        """Return annual downtime plus split brain, with transient faults scaled by ``factor``."""
+    def trouble_s(self, silences: float = 1.0) -> float:
+        """Return annual downtime plus split brain, with transient faults scaled by ``silences``."""
         transient_s = sum(fault.trouble_s for fault in self.faults if fault.source.is_transient)
-        return self.mean_of("trouble_s") + (factor - 1) * transient_s
+        return self.in_trouble_s + (silences - 1) * transient_s
+
+    def yearly(self, of: str) -> float:
+        """Call `mean_of`, of which this is the released name."""
+        return self.mean_of(of)
 
 
 MapOver = Callable[[Callable[[Any], Any], Iterable[Any]], Iterable[Any]]

@@ -228,6 +228,13 @@ class YearlyTotal:
         )
         return replace(self, faults=rank_by_harm(faults), first_year_down_s=None)
 
+    as_often_as = at_rates_of  # Released name.
+
+    @property
+    def in_trouble_s(self) -> float:
+        """The seconds a year in which the service is down or split."""
+        return self.mean_of("trouble_s")
+
     def _unseen_variance(self, harm: str) -> float:
         return sum(
             fault.unseen_variance_s2

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from operator import attrgetter
 from typing import NamedTuple
 
 from sengu.experiments.simulation.recording.failovers import TRANSIENT_KINDS
@@ -52,6 +53,11 @@ class IncidentSource(NamedTuple):
     def p_effective(self) -> float:
         """The probability that it affects at least one host."""
         return 1.0 - (1.0 - self.p_affected) ** max(1, len(self.exposed_hosts))
+
+    # Released names.
+    a_year = property(attrgetter("per_year"))
+    is_silence = property(attrgetter("is_transient"))
+    length = property(attrgetter("duration"))
 
 
 def list_sources(design: DesignSpec, profile: ProfileSpec) -> list[IncidentSource]:
