@@ -5,7 +5,6 @@ from __future__ import annotations
 import re
 import shlex
 from collections.abc import Iterable, Iterator, Mapping
-from operator import attrgetter
 from types import MappingProxyType
 from typing import TYPE_CHECKING, Any, Final, NamedTuple
 
@@ -64,10 +63,20 @@ class PlanNotes(NamedTuple):
     faults: tuple[str, ...] = ()
     doubts: tuple[str, ...] = ()
 
-    # Released names.
-    left = property(attrgetter("skipped_hosts"))
-    strangers = property(attrgetter("unknown_hosts"))
-    invented = property(attrgetter("assumed_hosts"))
+    @property
+    def left(self) -> Mapping[str, str]:
+        """The released name of `skipped_hosts`."""
+        return self.skipped_hosts
+
+    @property
+    def strangers(self) -> tuple[str, ...]:
+        """The released name of `unknown_hosts`."""
+        return self.unknown_hosts
+
+    @property
+    def invented(self) -> frozenset[str]:
+        """The released name of `assumed_hosts`."""
+        return self.assumed_hosts
 
 
 class Plan(Rows):

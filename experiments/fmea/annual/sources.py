@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-from operator import attrgetter
 from typing import NamedTuple
 
 from sengu.experiments.simulation.recording.failovers import TRANSIENT_KINDS
@@ -54,10 +53,20 @@ class IncidentSource(NamedTuple):
         """The probability that it affects at least one host."""
         return 1.0 - (1.0 - self.p_affected) ** max(1, len(self.exposed_hosts))
 
-    # Released names.
-    a_year = property(attrgetter("per_year"))
-    is_silence = property(attrgetter("is_transient"))
-    length = property(attrgetter("duration"))
+    @property
+    def a_year(self) -> float:
+        """The released name of `per_year`."""
+        return self.per_year
+
+    @property
+    def is_silence(self) -> bool:
+        """The released name of `is_transient`."""
+        return self.is_transient
+
+    @property
+    def length(self) -> Distribution | None:
+        """The released name of `duration`."""
+        return self.duration
 
 
 def list_sources(design: DesignSpec, profile: ProfileSpec) -> list[IncidentSource]:
