@@ -82,7 +82,9 @@ class GroupManager(ManagerOf[GroupStore]):
 
     @property
     def detection_ns(self) -> int:
-        """The suspicion time of 5 s, plus the first check after ``member_expel_timeout``."""
+        """The 5 s until a member is suspected, plus ``member_expel_timeout`` rounded up to the
+        check interval.
+        """
         expel_ns = self.store.spec.group_replication_member_expel_timeout
         return SUSPECTED_AFTER_NS + -(-expel_ns // EXPEL_PERIOD_NS) * EXPEL_PERIOD_NS
 

@@ -131,7 +131,9 @@ class Joining(Entity):
         self.closed_ns, self.redialled = closed_ns, redialled
 
     def admission_ns(self, allowed_ns: int) -> int:
-        """Return when the member is in the view, if requests are accepted from ``allowed_ns``."""
+        """Return the time at which the member joins the view, if the group accepts join requests
+        from ``allowed_ns`` on.
+        """
         requests = Regular(self.first_request_ns, _RETRY_PERIOD_NS)
         accepted_ns = max(allowed_ns, requests.first_tick_after(allowed_ns - _REQUESTING_NS))
         closed_ns = self.closed_ns

@@ -58,7 +58,7 @@ class Leaving(Entity):
             self.group.install(proposer, [peer for peer in members if peer != self.member.address])
 
     def _stop_xcom(self) -> None:
-        """Stop XCom; until now the server has still reported its old state and role."""
+        """Stop XCom. The server reports its old state and role until this point."""
         self.group.disconnect(self.member)
         self.member.view, self.member.super_read_only = None, True
         self.member.member_state = "OFFLINE"

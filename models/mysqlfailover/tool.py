@@ -213,7 +213,7 @@ class MysqlFailover(Entity):
         return self.cycle is not None and bool(self.cycle.probes_ns)
 
     def cycle_now(self) -> Cycle:
-        """Return the current durations of the parts of a cycle, which slow hosts increase."""
+        """Return the current duration of each step of a cycle. Steps take longer on slow hosts."""
         times, own_factor = self.spec.query_times, self.process.host.slow_factor
         master_factor = own_factor * self.master.process.host.slow_factor
         slowest = max((slave.process.host.slow_factor for slave in self.slaves), default=1.0)

@@ -75,7 +75,7 @@ class Variant(YearlyTotal):
         return [HARM_OF[metric] for metric in recommendation.decisive["before", "changed"]]
 
     def is_trade_off(self, before: Variant) -> bool:
-        """Return whether an annual harm increases, or a single fault is no longer survived."""
+        """Return whether an annual metric gets worse, or a single fault is no longer tolerated."""
         is_fragile = any(regression.is_serious for regression in self.regressions)
         return is_fragile or bool(self.worse(before))
 
