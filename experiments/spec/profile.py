@@ -66,7 +66,7 @@ class FaultSpec(StrictModel):
     """A failure mode: its kind, targets, rate and duration.
 
     `every` or `at-boot` sets when it starts, and `lasts` or `repaired-by` when it ends. A `kill` is
-    instantaneous and has neither of the last two.
+    instantaneous and takes neither `lasts` nor `repaired-by`.
     """
 
     kind: ClassVar[str] = "fault"

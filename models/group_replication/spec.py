@@ -105,7 +105,7 @@ class GroupReplicationSpec(StrictModel):
     start_time: DistributionField = Uniform(1.6, 2.8)
     """Time from a start until the server accepts connections, after a clean shutdown."""
     crash_recovery: DistributionField = Uniform(1.9, 3.7)
-    """The start time after a crash. It grows with the redo log."""
+    """How long the server takes to start after a crash. It grows with the redo log."""
     join_time: DistributionField | None = None
     """Time until the group admits a joining server. Default: up to 20 s, from the other members'
     reconnect backoff

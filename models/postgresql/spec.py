@@ -72,8 +72,8 @@ class PostgresqlSpec(StrictModel):
     start_time: DistributionField = Uniform(0.2, 0.5)
     """Time from a start until the server accepts connections, after a clean shutdown."""
     crash_recovery: DistributionField = Uniform(1.9, 4.3)
-    """The start time after a crash, a rewind or a base backup. It grows with the WAL written since
-    the last checkpoint.
+    """How long the server takes to start after a crash, a rewind or a base backup. It grows with
+    the WAL written since the last checkpoint.
     """
     shutdown_time: DistributionField = Uniform(0.13, 0.35)
     """The duration of a fast shutdown. It grows with the amount of dirty data."""

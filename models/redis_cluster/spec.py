@@ -28,7 +28,7 @@ class ShardGroupSpec(RedisGroupSpec):
     """One shard as a Redis group. Its servers are named after it, since a host may run several."""
 
     def programs(self, name: str, hosts: Iterable[str]) -> Iterator[PlacedProgram]:
-        """Yield its servers, such as ``cache-1@a``; a second one on that host is ``cache-1.2@a``."""
+        """Yield its servers, such as ``cache-1@a``; a second on that host is ``cache-1.2@a``."""
         per_host: Counter[str] = Counter()
         for program in super().programs(name, hosts):
             per_host[program.host] += 1

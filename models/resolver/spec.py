@@ -24,9 +24,9 @@ class ResolverSpec(StrictModel):
     hosts: Literal["files dns", "dns"] = "files dns"
     """nsswitch.conf: read the hosts file first, or query only dnsmasq."""
     multi: YesNo = False
-    """host.conf: return all lines of a name in the hosts file, not only the first. Debian 12 and
-    the RHEL family enable it. The first line still gets all requests, unless `getaddrinfo` prefers
-    a nearer address or the caller has `tries-next-address`.
+    """The `multi` option of host.conf: return all addresses of a name in the hosts file, not only
+    the first. Debian 12 and the RHEL family enable it. The first line still gets all requests,
+    unless `getaddrinfo` prefers a nearer address or the caller has `tries-next-address`.
     """
     call: Literal["getaddrinfo", "gethostbyname"] = "getaddrinfo"
     """The function that programs call. `getaddrinfo` sorts the addresses by RFC 3484."""
@@ -59,8 +59,9 @@ class HostsFileSpec(StrictModel):
     """The hosts of each application or data store, in the order of their lines. A data store starts
     with its master."""
     multi: YesNo = False
-    """host.conf: return all lines of a name, so that a caller with `tries-next-address` can fail
-    over. With `names`, set `names.resolver.multi` instead."""
+    """The `multi` option of host.conf: return all addresses of a name, so that a caller with
+    `tries-next-address` can fail over. With `names`, set `names.resolver.multi` instead.
+    """
 
     def check_references(self, design: DesignSpec, place: Place) -> None:
         """Raise FieldError unless each line points at a host that runs the named service."""

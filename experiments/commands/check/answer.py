@@ -85,7 +85,7 @@ class Checked(Findings, Answer):
         return {"findings": self.rows(), "read_as": summarise(self.deployment).json() | unused}
 
     def remarks(self) -> Iterator[str]:
-        """Yield notes on unread files and unsimulated options, and suggest a command to run next."""
+        """Yield notes on unread files and unsimulated options, and suggest the next command."""
         for word, (_, findings) in self.designs.items():
             if findings:
                 exit_note = "" if self.strict else "; they change no exit code without --strict"
