@@ -111,8 +111,8 @@ SHARED: Final = {
     "promise": _build_option(
         "--promise|--slo|--sla 99.95%",
         _Text,
-        "A monthly availability SLO: report how often it is missed. The exit code is 1 if that is "
-        "too often, and 3 if more years are needed to decide.",
+        "A monthly availability SLO: report how often it is missed. The exit code is 1 if it is "
+        "missed too often, and 3 if more years are needed to decide.",
     ),
     "at_most": _build_option(
         "--at-most 1%",
