@@ -202,6 +202,8 @@ def test_undeclared_state_is_detected(index: int, monkeypatch: pytest.MonkeyPatc
     """If this fails, an undeclared attribute would give wrong results without an error."""
     known = declarations()
     cls, name = known[index * len(known) // SAMPLE]
-    monkeypatch.setattr(cls, name, observable._strictly_hidden(vars(cls)[f"{name}_value"], name))
+    monkeypatch.setattr(
+        cls, name, observable._checked_hidden_property(vars(cls)[f"{name}_value"], name)
+    )
     with pytest.raises(StateError, match=f"{name}, which is not observable state"):
         run_worlds()

@@ -123,15 +123,15 @@ class Trials(Answer):
 
     def __init__(
         self,
-        design: Design,
-        configs: Sequence[TrialConfig],
+        chosen: Design,
+        orders: Sequence[TrialConfig],
         *,
         workers: int = 1,
         silent: bool = False,
         form: Form = "syslog",
     ) -> None:
-        self.design, self._form = design, form
-        self._configs = tuple(configs)
+        self.design, self._form = chosen, form
+        self._configs = configs = tuple(orders)
         self._prints_events = len(configs) == 1 and is_command_line()
         if self._prints_events:
             self.rows: list[Milestones] = [outcome(self._report.trial)]

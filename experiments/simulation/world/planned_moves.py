@@ -35,8 +35,7 @@ def move_leader(world: World, target: str, remaining: Sequence[str]) -> Iterator
     successor = min(reversed(member.others), key=lambda other: other.host in pending_hosts)
     member.move_leader(successor)
     successor_id = f"$(ssh {successor.host} etcdctl endpoint status | cut -d, -f2)"
-    note = '"no leader endpoint given" can be ignored'
-    yield f"ssh {host} etcdctl move-leader {successor_id}   # {note}"
+    yield f'ssh {host} etcdctl move-leader {successor_id}   # "no leader endpoint given" is as good'
 
 
 def preemption_commands(world: World, target: str) -> Iterator[str]:

@@ -112,7 +112,10 @@ class RoutingProxies(dict[str, list[P]], Generic[P]):
         program: str,
         lane: str,
     ) -> None:
-        """Start all proxies in the steady state; ``make`` creates the program for a process."""
+        """Start all proxies in the steady state; ``make`` creates the program for a process.
+
+        ``blocks`` are specs with ``hosts`` and ``restart``, such as a ``MySqlRouterSpec``.
+        """
         super().__init__()
         self.lane = lane
         for name, spec in sorted(blocks.items()):

@@ -37,7 +37,7 @@ def test_warning_is_raised_once_at_the_calling_line(tmp_path: Path) -> None:
     words = [sys.executable, str(program)]
     process = subprocess.run(words, capture_output=True, text=True, check=False)
     assert process.returncode == 0, process.stderr
-    assert process.stderr.count("Patroni needs") == 1
+    assert process.stderr.count("Patroni requires") == 1
     assert f"{program}:5: UserWarning" in process.stderr
 
 

@@ -76,7 +76,7 @@ def test_without_a_unit_file_redis_is_back_before_a_failover() -> None:
     assert result["lost_before_fault"] > 5000
 
 
-@pytest.mark.filterwarnings("ignore:Patroni needs")
+@pytest.mark.filterwarnings("ignore:Patroni requires")
 def test_a_short_lease_fails_on_a_short_silence() -> None:
     """``lease-shorter-than-loop`` would demand a longer outage for no benefit."""
     moved = {}

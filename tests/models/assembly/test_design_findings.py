@@ -49,7 +49,7 @@ def test_a_time_of_a_design_is_that_time() -> None:
     assert "proxy-slower-than-lease" not in rules
 
 
-@pytest.mark.filterwarnings("ignore:Patroni needs", "ignore:advert-int")
+@pytest.mark.filterwarnings("ignore:Patroni requires", "ignore:advert-int")
 def test_any_design_can_be_checked() -> None:
     """An option or a system that the rules do not know would end the check with an error."""
     checked = 0
