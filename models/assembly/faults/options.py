@@ -64,3 +64,5 @@ class FaultOptions:
     def non_default_names(self) -> tuple[str, ...]:
         """Return the names of the options that differ from their defaults."""
         return tuple(item.name for item in fields(self) if getattr(self, item.name) != item.default)
+
+    given = non_default_names  # Released name.
