@@ -1,4 +1,7 @@
-"""Chains of faults against real Redis Sentinel and Patroni clusters (``data/chains``)."""
+"""Test simulated fault sequences against real Redis Sentinel and Patroni clusters.
+
+A *chain* is a scripted sequence of overlapping faults. The measurements are in ``data/chains``.
+"""
 
 from __future__ import annotations
 
@@ -24,25 +27,25 @@ from tests.validation.chains.outcomes import (
 )
 
 MEASURED = read_trials(DATA / "random.csv")
-FOUND = read_trials(DATA / "found.csv") | read_trials(DATA / "lasting.csv")
+FROM_SEARCH = read_trials(DATA / "found.csv") | read_trials(DATA / "lasting.csv")
 HUNG_REPLICAS = ("hang redis@b at 5s for 2s", "hang redis@c at 5s for 2s")
 
 
-def lost(chain: Chain, trials: int = 3) -> list[float]:
+def simulate_lost_writes(chain: Chain, trials: int = 3) -> list[float]:
     return [simulated.lost for simulated in simulate(chain, trials)]
 
 
 @pytest.mark.parametrize("name", slow_unless({"redis-h03", "patroni-h1"}.__contains__, MEASURED))
-def test_a_chain_causes_the_measured_harm(name: str) -> None:
-    """If this fails, a model invents or misses a harm of overlapping faults."""
+def test_a_chain_has_the_measured_impact(name: str) -> None:
+    """If this fails, a model invents or misses an effect of overlapping faults."""
     chain, measured = MEASURED[name]
     assert not differences(measured, simulate(chain, 20))
 
 
-@pytest.mark.parametrize("name", slow_unless({"redis-s05"}.__contains__, FOUND))
+@pytest.mark.parametrize("name", slow_unless({"redis-s05"}.__contains__, FROM_SEARCH))
 def test_a_chain_from_the_search_happens_as_predicted(name: str) -> None:
     """If this fails, a model departs from a confirmed prediction, or now explains redis-s03."""
-    chain, measured = FOUND[name]
+    chain, measured = FROM_SEARCH[name]
     assert bool(differences(measured, simulate(chain, 20))) == (name == "redis-s03")
 
 
@@ -52,16 +55,20 @@ def test_lost_writes_match_the_measurement(name: str) -> None:
     its old replicas (h04), a loss is counted late (h12), or a hung replica receives nothing (x4).
     """
     chain, measured = MEASURED[name]
-    assert lost(chain) == pytest.approx([median(real.lost for real in measured)] * 3, abs=3)
+    assert simulate_lost_writes(chain) == pytest.approx(
+        [median(real.lost for real in measured)] * 3, abs=3
+    )
 
 
 def test_strict_synchronous_mode_loses_writes_to_a_resumed_primary() -> None:
     """If this fails, the model provides a guarantee that real Patroni does not."""
     ((chain, measured),) = read_trials(DATA / "strict.csv").values()
-    assert lost(chain) == pytest.approx([median(real.lost for real in measured)] * 3, rel=0.2)
+    assert simulate_lost_writes(chain) == pytest.approx(
+        [median(real.lost for real in measured)] * 3, rel=0.2
+    )
 
 
-def test_the_rows_of_repeated_trials_count_what_will_be_lost() -> None:
+def test_repeated_trials_count_writes_that_will_be_lost_later() -> None:
     """If this fails, ``inject --repeat`` hides a loss until the old master has resynchronized."""
     row = outcome(run_trial(MEASURED["redis-h12"][0].order()))
     assert row["lost_in_the_end"] == pytest.approx(100, abs=1)
@@ -75,7 +82,7 @@ def test_a_replica_that_resumes_as_its_primary_is_replaced_loses_nothing() -> No
     assert not differences(measured, simulated)
 
 
-def test_a_crashed_primary_returns_ahead() -> None:
+def test_a_crashed_primary_restarts_ahead_of_its_replicas() -> None:
     """If this fails, crash recovery skips no WAL segment. Real trials lost 157 and 218 writes."""
     for simulated in simulate(MEASURED["patroni-x5"][0], 3):
         assert simulated.final_master == "db1"
@@ -87,22 +94,22 @@ def test_a_crashed_primary_returns_ahead() -> None:
 )
 def test_a_hung_replica_catches_up_from_its_socket(fault: str) -> None:
     """If this fails, data that arrives during a hang is lost when the master dies first."""
-    assert max(lost(Chain("redis-durable", (*HUNG_REPLICAS, fault), 40))) < 1
+    assert max(simulate_lost_writes(Chain("redis-durable", (*HUNG_REPLICAS, fault), 40))) < 1
 
 
-def test_a_socket_dies_with_its_process() -> None:
+def test_buffered_data_is_lost_when_a_hung_replica_is_killed() -> None:
     """If this fails, a replica that is killed during a hang keeps data that it never read."""
     kills = ("down a at 6.5s", "kill redis@b at 6.8s", "kill redis@c at 6.8s")
-    assert lost(Chain("redis-durable", (*HUNG_REPLICAS, *kills), 60)) == pytest.approx(
-        [75] * 3, abs=1
-    )
+    assert simulate_lost_writes(
+        Chain("redis-durable", (*HUNG_REPLICAS, *kills), 60)
+    ) == pytest.approx([75] * 3, abs=1)
 
 
-def test_a_socket_holds_64_kib() -> None:
+def test_a_socket_buffers_at_most_64_kib() -> None:
     """If this fails, a hung replica buffers any amount, such as these 800 writes of 105 bytes."""
     hangs = (f"hang postgresql@{host} at 5s for 41s" for host in ("db2", "db3"))
     chain = Chain("patroni-async", (*hangs, "down db1 at 45s"), 110)
-    assert lost(chain, 1) == pytest.approx([800 - 65536 / 105], abs=1)
+    assert simulate_lost_writes(chain, 1) == pytest.approx([800 - 65536 / 105], abs=1)
 
 
 def test_a_busy_connection_backs_off_later() -> None:
@@ -132,7 +139,7 @@ def test_a_stale_etcd_member_delays_the_election_and_cannot_win() -> None:
     """
     chain, elected_s = MEASURED["patroni-h2"][0]._replace(until_s=36), []
     for replication in range(25):
-        trial = run_trial(chain.order(replication), _lead_from_db1)
+        trial = run_trial(chain.order(replication), _move_etcd_leader_to_db1)
         elected = EventLog(trial.world.trace.records, trial.fault_ns).first("became-leader")
         assert elected is not None
         assert elected.entity == "etcd@db3"
@@ -141,7 +148,7 @@ def test_a_stale_etcd_member_delays_the_election_and_cannot_win() -> None:
     assert max(elected_s) > 6
 
 
-def _lead_from_db1(trial: Trial) -> None:
+def _move_etcd_leader_to_db1(trial: Trial) -> None:
     etcd = trial.world.clusters["etcd"]
     if etcd.leader.host != "db1":
         etcd.leader.move_leader(etcd.members["db1"])

@@ -1,4 +1,4 @@
-"""The client settings that ``sengu check`` recommends were tested with those clients."""
+"""Test that every client setting that ``sengu check`` recommends was tried on the real client."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ URLS = ("postgresql://", "mysql://", "redis://")
 ADVICE_BY_CASE = {key: advice_for(case.text, case.client, case.file) for key, case in CASES.items()}
 
 
-def untried(advice: Advice, *, tried: tuple[str, ...]) -> list[str]:
+def find_untested_advice(advice: Advice, *, tried: tuple[str, ...]) -> list[str]:
     """Return the recommendations that no trial covers."""
     return [
         sentence for sentence in advice.sentences if not sentence.startswith((*tried, ONE_ADDRESS))
@@ -29,7 +29,7 @@ def untried(advice: Advice, *, tried: tuple[str, ...]) -> list[str]:
 def test_each_recommendation_was_tested_verbatim(key: str) -> None:
     """If this fails, users are advised to use a setting that was never tested."""
     takes, sentences = CASES[key].takes, ADVICE_BY_CASE[key].sentences
-    assert not untried(ADVICE_BY_CASE[key], tried=takes)
+    assert not find_untested_advice(ADVICE_BY_CASE[key], tried=takes)
     assert all(any(sentence.startswith(text) for sentence in sentences) for text in takes)
 
 
@@ -60,7 +60,7 @@ def test_each_client_has_its_own_trial(url: str, client: str) -> None:
             if other.client.lower() == advice.client.lower()
         }
         tried = tuple(text for key in same for text in CASES[key].takes)
-        assert not untried(advice, tried=tried), advice
+        assert not find_untested_advice(advice, tried=tried), advice
 
 
 def test_each_driver_has_a_trial_or_needs_no_advice() -> None:

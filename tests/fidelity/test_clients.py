@@ -1,4 +1,4 @@
-"""Simulated connection pools against real clients whose server moved."""
+"""Test simulated connection pools against real clients after a failover (``data/clients-real``)."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""The effect of an agent restart on the name of a healthy Redis master.
+"""Test how a Consul agent's restart affects the DNS record of a healthy Redis master.
 
 Source: ``AddCheck`` in ``command/agent/agent.go`` and ``handleReload`` in
 ``command/agent/command.go`` of consul v0.5.2.
@@ -15,7 +15,7 @@ from sengu.sim.clock import from_seconds, to_seconds
 from tests.support.consul_worlds import ConsulWorld
 
 
-def test_restart_removes_the_record_until_the_first_run() -> None:
+def test_restart_removes_the_record_until_the_check_first_runs() -> None:
     """If this fails, an agent restart does not remove the record for U(0, 30 s)."""
     world = ConsulWorld("abcde", 3, redis="d", supervisor_s=1.0)
     absences_s = []
@@ -57,7 +57,7 @@ def test_reload_keeps_the_record_and_redraws_the_phase() -> None:
 
 
 def test_reboot_does_not_list_the_old_status() -> None:
-    """If this fails, a rebooted host is listed before its first run."""
+    """If this fails, a rebooted host is listed before its check first runs."""
     world = ConsulWorld("abcde", 3, redis="de", boot_s=30.0)
     world.run(50.0)
     world.hosts["d"].power_off()

@@ -1,4 +1,4 @@
-"""The Consul quorum after servers have failed, returned or left.
+"""Test the Consul quorum after servers fail, return or leave.
 
 Source: ``pruneDeadServers`` and ``AddServer`` of raft-autopilot v0.1.6 with the defaults of consul
 v1.19.2; ``requestVote`` in ``raft.go`` of hashicorp/raft v1.5.0; ``handleDeregisterMember`` in
@@ -21,7 +21,7 @@ def _power_off(world: ConsulWorld, *hosts: str) -> None:
 
 
 @pytest.mark.parametrize(("era", "survived"), [("2015", 2), ("new", 3)])
-def test_five_servers_lost_one_by_one(era: Era, survived: int) -> None:
+def test_the_quorum_shrinks_with_dead_servers_only_in_new_versions(era: Era, survived: int) -> None:
     """If this fails, the quorum does not shrink with dead servers, or it does in 2015."""
     world = ConsulWorld("abcde", 5, era=era)
     for lost, host in enumerate("abcd", 1):

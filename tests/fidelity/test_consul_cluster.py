@@ -1,4 +1,4 @@
-"""Consul, consul-template and dnsmasq against a real cluster.
+"""Test the Consul, consul-template and dnsmasq models against a real cluster.
 
 The data are in ``data/consul-real`` and ``data/compressed-years``.
 """
@@ -67,7 +67,7 @@ def test_a_client_drops_a_silent_server_when_gossip_does() -> None:
 
 
 def test_an_update_that_is_forwarded_to_a_silent_leader_blocks_the_agent() -> None:
-    """If this fails, a dead Redis always leaves DNS right after the election, unlike real ones."""
+    """If this fails, a dead Redis is always delisted right after the election, unlike real ones."""
     delays_s = []
     for replication in range(8):
         log = run(

@@ -1,4 +1,4 @@
-"""The schedule of an agent's full syncs, and its behaviour after a failed one.
+"""Test when a Consul agent runs its anti-entropy full syncs, and how it retries a failed one.
 
 Source: ``antiEntropy`` in ``local.go`` and ``aeScale`` in ``util.go`` of ``command/agent`` in
 consul v0.5.2; ``nextFSMState``, ``retrySyncFullEventFn`` and ``resetNextFullSyncCh`` in
@@ -24,7 +24,7 @@ def test_nothing_is_sent_while_a_failed_full_sync_waits(era: Era) -> None:
 
     It must wait for a leader event, or for the retry 15 s + U(0, 15 s) after its last attempt.
     """
-    late = []
+    delays_s = []
     for seed in range(TRIALS):
         check = CheckSpec(name="redis", interval=from_seconds(1.0), script="role-only")
         world = ConsulWorld("abcde", 3, era=era, redis="de", check=check, seed=seed)
@@ -39,8 +39,8 @@ def test_nothing_is_sent_while_a_failed_full_sync_waits(era: Era) -> None:
         while record.status != "passing":
             world.run(0.1)
             assert not (sync.failing and record.status == "passing")
-        late.append(to_seconds(world.kernel.now - healed_ns))
-    assert 10.0 < max(late) <= 30.1
+        delays_s.append(to_seconds(world.kernel.now - healed_ns))
+    assert 10.0 < max(delays_s) <= 30.1
 
 
 @pytest.mark.parametrize(

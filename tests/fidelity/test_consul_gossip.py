@@ -1,4 +1,4 @@
-"""Gossip's detection of failed and returning members.
+"""Test how quickly Consul's gossip protocol detects failed and returning members.
 
 The expected means come from a simulation of the probes in memberlist (``state.go``, ``config.go``).
 """
@@ -15,7 +15,7 @@ from sengu.sim.clock import to_seconds
 from tests.support.consul_worlds import ConsulWorld
 from tests.support.parameters import one_in
 
-# Members, era, and the mean and 95th percentile in seconds.
+# Columns: members, Consul era, and the mean and 95th percentile of the detection time in seconds.
 DETECTION: list[tuple[int, Era, float, float]] = [
     (3, "2015", 6.7, 7.8),
     (5, "2015", 6.9, 8.3),
@@ -28,12 +28,14 @@ DETECTION: list[tuple[int, Era, float, float]] = [
 ]
 
 
-def _world(members: int, era: Era) -> ConsulWorld:
+def _make_world(members: int, era: Era) -> ConsulWorld:
     hosts = [f"h{number:03d}" for number in range(members)]
     return ConsulWorld(hosts, 1, era=era, supervisor_s=30.0)
 
 
-def _detections_s(world: ConsulWorld, trials: int, fail: Callable[[], object]) -> list[float]:
+def _measure_detection_times_s(
+    world: ConsulWorld, trials: int, fail: Callable[[], object]
+) -> list[float]:
     times = []
     for _ in range(trials):
         world.run(100.0 + world.kernel.stream("test").uniform())
@@ -46,18 +48,20 @@ def _detections_s(world: ConsulWorld, trials: int, fail: Callable[[], object]) -
 
 
 @pytest.mark.parametrize(("members", "era", "mean_s", "p95_s"), one_in(3, DETECTION))
-def test_detection_time(members: int, era: Era, mean_s: float, p95_s: float) -> None:
+def test_a_dead_member_is_detected_in_the_expected_time(
+    members: int, era: Era, mean_s: float, p95_s: float
+) -> None:
     """If this fails, a dead host is removed from DNS too early or too late."""
-    world = _world(members, era)
+    world = _make_world(members, era)
     victim = world.processes[sorted(world.processes)[-1]]
-    times = _detections_s(world, 1000, victim.kill)
+    times = _measure_detection_times_s(world, 1000, victim.kill)
     assert statistics.mean(times) == pytest.approx(mean_s, rel=0.10)
     assert statistics.quantiles(times, n=20)[-1] == pytest.approx(p95_s, rel=0.10)
 
 
 def test_short_freeze_is_refuted() -> None:
     """If this fails, a pause shorter than the detection time delists a healthy host."""
-    world = _world(5, "2015")
+    world = _make_world(5, "2015")
     for _ in range(100):
         world.hosts["h004"].pause()
         world.run(5.9)
@@ -66,22 +70,24 @@ def test_short_freeze_is_refuted() -> None:
     assert not world.events("EventMemberFailed")
 
 
-def test_relay_saves_a_member_that_the_leader_cannot_reach() -> None:
+def test_indirect_probes_keep_a_member_alive_that_the_leader_cannot_reach() -> None:
     """If this fails, indirect probes are missing: one cut link would delist a host."""
-    world = _world(5, "2015")
+    world = _make_world(5, "2015")
     world.network.path("h000", "h004").dropping += 1
     world.run(3600.0)
     assert not world.events("EventMemberFailed")
 
 
 @pytest.mark.parametrize(("era", "mean_s", "max_s"), [("2015", 10.8, 30.0), ("new", 5.9, 30.0)])
-def test_return_after_a_heal(era: Era, mean_s: float, max_s: float) -> None:
+def test_a_member_rejoins_in_the_expected_time_after_a_partition(
+    era: Era, mean_s: float, max_s: float
+) -> None:
     """If this fails, a healed host returns to DNS sooner or later than with serf.
 
     The host reconnects after U(0, 30 s), and each of four others does with probability 1/4: the
-    first attempt comes after 10.8 s on average. In ``new``, half of the heals take 1 s.
+    first attempt comes after 10.8 s on average. In ``new``, half of the hosts rejoin after 1 s.
     """
-    world = _world(5, era)
+    world = _make_world(5, era)
     times = []
     for _ in range(1000):
         world.isolate("h004")
@@ -97,7 +103,7 @@ def test_return_after_a_heal(era: Era, mean_s: float, max_s: float) -> None:
 
 def test_restarted_agent_is_back_at_once() -> None:
     """If this fails, a rebooted host waits for serf's reconnect before it is listed."""
-    world = _world(5, "2015")
+    world = _make_world(5, "2015")
     world.hosts["h004"].power_off()
     world.run(60.0)
     assert world.cluster.catalogue.node("h004").serf == "critical"  # type: ignore[union-attr]

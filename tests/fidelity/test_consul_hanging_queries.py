@@ -1,4 +1,4 @@
-"""Calls to a server that is silent, or falls silent while they are in flight.
+"""Test RPCs to a Consul server that is unresponsive, or stops responding in mid-call.
 
 Source: ``keepalive`` and ``Ping`` in yamux's ``session.go``, in April 2015 (no ping timeout) and
 since September 2015; ``RPC`` in ``consul/client.go`` and ``antiEntropy`` in
@@ -20,7 +20,7 @@ TRIALS = 25
 NAME = "foo-db-master"
 
 
-def _world(era: Era, seed: int) -> NamesWorld:
+def _make_world(era: Era, seed: int) -> NamesWorld:
     version = "0.10" if era == "2015" else "0.39"
     world = NamesWorld("abcde", era=era, seed=seed, names={"consul-template": {"version": version}})
     world.run(20.0)
@@ -31,13 +31,13 @@ def _cut(world: NamesWorld, source: str, target: str, by: int = 1) -> None:
     world.network.path(source, target).dropping += by
 
 
-def _agents_server(world: NamesWorld) -> str:
+def _get_server_of_agent(world: NamesWorld) -> str:
     server = world.consul.agents["e"].server
     assert server is not None
     return server.host
 
 
-def _stale_s(world: NamesWorld, longest_s: float) -> float:
+def _measure_staleness_s(world: NamesWorld, longest_s: float) -> float:
     """Change the catalogue, and return how long the hosts file of e stays stale."""
     begun_ns = world.kernel.now
     world.consul.catalogue.register_node(NAME, "db02")
@@ -49,28 +49,28 @@ def _stale_s(world: NamesWorld, longest_s: float) -> float:
 
 def test_new_queries_fail_with_the_keepalive_and_are_retried() -> None:
     """If this fails, the file is not stale for 10 s + U(0, 30 s) and one retry."""
-    blind = []
+    stale_s = []
     for seed in range(TRIALS):
-        world = _world("new", seed)
-        _cut(world, "e", _agents_server(world))
-        blind.append(_stale_s(world, 42.0))
+        world = _make_world("new", seed)
+        _cut(world, "e", _get_server_of_agent(world))
+        stale_s.append(_measure_staleness_s(world, 42.0))
         assert any(record.event == "query-failed" for record in world.trace.records)
-    assert min(blind) >= 10.0
-    assert statistics.mean(blind) == pytest.approx(25.5, abs=5.5)
+    assert min(stale_s) >= 10.0
+    assert statistics.mean(stale_s) == pytest.approx(25.5, abs=5.5)
 
 
 def test_queries_of_2015_hang_until_tcp_gives_up() -> None:
     """If this fails, hosts files behind a dead server are stale for seconds, not 16 minutes."""
     for seed in range(5):
-        world = _world("2015", seed)
-        _cut(world, "e", _agents_server(world))
-        assert _stale_s(world, 970.0) >= 924.6
+        world = _make_world("2015", seed)
+        _cut(world, "e", _get_server_of_agent(world))
+        assert _measure_staleness_s(world, 970.0) >= 924.6
 
 
-def test_queries_of_2015_fail_when_the_host_is_back() -> None:
+def test_queries_of_2015_fail_when_the_server_has_rebooted() -> None:
     """If this fails, the reboot of a server does not end the calls that wait for it."""
-    world = _world("2015", 1)
-    server = _agents_server(world)
+    world = _make_world("2015", 1)
+    server = _get_server_of_agent(world)
     world.hosts[server].power_off()
     world.run(100.0)
     world.consul.catalogue.register_node(NAME, "db02")
@@ -110,10 +110,10 @@ def test_an_agent_of_2015_sends_nothing_while_a_call_hangs(
 @pytest.mark.parametrize("era", ["2015", "new"])
 def test_queries_continue_if_the_server_returns_in_time(era: Era) -> None:
     """If this fails, a short partition causes an error, although TCP would retransmit."""
-    world = _world(era, 1)
-    server = _agents_server(world)
+    world = _make_world(era, 1)
+    server = _get_server_of_agent(world)
     _cut(world, "e", server)
     world.run(9.0)
     _cut(world, "e", server, -1)
-    assert _stale_s(world, 1.0) <= 0.5
+    assert _measure_staleness_s(world, 1.0) <= 0.5
     assert not world.events("query-failed", "@e")

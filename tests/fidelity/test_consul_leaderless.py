@@ -1,4 +1,4 @@
-"""Consul without a leader: DNS answers, and lost status changes.
+"""Test DNS answers and lost status updates while Consul has no leader.
 
 Source: ``serviceLookup`` in ``command/agent/dns.go`` and ``antiEntropy`` in
 ``command/agent/local.go`` of consul v0.5.2.
@@ -17,7 +17,7 @@ from tests.support.consul_worlds import ConsulWorld
 NAME = "master.foo-redis.service.dc1.consul"
 
 
-def _without_leader(era: Era) -> ConsulWorld:
+def _make_leaderless_world(era: Era) -> ConsulWorld:
     world = ConsulWorld("abcde", 3, era=era, redis="de")
     world.run(50.0)
     for host in "ab":
@@ -27,9 +27,9 @@ def _without_leader(era: Era) -> ConsulWorld:
     return world
 
 
-def test_2015_dns_fails_and_checks_pass_condition_1() -> None:
+def test_2015_dns_fails_without_a_leader_and_the_check_fails_open() -> None:
     """If this fails, the talk's check does not fail open, or 2015 DNS answers without a leader."""
-    world = _without_leader("2015")
+    world = _make_leaderless_world("2015")
     for host in "cde":
         assert world.cluster.dns.answer(NAME, host).status == "servfail"
     world.redis["e"].role = "master"
@@ -43,7 +43,7 @@ def test_2015_dns_fails_and_checks_pass_condition_1() -> None:
 
 def test_new_dns_answers_from_any_server_indefinitely() -> None:
     """If this fails, new versions give no stale answers."""
-    world = _without_leader("new")
+    world = _make_leaderless_world("new")
     world.run(3600.0)
     assert world.cluster.dns.answer(NAME, "e").addresses == ("d",)
 
@@ -102,7 +102,7 @@ def test_dead_agent_refuses_and_dead_host_is_silent() -> None:
     assert world.cluster.dns.answer(NAME, "e").status == "timeout"
 
 
-def test_isolated_client_is_served_again_after_the_heal() -> None:
+def test_isolated_client_is_served_again_after_the_partition() -> None:
     """If this fails, an agent never reconnects to a server."""
     world = ConsulWorld("abcde", 3, redis="de")
     world.isolate("e")
@@ -115,11 +115,11 @@ def test_isolated_client_is_served_again_after_the_heal() -> None:
     assert world.cluster.dns.answer(NAME, "e").addresses == ("d",)
 
 
-def publication_delays_s(era: Era, trials: int) -> list[float]:
+def measure_publication_delays_s(era: Era, trials: int) -> list[float]:
     """Return the publication delays of changes that are pushed during an election."""
     world = ConsulWorld("abcde", 3, era=era, multiplier=1, redis="de", supervisor_s=60.0)
     jitter = world.kernel.stream("test", "jitter")
-    late = []
+    delays_s = []
     for _ in range(trials):
         world.run(400.0 + 60.0 * jitter.uniform())
         due_ns = world.checks["e"].ticker.grid.first_tick_after(
@@ -133,26 +133,26 @@ def publication_delays_s(era: Era, trials: int) -> list[float]:
         world.history = world.history[-1:]
         world.run(330.0)
         listed_ns = next(at for at, listed in world.history if "e" in listed)
-        late.append(to_seconds(listed_ns - due_ns))
+        delays_s.append(to_seconds(listed_ns - due_ns))
         world.redis["d"].role, world.redis["e"].role = "master", "slave"
-    return late
+    return delays_s
 
 
 @pytest.mark.slow
 def test_2015_dropped_push_waits_for_the_next_full_sync() -> None:
     """If this fails, a push that is lost in an election is retried, unlike in 2015."""
-    late = publication_delays_s("2015", 1500)
-    assert statistics.mean(late) == pytest.approx(46.7, rel=0.05)
-    assert 60.0 < max(late) <= 125.0
+    delays_s = measure_publication_delays_s("2015", 1500)
+    assert statistics.mean(delays_s) == pytest.approx(46.7, rel=0.05)
+    assert 60.0 < max(delays_s) <= 125.0
 
 
 def test_new_dropped_push_waits_for_the_leader_only() -> None:
     """If this fails, new versions delay a push by more than the election plus 3 s."""
-    late = publication_delays_s("new", 300)
-    assert max(late) < 9.0
+    delays_s = measure_publication_delays_s("new", 300)
+    assert max(delays_s) < 9.0
 
 
-def test_cut_during_a_change_is_retried_after_a_failed_full_sync() -> None:
+def test_a_change_during_a_partition_is_sent_when_the_full_sync_is_retried() -> None:
     """If this fails, an agent never sends the changes from a long partition."""
     world = ConsulWorld("abcde", 3, redis="de")
     world.run(100.0)

@@ -1,4 +1,4 @@
-"""Names as hosts see them: the hosts file, dnsmasq, and the database master's name.
+"""Test name resolution on each host: the hosts file, dnsmasq, and the database master's name.
 
 The expected behaviour is that of consul-template v0.10.0, dnsmasq and glibc.
 """
@@ -58,7 +58,7 @@ def test_a_graceful_stop_also_removes_the_node_lines() -> None:
 
 
 @pytest.mark.parametrize("host", "de")
-def test_the_hosts_path_sends_everything_to_entry_1(host: str) -> None:
+def test_the_hosts_file_sends_all_requests_to_its_first_entry(host: str) -> None:
     """If this fails, slide 101 is not reproduced: the first line receives all requests."""
     world = NamesWorld("abcde", {"foo-app": "abc"})
     answer = world.names.resolver(host).answer(APP)
@@ -70,7 +70,7 @@ def test_the_hosts_path_sends_everything_to_entry_1(host: str) -> None:
 
 
 @pytest.mark.parametrize("instances", ["ab", "abc", "abcd"])
-def test_the_dnsmasq_path_spreads_evenly(instances: str) -> None:
+def test_dnsmasq_spreads_requests_evenly(instances: str) -> None:
     """If this fails, dnsmasq does not rotate the lines of a name."""
     resolver = {"hosts": "dns", "call": "gethostbyname"}
     world = NamesWorld("abcde", {"foo-app": instances}, names={"resolver": resolver})
@@ -78,7 +78,7 @@ def test_the_dnsmasq_path_spreads_evenly(instances: str) -> None:
     assert answer.shares == pytest.approx((1 / len(instances),) * len(instances))
 
 
-def test_rule_9_defeats_the_rotation_in_one_subnet() -> None:
+def test_address_sorting_defeats_round_robin_within_a_subnet() -> None:
     """If this fails, getaddrinfo does not prefer near addresses (rule 9 in glibc)."""
     world = NamesWorld("abcd", {"foo-app": "abc"}, names={"resolver": {"hosts": "dns"}})
     # Seen from .14, both .12 and .13 share a longer prefix than .11, which is never first.
@@ -186,9 +186,9 @@ def test_an_isolated_host_keeps_its_file_and_catches_up() -> None:
 # Application failure -------------------------------------------------------------------------
 
 
-def test_removal_after_the_death_of_an_application() -> None:
+def test_a_dead_application_is_removed_within_one_check_interval() -> None:
     """If this fails, an instance that dies is not removed after U(0, interval) + 0.05 to 0.15 s."""
-    late = []
+    delays_s = []
     for seed in range(60):
         world = NamesWorld("abcd", {"foo-app": "abc"}, seed=seed)
         history = world.follow(
@@ -196,6 +196,6 @@ def test_removal_after_the_death_of_an_application() -> None:
         )
         world.applications["foo-app", "a"].health = "critical"
         world.run(12.0)
-        late.append(history[1][0])
-    assert statistics.mean(late) == pytest.approx(5.0 + 0.09, abs=0.9)
-    assert max(late) < 10.2
+        delays_s.append(history[1][0])
+    assert statistics.mean(delays_s) == pytest.approx(5.0 + 0.09, abs=0.9)
+    assert max(delays_s) < 10.2

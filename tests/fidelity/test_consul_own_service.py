@@ -1,8 +1,9 @@
-"""The service ``consul`` (``handleAliveMember`` in ``consul/leader.go`` of consul v0.5.2).
+"""Test the built-in ``consul`` service, which lists the live servers.
 
-The leader registers each live server under it. It has no check, so only a node's serfHealth decides
-whether the server is listed. The service appears in ``/v1/catalog/services``, and therefore in a
-template that iterates over all services (slide 84 of the talk).
+The leader registers each live server (``handleAliveMember`` in ``consul/leader.go`` of consul
+v0.5.2). The service has no check, so only a node's serfHealth decides whether the server is listed.
+The service appears in ``/v1/catalog/services``, and therefore in a template that iterates over all
+services (slide 84 of the talk).
 """
 
 from __future__ import annotations

@@ -1,4 +1,4 @@
-"""Consul's elections and gossip against measurements of hashicorp/raft and serf.
+"""Test Consul's elections and gossip against measurements of hashicorp/raft and serf.
 
 ``data/own/README.md`` describes the data.
 """
@@ -15,12 +15,12 @@ from tests.support.consul_worlds import ConsulWorld
 from tests.validation.real_programs.redis_measurements import OWN, read_measured
 
 
-def rows(name: str, **filters: str) -> list[dict[str, str]]:
+def read_rows(name: str, **filters: str) -> list[dict[str, str]]:
     measured = read_measured(OWN, name)
     return [row for row in measured if all(row[key] == value for key, value in filters.items())]
 
 
-def world_of(servers: int, multiplier: int, seed: int = 1) -> ConsulWorld:
+def make_world(servers: int, multiplier: int, seed: int = 1) -> ConsulWorld:
     world = ConsulWorld(
         "abcde"[:servers], servers, multiplier=multiplier, seed=seed, supervisor_s=90.0
     )
@@ -33,9 +33,9 @@ def test_a_killed_leader_is_replaced_as_soon_as_measured(servers: int, multiplie
     """If this fails, elections take more or less time than with real raft."""
     real = [
         float(row["elected_s"])
-        for row in rows("raft_kills", servers=str(servers), multiplier=str(multiplier))
+        for row in read_rows("raft_kills", servers=str(servers), multiplier=str(multiplier))
     ]
-    world, waits = world_of(servers, multiplier), []
+    world, waits = make_world(servers, multiplier), []
     for _ in range(150):
         leader = world.cluster.leader
         assert leader is not None
@@ -57,9 +57,9 @@ def test_an_isolated_leader_steps_down_after_its_lease(multiplier: int) -> None:
 
     It also returns with a newer term and forces an election, as in all 186 measured trials.
     """
-    real = rows("raft_cuts", multiplier=str(multiplier), cut="leader")
-    stepped = [float(row["stepped_down_s"]) for row in real]
-    world, waits = world_of(3, multiplier), []
+    real = read_rows("raft_cuts", multiplier=str(multiplier), cut="leader")
+    step_down_s = [float(row["stepped_down_s"]) for row in real]
+    world, waits = make_world(3, multiplier), []
     for _ in range(20):
         leader = world.cluster.leader
         assert leader is not None
@@ -75,23 +75,23 @@ def test_an_isolated_leader_steps_down_after_its_lease(multiplier: int) -> None:
         ]
         assert [dict(event.fields)["reason"] for event in later_losses] == ["newer-term"]
     assert {row["disturbed"] for row in real} == {"1"}
-    assert median(waits) == pytest.approx(median(stepped), abs=0.05)
-    assert min(stepped) - 0.05 < min(waits) and max(waits) < max(stepped) + 0.05
+    assert median(waits) == pytest.approx(median(step_down_s), abs=0.05)
+    assert min(step_down_s) - 0.05 < min(waits) and max(waits) < max(step_down_s) + 0.05
 
 
 @pytest.mark.parametrize(("down_s", "lost"), [(5.0, False), (30.0, True)])
 def test_a_restarted_server_deposes_the_leader(down_s: float, lost: bool) -> None:
-    """If this fails, whether a 2015 server's restart deposes the leader ignores its downtime.
+    """If this fails, a 2015 server's downtime has no effect on whether it deposes the leader.
 
     Later releases bound the backoff, and never deposed the leader in the measurements.
     """
     real = [
         int(row["disturbed"])
-        for row in rows("raft_restarts", multiplier="1")
+        for row in read_rows("raft_restarts", multiplier="1")
         if row["run"] != "capped" and abs(float(row["down_s"]) - down_s) < 3
     ]
     assert mean(real) > 0.9 if lost else mean(real) == 0.0
-    assert not any(int(row["disturbed"]) for row in rows("raft_restarts", run="capped"))
+    assert not any(int(row["disturbed"]) for row in read_rows("raft_restarts", run="capped"))
     for era, expected in (("2015", lost), ("new", False)):
         world = ConsulWorld("abc", 3, era=era, multiplier=1, supervisor_s=down_s)  # type: ignore[arg-type]
         world.run(100.0)
@@ -113,10 +113,12 @@ def test_packet_loss_deposes_the_leader_as_often_as_measured(
 
     The tolerance is a factor of two, plus three standard errors.
     """
-    measured = rows("raft_loss", lossy="all", multiplier=str(multiplier), loss_pct=str(loss_pct))
+    measured = read_rows(
+        "raft_loss", lossy="all", multiplier=str(multiplier), loss_pct=str(loss_pct)
+    )
     real_h = sum(float(row["hours"]) for row in measured)
     real = sum(int(row["leader_losses"]) for row in measured)
-    world = world_of(3, multiplier)
+    world = make_world(3, multiplier)
     for first, second in combinations("abc", 2):
         world.network.route(first, second).loss.add(loss_pct / 100)
     world.run(hours * 3600)
@@ -128,14 +130,14 @@ def test_packet_loss_deposes_the_leader_as_often_as_measured(
     assert 1 / (2 * slack) < (lost / hours) / (real / real_h) < 2 * slack
 
 
-def test_a_paused_member_fails_as_in_serf() -> None:
-    """If this fails, a short pause fails a member, or a long pause does not."""
-    measured = rows("serf_stops")
-    for stopped_s, most in ((4.0, 0.0), (8.0, 1.0)):
+def test_a_paused_member_is_declared_failed_as_in_serf() -> None:
+    """If this fails, a member is declared failed after a short pause, or not after a long one."""
+    measured = read_rows("serf_stops")
+    for stopped_s, p_failed in ((4.0, 0.0), (8.0, 1.0)):
         real = [
             int(row["declared_failed"]) for row in measured if float(row["stopped_s"]) == stopped_s
         ]
-        assert mean(real) == most
+        assert mean(real) == p_failed
         world = ConsulWorld("abcdefg", 3, era="new")
         for _ in range(30):
             world.run(100.0)
@@ -143,4 +145,4 @@ def test_a_paused_member_fails_as_in_serf() -> None:
             world.run(stopped_s)
             world.processes["g"].proceed()
         share = len(world.events("EventMemberFailed")) / 30
-        assert abs(share - most) <= 0.1
+        assert abs(share - p_failed) <= 0.1

@@ -1,4 +1,4 @@
-"""The old master returns to DNS when a partition heals.
+"""Test how long the old Redis master reappears in DNS after a partition heals.
 
 A (on d) is isolated as master, and B (on e) is promoted. After the heal, A is listed at once with
 the status that its agent last sent, and reports role:master for another D seconds. The expected
@@ -17,14 +17,22 @@ from tests.support.consul_worlds import ConsulWorld
 
 
 class Rejoin(NamedTuple):
+    """What DNS returns after the partition heals.
+
+    Attributes:
+        old_listed_s: the seconds for which A is listed.
+        only_old_s: the seconds for which only A is listed.
+        none_s: the seconds for which the name has no address.
+        p_new_removed: the probability that B is removed at some point.
+    """
+
     old_listed_s: float
     only_old_s: float
     none_s: float
     p_new_removed: float
 
 
-# By D: the mean seconds with A listed, with only A and with no address; the probability that B is
-# removed; and the number of trials.
+# Columns: D in seconds, the expected means, and the number of trials.
 ROWS = [
     pytest.param(5, Rejoin(15.5, 5.4, 9.8, 0.50), 3000, marks=pytest.mark.slow),
     (10, Rejoin(17.0, 6.6, 8.7, 0.51), 600),
@@ -33,7 +41,7 @@ ROWS = [
 ]
 
 
-def _rejoin(world: ConsulWorld, demoted_after_s: float, u: float) -> Rejoin:
+def _simulate_rejoin(world: ConsulWorld, demoted_after_s: float, u: float) -> Rejoin:
     for host in ("d", "e"):
         world.cluster.agents[host].reload()
     world.run(100.0 + 30.1 * u)
@@ -67,7 +75,7 @@ def test_old_master_is_listed_again_at_once(
     """If this fails, the name points to the old master for the wrong time after a heal."""
     world = ConsulWorld("abcde", 3, redis="de", seed=3)
     jitter = world.kernel.stream("test", "jitter")
-    trials_run = [_rejoin(world, demoted_after_s, jitter.uniform()) for _ in range(trials)]
+    trials_run = [_simulate_rejoin(world, demoted_after_s, jitter.uniform()) for _ in range(trials)]
     means = Rejoin(*(statistics.mean(column) for column in zip(*trials_run, strict=True)))
     # The table is a Monte Carlo estimate from 4,000 runs; its rare events are accurate to a few
     # percent.

@@ -1,4 +1,4 @@
-"""Two simultaneous masters under the talk's three-condition check.
+"""Test what DNS lists when two Redis masters both run the talk's three-condition health check.
 
 The expected shares of time are derived from the script's rules.
 """
@@ -18,7 +18,7 @@ WINDOW_S = 0.15
 CYCLES = 40
 
 
-def two_masters(
+def make_world_with_two_masters(
     seed: int, *, lockstep: bool = False, script: Script = "three-conditions"
 ) -> tuple[ConsulWorld, float]:
     """Return a world in which d and e have long been masters, and the offset of their checks."""
@@ -35,21 +35,21 @@ def two_masters(
     return world, min(gap_s, PERIOD_S - gap_s)
 
 
-def shares(world: ConsulWorld, period_s: float) -> dict[tuple[str, ...], float]:
-    """Return the share of time of each set of listed hosts over whole cycles."""
+def measure_shares(world: ConsulWorld, period_s: float) -> dict[tuple[str, ...], float]:
+    """Return the fraction of time for which each set of hosts is listed, over whole cycles."""
     start_ns = world.kernel.now
     world.run(CYCLES * period_s)
     listed_s = world.listed_s(start_ns)
-    return {listed: held_s / (CYCLES * period_s) for listed, held_s in listed_s.items()}
+    return {listed: duration_s / (CYCLES * period_s) for listed, duration_s in listed_s.items()}
 
 
 @pytest.mark.parametrize("seed", range(8))
-def test_phases_apart_give_exact_thirds(seed: int) -> None:
-    """If this fails, the check differs from the talk's, under which two masters flap in thirds."""
-    world, gap_s = two_masters(seed)
+def test_offset_checks_list_one_the_other_and_both_for_a_third_of_the_time_each(seed: int) -> None:
+    """If this fails, two masters do not flap in three equal phases, as the talk's check implies."""
+    world, gap_s = make_world_with_two_masters(seed)
     assert gap_s > WINDOW_S
     start_ns = world.kernel.now
-    share = shares(world, 3 * PERIOD_S)
+    share = measure_shares(world, 3 * PERIOD_S)
     for listed in (("d",), ("e",), ("d", "e")):
         assert share[listed] == pytest.approx(1 / 3, abs=1e-9)
     assert share.get((), 0.0) == 0.0
@@ -59,24 +59,24 @@ def test_phases_apart_give_exact_thirds(seed: int) -> None:
     assert pytest.approx(90, rel=0.01) == 3 * PERIOD_S
 
 
-def test_lockstep_gives_none_and_both_in_halves() -> None:
+def test_simultaneous_checks_alternate_between_listing_none_and_both() -> None:
     """If this fails, checks that run in lockstep do not fail together."""
-    world, gap_s = two_masters(1, lockstep=True)
+    world, gap_s = make_world_with_two_masters(1, lockstep=True)
     assert gap_s == 0
-    share = shares(world, 2 * PERIOD_S)
+    share = measure_shares(world, 2 * PERIOD_S)
     assert share[()] == pytest.approx(0.5, abs=1e-9)
     assert share["d", "e"] == pytest.approx(0.5, abs=1e-9)
 
 
 def test_without_condition_1_both_stay_listed() -> None:
     """If this fails, the variant ``role-only`` tests more than the role."""
-    world, _ = two_masters(1, script="role-only")
-    assert shares(world, 3 * PERIOD_S)["d", "e"] == pytest.approx(1.0)
+    world, _ = make_world_with_two_masters(1, script="role-only")
+    assert measure_shares(world, 3 * PERIOD_S)["d", "e"] == pytest.approx(1.0)
 
 
 @pytest.mark.parametrize("seed", range(4))
 def test_yield_keeps_the_incumbent(seed: int) -> None:
     """If this fails, the variant ``yield`` flaps where it must be stable."""
-    world, gap_s = two_masters(seed, script="yield")
+    world, gap_s = make_world_with_two_masters(seed, script="yield")
     assert gap_s > WINDOW_S
-    assert shares(world, 3 * PERIOD_S)[("d",)] == pytest.approx(1.0)
+    assert measure_shares(world, 3 * PERIOD_S)[("d",)] == pytest.approx(1.0)

@@ -1,7 +1,7 @@
-"""Emergent behaviour of the talk's design.
+"""Test behaviour that emerges from the talk's design (``deck-redis``), against closed forms.
 
-None of it is coded in a model. It must follow from checks every 30 s, the 2:1 placement of the
-Sentinels, and the catalogue.
+No model hard-codes this behaviour. It must follow from the 30 s check interval, the 2:1 placement
+of the Sentinels, and Consul's catalogue.
 """
 
 from __future__ import annotations
@@ -20,7 +20,7 @@ from tests.support.shipped_specs import design_of
 NO_SUPERVISOR = "redis.foo.restart=null"
 
 
-def trial(
+def run_faults(
     *faults: str, until_s: int, replication: int, design: str = "deck-redis", sets: tuple[str, ...]
 ) -> Trial:
     spec = design_of(design, sets)
@@ -28,7 +28,7 @@ def trial(
     return run_trial(TrialConfig(spec, script, until_s * NS_PER_S, replication=replication))
 
 
-def log_of(finished: Trial) -> EventLog:
+def get_log(finished: Trial) -> EventLog:
     return EventLog(finished.world.trace.records, finished.fault_ns)
 
 
@@ -39,15 +39,13 @@ PUBLICATIONS = 400
 
 @pytest.fixture(scope="module")
 def crashes() -> list[tuple[float, float, float]]:
-    """The seconds from a crash to the promotion, the new master's listing and the old one's
-    removal.
-    """
+    """Seconds from each crash to the promotion, the new DNS record and the old one's removal."""
     rows = []
     for replication in range(PUBLICATIONS):
-        finished = trial(
+        finished = run_faults(
             "kill redis@a01 at 1s", until_s=50, replication=replication, sets=(NO_SUPERVISOR,)
         )
-        log = log_of(finished)
+        log = get_log(finished)
         promoted = log.first("role", entity="redis@a02", role="master")
         published = log.first("synced", entity="consul@a02", status="passing")
         removed = log.first("synced", entity="consul@a01", status="critical")
@@ -87,7 +85,7 @@ def test_the_name_is_empty_in_two_of_three_crashes(
 # ------------------------------------------------------------------ (b) the name flaps
 
 
-def _answers(replication: int) -> Counter[tuple[str, ...]]:
+def _measure_dns_answers(replication: int) -> Counter[tuple[str, ...]]:
     """Return the duration of each answer while one catalogue sees two masters."""
     spec = design_of("deck-redis")
     script = parse_script(spec, ("cut a01-a02 at 1s",))
@@ -114,10 +112,10 @@ def _answers(replication: int) -> Counter[tuple[str, ...]]:
     return durations
 
 
-def test_two_masters_make_the_name_flap_in_thirds() -> None:
+def test_two_masters_make_the_name_flap_in_three_equal_phases() -> None:
     """If this fails, the check against two masters empties the name, or has no effect."""
     for replication in range(6):
-        durations = _answers(replication)
+        durations = _measure_dns_answers(replication)
         total = sum(durations.values())
         for answer in (("a01",), ("a02",), ("a01", "a02")):
             assert durations[answer] / total == pytest.approx(1 / 3, abs=0.05), durations
@@ -135,14 +133,14 @@ def test_two_masters_make_the_name_flap_in_thirds() -> None:
         ("down a01 at 1s", ["redis@a02"]),
     ],
 )
-def test_the_master_after_the_loss_of_a_host_or_link(fault: str, masters: list[str]) -> None:
+def test_only_the_side_with_two_sentinels_promotes(fault: str, masters: list[str]) -> None:
     """If this fails, the side with two of three Sentinels does not promote, or the other does.
 
     These Sentinels notice every silent master; those of the talk miss one failover in ten.
     """
-    notices = ("sentinel.foo.version=7.0",)
+    version_7 = ("sentinel.foo.version=7.0",)
     for replication in range(25):
-        finished = trial(fault, until_s=60, replication=replication, sets=notices)
+        finished = run_faults(fault, until_s=60, replication=replication, sets=version_7)
         accepting = [server.address for server in finished.world.service.accepting]
         assert accepting == masters
 
@@ -153,13 +151,13 @@ SECOND_LOSSES = 40
 FIRST_LOSS, SECOND_LOSS = "down redis@a01 at 1s for 60s", "down a02 at 1000s"
 
 
-def _second_loss(replication: int, design: str, reset: str = "") -> tuple[bool, list[str]]:
+def _simulate_second_loss(replication: int, design: str, reset: str = "") -> tuple[bool, list[str]]:
     """Lose the master, let it return, move a Sentinel, and lose the new master's host.
 
     Return whether there is a master 2 minutes later, and which Sentinels lost an election.
     """
     move = f"operator.move-sentinels={{after: 30s, reset: {reset}}}"
-    finished = trial(
+    finished = run_faults(
         FIRST_LOSS,
         SECOND_LOSS,
         until_s=1120,
@@ -167,7 +165,7 @@ def _second_loss(replication: int, design: str, reset: str = "") -> tuple[bool, 
         design=design,
         sets=(move,) if reset else (),
     )
-    failed = log_of(finished).all("-failover-abort-not-elected")
+    failed = get_log(finished).all("-failover-abort-not-elected")
     return bool(finished.world.service.accepting), [event.entity for event in failed]
 
 
@@ -178,7 +176,7 @@ def test_without_reset_the_stopped_sentinel_still_counts() -> None:
     A Sentinel that remembers the stopped one counts 4, and needs 3 votes from the 2 that remain.
     The moved one counts 3 and needs 2. The outcome depends on which of them starts the election.
     """
-    outcomes = [_second_loss(n, "deck-redis", "no") for n in range(SECOND_LOSSES)]
+    outcomes = [_simulate_second_loss(n, "deck-redis", "no") for n in range(SECOND_LOSSES)]
     lost = [failed for survived, failed in outcomes if not survived]
     assert len(lost) >= SECOND_LOSSES // 5
     assert all(set(failed) == {"s1@a01"} for failed in lost)
@@ -188,11 +186,13 @@ def test_without_reset_the_stopped_sentinel_still_counts() -> None:
 @pytest.mark.slow
 def test_with_reset_the_next_loss_is_survived() -> None:
     """If this fails, SENTINEL RESET does not make the others forget the stopped Sentinel."""
-    outcomes = [_second_loss(n, "deck-redis", "yes") for n in range(SECOND_LOSSES)]
+    outcomes = [_simulate_second_loss(n, "deck-redis", "yes") for n in range(SECOND_LOSSES)]
     assert all(survived and not failed for survived, failed in outcomes)
 
 
-def test_never_moved_the_next_loss_is_not_survived() -> None:
+def test_without_moving_a_sentinel_the_next_loss_is_not_survived() -> None:
     """If this fails, a single Sentinel on the replica's host promotes despite a quorum of 2."""
-    outcomes = [_second_loss(n, "deck-redis-never-moved") for n in range(SECOND_LOSSES // 4)]
+    outcomes = [
+        _simulate_second_loss(n, "deck-redis-never-moved") for n in range(SECOND_LOSSES // 4)
+    ]
     assert all(not survived and not failed for survived, failed in outcomes)

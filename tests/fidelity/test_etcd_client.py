@@ -1,4 +1,4 @@
-"""Patroni's etcd client against the real one: the duration of a call after a fault.
+"""Test the duration of Patroni's etcd calls after a fault against the real client.
 
 ``data/own/README.md`` describes the data.
 """
@@ -62,7 +62,7 @@ def simulate(name: str, seed: int) -> tuple[bool, list[Call]]:
 
 
 @cache
-def simulated(name: str) -> dict[bool, list[list[Call]]]:
+def simulate_trials(name: str) -> dict[bool, list[list[Call]]]:
     """Return the trials, by whether the fault hits the client's current member."""
     trials: dict[bool, list[list[Call]]] = {True: [], False: []}
     for seed in range(TRIALS):
@@ -71,7 +71,7 @@ def simulated(name: str) -> dict[bool, list[list[Call]]]:
     return trials
 
 
-def measured(name: str, affected: bool, number: str) -> list[Call]:
+def read_measured_calls(name: str, affected: bool, number: str) -> list[Call]:
     """Return the measured calls at one position in the sequence."""
     return [
         (float(row["took_s"]), row["answer"])
@@ -80,7 +80,7 @@ def measured(name: str, affected: bool, number: str) -> list[Call]:
     ]
 
 
-def _shares(calls: list[Call]) -> dict[tuple[int, str], float]:
+def _compute_shares(calls: list[Call]) -> dict[tuple[int, str], float]:
     """Return the share of the calls for each rounded duration and result."""
     counted = Counter((round(took_s - 0.05), answer) for took_s, answer in calls)
     return {key: count / len(calls) for key, count in counted.items()}
@@ -91,18 +91,18 @@ def _shares(calls: list[Call]) -> dict[tuple[int, str], float]:
 @pytest.mark.parametrize("name", sorted(FAULTS))
 def test_a_call_takes_as_long_as_measured(name: str, affected: bool, place: int) -> None:
     """If this fails, Patroni gives up its leadership too early or too late."""
-    real = measured(name, affected, ("1", "2")[place])
-    model = [calls[place] for calls in simulated(name)[affected]]
+    real = read_measured_calls(name, affected, ("1", "2")[place])
+    model = [calls[place] for calls in simulate_trials(name)[affected]]
     assert len(real) > 15 and len(model) > 10
-    measured_shares, simulated_shares = _shares(real), _shares(model)
-    apart = (
+    measured_shares, simulated_shares = _compute_shares(real), _compute_shares(model)
+    total_variation = (
         sum(
             abs(measured_shares.get(key, 0.0) - simulated_shares.get(key, 0.0))
             for key in {*measured_shares, *simulated_shares}
         )
         / 2
     )
-    assert apart < 0.4
+    assert total_variation < 0.4
     real_s, model_s = ([took_s for took_s, _ in calls] for calls in (real, model))
     error_s = sqrt(variance(real_s) / len(real) + variance(model_s) / len(model))
     assert mean(model_s) == pytest.approx(mean(real_s), abs=0.1 + 3 * error_s)

@@ -1,4 +1,4 @@
-"""Galera against measured failures of real clusters (``data/galera``)."""
+"""Test the Galera model against measured failures of real clusters (``data/galera``)."""
 
 from __future__ import annotations
 
@@ -53,7 +53,7 @@ NOT_COMPARED: Final = {
 }
 
 
-def design() -> DesignSpec:
+def make_design() -> DesignSpec:
     """Return the design of the measured clusters, with a client behind HAProxy."""
     listen = {"check": "httpchk", "uri": "/", "on-marked-down": "shutdown-sessions"}
     return sengu.design(
@@ -91,7 +91,7 @@ def design() -> DesignSpec:
 
 
 @cache
-def measured(fault: str) -> list[dict[str, str]]:
+def read_measurements(fault: str) -> list[dict[str, str]]:
     """Return the trials with real clusters."""
     file = Path(__file__).parent / "data/galera/trials.csv"
     with file.open(encoding="utf-8", newline="") as lines:
@@ -99,21 +99,23 @@ def measured(fault: str) -> list[dict[str, str]]:
 
 
 @cache
-def simulated(fault: str) -> list[dict[str, float]]:
+def simulate_trials(fault: str) -> list[dict[str, float]]:
     """Return the simulated trials."""
-    spec = design()
+    spec = make_design()
     script = parse_script(spec, tuple(FAULTS.get(fault, fault).split("; ")))
     rows = []
     for number in range(TRIALS):
         gaps: dict[str, list[float]] = {"2": [], "local": [], "proxy": []}
 
-        def meter(trial: Trial, gaps: dict[str, list[float]] = gaps) -> None:
+        def attach_meters(trial: Trial, gaps: dict[str, list[float]] = gaps) -> None:
             _record_gaps(trial, gaps)
 
-        trial = run_trial(TrialConfig(spec, script, from_seconds(90), replication=number), meter)
+        trial = run_trial(
+            TrialConfig(spec, script, from_seconds(90), replication=number), attach_meters
+        )
         longest = {f"gap_{name}": max(gaps_s, default=0.0) for name, gaps_s in gaps.items()}
         totals = {f"down_{name}": sum(gaps_s) for name, gaps_s in gaps.items()}
-        rows.append(_step_times(trial) | longest | totals)
+        rows.append(_find_step_times(trial) | longest | totals)
     return rows
 
 
@@ -136,7 +138,7 @@ def _record_gaps(trial: Trial, gaps: dict[str, list[float]]) -> None:
         StateMeter(trial.world.kernel, f"test/{name}", predicate, initial=True).listen(on_interval)
 
 
-def _step_times(trial: Trial) -> dict[str, float]:
+def _find_step_times(trial: Trial) -> dict[str, float]:
     log = EventLog(trial.world.trace.records, trial.fault_ns)
     events = {
         "unreachable_1": log.first("suspects"),
@@ -147,8 +149,8 @@ def _step_times(trial: Trial) -> dict[str, float]:
 
 def compare_column(fault: str, column: str) -> Comparison:
     """Compare one column; an event that never happened counts as infinitely late."""
-    real = [float(row[column] or "inf") for row in measured(fault)]
-    model = [row.get(column, inf) for row in simulated(fault)]
+    real = [float(row[column] or "inf") for row in read_measurements(fault)]
+    model = [row.get(column, inf) for row in simulate_trials(fault)]
     return Comparison(column, real, model)
 
 
@@ -166,5 +168,5 @@ def test_a_joining_node_stalls_the_cluster_as_measured() -> None:
     file = Path(__file__).parent / "data/mysql-sheets/galera-restarts.csv"
     rows = csv.DictReader(file.read_text(encoding="utf-8").splitlines())
     real = [float(row["start_s"]) for row in rows if row["setting"] == "default"]
-    model = [row["down_2"] for row in simulated("down mysql@c at 10s for 5s")]
+    model = [row["down_2"] for row in simulate_trials("down mysql@c at 10s for 5s")]
     assert abs(mean(real) - mean(model)) < 0.3

@@ -1,4 +1,4 @@
-"""Group Replication against measured failures of MySQL 8.4 (``data/mysql-group``)."""
+"""Test Group Replication against measured failures of MySQL 8.4 (``data/mysql-group``)."""
 
 from __future__ import annotations
 
@@ -25,9 +25,9 @@ from tests.support.measured_samples import is_alike
 from tests.validation.comparison import Comparison
 
 TRIALS: Final = 12
-WATCHED_S: Final = 75
+OBSERVED_S: Final = 75
 
-EXPEL: Final = {"default": "5s", "expel-0": "0s", "expel-30": "30s"}
+EXPEL_TIMEOUTS: Final = {"default": "5s", "expel-0": "0s", "expel-30": "30s"}
 FAULTS: Final = {
     "killed": "kill mysql@a at 10s",
     "killed-1s": "restart mysql@a at 10s after 1s",
@@ -43,9 +43,15 @@ COMPARED: Final = (
     *(("expel-0", "killed"), ("expel-0", "host-silent"), ("expel-30", "killed")),
 )
 STEPS: Final = ("removed", "old_told", "gap_router", "gap_proxy", "down_router")
+"""The compared columns of ``trials.csv``, in seconds.
+
+``removed`` is the time until the failed member is expelled, and ``old_told`` until it logs that
+itself. ``gap_*`` is the longest write outage and ``down_*`` the total, through the Router-like
+client (``router``) or HAProxy (``proxy``).
+"""
 
 
-def design(setting: str) -> DesignSpec:
+def make_design(setting: str) -> DesignSpec:
     """Return the measured design, with a Router-like client and one behind HAProxy."""
     use = {"write-rate": "12.5/s", "connect-timeout": "1s", "read-timeout": "1s"}
     use["retry-interval"] = "100ms"
@@ -58,7 +64,7 @@ def design(setting: str) -> DesignSpec:
             "group-replication": {
                 "db": {
                     "members": ["a", "b", "c"],
-                    "group-replication-member-expel-timeout": EXPEL[setting],
+                    "group-replication-member-expel-timeout": EXPEL_TIMEOUTS[setting],
                 }
             },
             "mysql-router": {"db": {"hosts": ["k"], "connect-timeout": "500ms"}},
@@ -93,14 +99,14 @@ def design(setting: str) -> DesignSpec:
 
 
 @contextmanager
-def fixed_order() -> Iterator[None]:
+def use_fixed_query_order() -> Iterator[None]:
     """Query the members in their listed order, like the lab's client and unlike Router."""
     listed = property(lambda router: [*router.store.servers.values()])
     with patch.object(Router, "query_order", listed):
         yield
 
 
-def table(name: str) -> list[dict[str, str]]:
+def read_table(name: str) -> list[dict[str, str]]:
     """Return one table of the measured trials."""
     file = Path(__file__).parent / "data/mysql-group" / name
     with file.open(encoding="utf-8", newline="") as lines:
@@ -108,31 +114,35 @@ def table(name: str) -> list[dict[str, str]]:
 
 
 @cache
-def measured(setting: str, fault: str) -> list[dict[str, str]]:
+def read_measurements(setting: str, fault: str) -> list[dict[str, str]]:
     """Return the trials with real groups."""
     return [
-        row for row in table("trials.csv") if (row["setting"], row["fault"]) == (setting, fault)
+        row
+        for row in read_table("trials.csv")
+        if (row["setting"], row["fault"]) == (setting, fault)
     ]
 
 
 @cache
-@fixed_order()
-def simulated(setting: str, fault: str) -> list[dict[str, float]]:
+@use_fixed_query_order()
+def simulate_trials(setting: str, fault: str) -> list[dict[str, float]]:
     """Return the simulated trials; ``fault`` is a key of `FAULTS`, or a script."""
-    spec = design(setting)
+    spec = make_design(setting)
     script = parse_script(spec, tuple(FAULTS.get(fault, fault).split("; ")))
     rows = []
     for number in range(TRIALS):
         waits: dict[str, list[float]] = {"router": [], "proxy": []}
 
-        def meter(trial: Trial, waits: dict[str, list[float]] = waits) -> None:
+        def attach_meters(trial: Trial, waits: dict[str, list[float]] = waits) -> None:
             for name, gaps_s in waits.items():
                 _record_gaps(trial, name, gaps_s)
 
-        trial = run_trial(TrialConfig(spec, script, from_seconds(190), replication=number), meter)
+        trial = run_trial(
+            TrialConfig(spec, script, from_seconds(190), replication=number), attach_meters
+        )
         longest = {f"gap_{name}": max(gaps_s, default=0.0) for name, gaps_s in waits.items()}
-        in_all = {f"down_{name}": sum(gaps_s) for name, gaps_s in waits.items()}
-        rows.append(_steps(trial) | longest | in_all)
+        totals = {f"down_{name}": sum(gaps_s) for name, gaps_s in waits.items()}
+        rows.append(_find_step_times(trial) | longest | totals)
     return rows
 
 
@@ -150,7 +160,7 @@ def _record_gaps(trial: Trial, name: str, waits: list[float]) -> None:
     served.listen(on_interval)
 
 
-def _steps(trial: Trial) -> dict[str, float]:
+def _find_step_times(trial: Trial) -> dict[str, float]:
     log = EventLog(trial.world.trace.records, trial.fault_ns)
     named = {"removed": "expelled", "old_told": "was-expelled", "online": "online"}
     return {column: event.at_s for column, name in named.items() if (event := log.first(name))}
@@ -158,8 +168,8 @@ def _steps(trial: Trial) -> dict[str, float]:
 
 def compare_column(setting: str, fault: str, column: str) -> Comparison:
     """Compare one column; an event that never happened counts as infinitely late."""
-    real = [float(row[column] or "inf") for row in measured(setting, fault)]
-    model = [row.get(column, inf) for row in simulated(setting, fault)]
+    real = [float(row[column] or "inf") for row in read_measurements(setting, fault)]
+    model = [row.get(column, inf) for row in simulate_trials(setting, fault)]
     return Comparison(column, real, model)
 
 
@@ -185,8 +195,8 @@ def test_each_step_matches_the_measurement(setting: str, fault: str) -> None:
 )
 def test_a_member_rejoins_as_measured(setting: str, fault: str, script: str, back_s: float) -> None:
     """If this fails, a group lacks redundancy for longer or shorter than a real one."""
-    real = [float(row["rejoined"]) for row in measured(setting, fault)]
-    model = [row["online"] - back_s for row in simulated(setting, script)]
+    real = [float(row["rejoined"]) for row in read_measurements(setting, fault)]
+    model = [row["online"] - back_s for row in simulate_trials(setting, script)]
     assert is_alike(Comparison("rejoined", real, model))
 
 
@@ -195,21 +205,21 @@ def test_a_graceful_stop_interrupts_router_as_measured() -> None:
 
     Router queries the primary first. The lab's client did so in the slower half of the trials.
     """
-    real = sorted(float(row["gap_router"]) for row in measured("default", "stopped"))
-    model = [row["gap_router"] for row in simulated("default", "down mysql@a at 10s for 1h")]
+    real = sorted(float(row["gap_router"]) for row in read_measurements("default", "stopped"))
+    model = [row["gap_router"] for row in simulate_trials("default", "down mysql@a at 10s for 1h")]
     assert median(model) == pytest.approx(median(real[len(real) // 2 :]), abs=0.5)
 
 
-@fixed_order()
+@use_fixed_query_order()
 def test_a_silent_secondary_stalls_writes_repeatedly() -> None:
     """If this fails, the loss of a secondary's host looks harmless."""
     real = [0.0, 0.0]
-    for row in table("secondary-gone.csv"):
-        if float(row["began_s"]) < WATCHED_S:
+    for row in read_table("secondary-gone.csv"):
+        if float(row["began_s"]) < OBSERVED_S:
             real[int(row["trial"])] += float(row["lasted_s"])
-    spec = design("default")
+    spec = make_design("default")
     waits: list[float] = []
-    script = parse_script(spec, (f"isolate b at 10s for {WATCHED_S}s",))
-    order = TrialConfig(spec, script, from_seconds(WATCHED_S + 10))
-    run_trial(order, lambda trial: _record_gaps(trial, "router", waits))
+    script = parse_script(spec, (f"isolate b at 10s for {OBSERVED_S}s",))
+    config = TrialConfig(spec, script, from_seconds(OBSERVED_S + 10))
+    run_trial(config, lambda trial: _record_gaps(trial, "router", waits))
     assert sum(waits) == pytest.approx(sum(real) / 2, rel=0.25)

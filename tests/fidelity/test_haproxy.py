@@ -1,4 +1,4 @@
-"""HAProxy marks servers down and up at the measured times (``data/patroni-real``)."""
+"""Test when HAProxy marks servers DOWN and UP against measurements (``data/patroni-real``)."""
 
 from __future__ import annotations
 
@@ -19,7 +19,7 @@ CHECKS: Final[Mapping[str, Mapping[str, object]]] = {
     "connect only, HAProxy's defaults": {},
 }
 TRIALS: Final = 100
-HURT_S: Final = 100.0
+FAULT_AT_S: Final = 100.0
 EARLY_S: Final = 0.05
 LATE_S: Final = 0.2
 """Tolerance for the machine's noise, and for the backlog of a server that was hung."""
@@ -29,7 +29,7 @@ Times = tuple[list[float], list[float]]
 
 
 @cache
-def measured(check: str, fault: str) -> Times:
+def read_measurements(check: str, fault: str) -> Times:
     """Return the measured trials of one kind. A killed server's start-up time varied."""
     file = Path(__file__).parent / "data/patroni-real/haproxy.csv"
     with file.open(encoding="utf-8", newline="") as lines:
@@ -42,23 +42,23 @@ def measured(check: str, fault: str) -> Times:
 
 
 @cache
-def simulated(check: str, fault: str) -> Times:
+def simulate_trials(check: str, fault: str) -> Times:
     """Return simulated trials, with different times from the fault to the return."""
     downs, ups = [], []
     options = {"timeout-check": "5s"} if "Patroni" in check else {}
     for seed in range(TRIALS):
         world = HaproxyWorld(CHECKS[check], options=options, seed=seed)
-        process, returned_s = world.ports["a"].process, HURT_S + 25.0 + seed / TRIALS * 5
-        acts = {
+        process, returned_s = world.ports["a"].process, FAULT_AT_S + 25.0 + seed / TRIALS * 5
+        actions = {
             "silent": (lambda world=world: world.cut("a"), lambda world=world: world.cut("a", -1)),
             "killed": (process.stop, lambda process=process: _start(process)),
             "hung": (process.hang, process.proceed),
         }
-        begin, end = acts[fault]
-        world.at(HURT_S, begin)
+        begin, end = actions[fault]
+        world.at(FAULT_AT_S, begin)
         world.at(returned_s, end)
-        world.run_until(HURT_S + 60)
-        downs += [at_s - HURT_S for at_s in world.marked("DOWN")]
+        world.run_until(FAULT_AT_S + 60)
+        downs += [at_s - FAULT_AT_S for at_s in world.marked("DOWN")]
         ups += [at_s - returned_s for at_s in world.marked("UP")]
     return downs, ups
 
@@ -72,9 +72,9 @@ CASES = [(check, fault) for check in CHECKS for fault in ("silent", "killed", "h
 
 
 @pytest.mark.parametrize(("check", "fault"), CASES)
-def test_servers_go_down_when_measured(check: str, fault: str) -> None:
+def test_servers_are_marked_down_at_the_measured_time(check: str, fault: str) -> None:
     """If this fails, clients are routed to a failed server for longer or shorter than measured."""
-    (measured_s, _), (model, _) = measured(check, fault), simulated(check, fault)
+    (measured_s, _), (model, _) = read_measurements(check, fault), simulate_trials(check, fault)
     assert bool(measured_s) == bool(model)
     if measured_s:
         # With eight trials, require that all are in the model's range and that the medians are
@@ -85,9 +85,9 @@ def test_servers_go_down_when_measured(check: str, fault: str) -> None:
 
 
 @pytest.mark.parametrize(("check", "fault"), [case for case in CASES if case[1] != "killed"])
-def test_servers_come_up_when_measured(check: str, fault: str) -> None:
+def test_servers_are_marked_up_at_the_measured_time(check: str, fault: str) -> None:
     """If this fails, a returning server gets connections too early or too late."""
-    (_, measured_s), (_, model) = measured(check, fault), simulated(check, fault)
+    (_, measured_s), (_, model) = read_measurements(check, fault), simulate_trials(check, fault)
     assert bool(measured_s) == bool(model)
     if measured_s:
         assert min(model) - EARLY_S <= min(measured_s) <= max(measured_s) <= max(model) + LATE_S

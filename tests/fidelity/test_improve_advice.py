@@ -1,4 +1,4 @@
-"""The changes that ``sengu improve`` recommends were tested on the real programs."""
+"""Test that every change that ``sengu improve`` recommends was tried on the real programs."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""A keepalived address moves and returns as measured (``data/keepalived``)."""
+"""Test the failover and failback of a keepalived address against ``data/keepalived``."""
 
 from __future__ import annotations
 
@@ -15,13 +15,13 @@ from tests.support.parameters import one_in
 from tests.support.shipped_specs import design_of
 
 TRIALS: Final = 60
-LASTS_S: Final = 8.0
+FAULT_DURATION_S: Final = 8.0
 FAULTS: Final = {
     "silent": "isolate lb1 at 10s for 8s",
     "adverts-cut": "cut lb1-lb2 at 10s for 8s",
     "killed": "kill keepalived@lb1 at 10s",
 }
-SETS: Final = (
+OVERRIDES: Final = (
     "keepalived.shop-address.track-script={}",
     "keepalived.shop-address.restart=8s",
     "applications.shop.stores.cart.connect-timeout=300ms",
@@ -30,47 +30,49 @@ SETS: Final = (
 )
 
 
-class Moves(NamedTuple):
-    """Seconds until the other host has the address, and of outage after the fault has ended."""
+class Timings(NamedTuple):
+    """For each trial, the seconds until the takeover, and the outage after the fault has ended."""
 
     taken_s: list[float]
     unanswered_s: list[float]
 
 
 @cache
-def measured(fault: str) -> Moves:
+def read_measurements(fault: str) -> Timings:
     """Return the measured trials."""
     file = Path(__file__).parent / "data/keepalived/trials.csv"
     with file.open(encoding="utf-8", newline="") as lines:
         rows = [row for row in csv.DictReader(lines) if row["fault"] == fault]
     # In two trials the VRRP process outlived its parent, and sent a final advertisement.
     rows = [row for row in rows if float(row["taken"]) > 1.0]
-    return Moves([float(row["taken"]) for row in rows], [float(row["unanswered"]) for row in rows])
+    return Timings(
+        [float(row["taken"]) for row in rows], [float(row["unanswered"]) for row in rows]
+    )
 
 
 @cache
-def simulated(fault: str) -> Moves:
+def simulate_trials(fault: str) -> Timings:
     """Return the simulated trials."""
-    design = design_of("keepalived-pair", SETS)
-    moves = Moves([], [])
+    design = design_of("keepalived-pair", OVERRIDES)
+    timings = Timings([], [])
     for number in range(TRIALS):
         script = parse_script(design, (FAULTS[fault],))
         trial = run_trial(TrialConfig(design, script, from_seconds(90), 0, number))
         records = trial.world.trace.records
         takeover = next(record for record in records if record.event == "Entering MASTER STATE")
-        moves.taken_s.append(to_seconds(takeover.time_ns - trial.fault_ns))
-        over_ns = trial.fault_ns + from_seconds(LASTS_S)
+        timings.taken_s.append(to_seconds(takeover.time_ns - trial.fault_ns))
+        over_ns = trial.fault_ns + from_seconds(FAULT_DURATION_S)
         down = [span for span in trial.classes if span[0] == "down" and span[2] > over_ns]
-        moves.unanswered_s.append(
+        timings.unanswered_s.append(
             sum(to_seconds(end - max(begin, over_ns)) for _, begin, end in down)
         )
-    return moves
+    return timings
 
 
 @pytest.mark.parametrize("fault", one_in(3, FAULTS))
-def test_the_address_moves_when_measured(fault: str) -> None:
+def test_the_address_moves_at_the_measured_time(fault: str) -> None:
     """If this fails, the address is unavailable for longer or shorter than measured."""
-    measured_s, model = measured(fault).taken_s, simulated(fault).taken_s
+    measured_s, model = read_measurements(fault).taken_s, simulate_trials(fault).taken_s
     assert min(model) - 0.05 < min(measured_s)
     assert max(measured_s) < max(model) + 0.2
 
@@ -78,8 +80,8 @@ def test_the_address_moves_when_measured(fault: str) -> None:
 @pytest.mark.parametrize("fault", ["silent", "adverts-cut"])
 def test_the_outage_after_a_heal_matches_the_measurement(fault: str) -> None:
     """If this fails, clients learn the new MAC address at once after a heal, or never."""
-    measured_s = [gap_s for gap_s in measured(fault).unanswered_s if gap_s > 10.0]
-    model = [gap_s for gap_s in simulated(fault).unanswered_s if gap_s > 10.0]
+    measured_s = [gap_s for gap_s in read_measurements(fault).unanswered_s if gap_s > 10.0]
+    model = [gap_s for gap_s in simulate_trials(fault).unanswered_s if gap_s > 10.0]
     assert min(model) - 1.0 < min(measured_s)
     assert max(measured_s) < max(model) + 1.0
     assert 0.2 < len(model) / TRIALS < 0.6

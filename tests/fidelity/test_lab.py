@@ -1,4 +1,4 @@
-"""The parts of the fault-chain lab (``tests/validation/chains``) that need no servers."""
+"""Test the parts of the fault-chain lab (``tests/validation/chains``) that need no servers."""
 
 from __future__ import annotations
 
@@ -53,7 +53,7 @@ def test_a_fault_drops_the_packets_that_it_names(fault: str, dropped: str) -> No
     assert sorted(drop.source + drop.target for drop in only.drops) == dropped.split()
 
 
-def test_the_outcome_of_a_split_brain() -> None:
+def test_the_outcome_of_a_split_brain_is_computed_correctly() -> None:
     """If this fails, the lab miscounts lost writes, or counts a split brain as downtime."""
     old = [Ack(tenth / 10, tenth, "app", "a") for tenth in range(41)]
     new = [Ack(tenth / 10, tenth, "app", "b") for tenth in range(70, 101)]

@@ -1,4 +1,4 @@
-"""mysqlfailover against the detection times and false failovers of its real loop.
+"""Test the mysqlfailover model against the real tool's detection times and false failovers.
 
 `sengu validate mysqlfailover` makes the same comparison with twenty times as many phases.
 """
@@ -78,7 +78,7 @@ def test_the_comparison_rejects_a_wrong_model(worse: Row) -> None:
 
 
 @pytest.mark.parametrize(("fraction", "exits"), [(0.17, True), (0.5, False)])
-def test_a_trial_is_exact(fraction: float, exits: bool) -> None:
+def test_a_trial_starts_at_the_given_phase_of_the_loop(fraction: float, exits: bool) -> None:
     """If this fails, a trial's phase differs from its phase in the loop."""
     outcome = trial(ROWS[0].bench, fraction)
     assert outcome.exited == exits

@@ -1,4 +1,4 @@
-"""Orchestrator against measured failures of real servers (``data/orchestrator``)."""
+"""Test the Orchestrator model against measured failures of real servers (``data/orchestrator``)."""
 
 from __future__ import annotations
 
@@ -20,10 +20,10 @@ from tests.support.measured_samples import is_alike
 from tests.validation.comparison import Comparison
 
 TRIALS: Final = 16
-BUSY_S: Final = 0.02
+MAX_TIMER_LAG_S: Final = 0.02
 """The maximum timer lag of a valid trial; beyond it, the machine was too busy."""
 
-LAB: Final = {
+LAB_DESIGN: Final = {
     "hosts": {host: {"site": "lan", "boot": "0s"} for host in "abck"},
     "network": {"within-site": "25us"},
     "mysql": {
@@ -45,16 +45,16 @@ LAB: Final = {
         }
     },
 }
-_QUICK: Final = ("mysql.db.replica-net-timeout=4s", "mysql.db.source-connect-retry=1s")
+_SHORT_TIMEOUTS: Final = ("mysql.db.replica-net-timeout=4s", "mysql.db.source-connect-retry=1s")
 SETTINGS: Final = {
     "default": (),
-    "quick": _QUICK,
+    "quick": _SHORT_TIMEOUTS,
     "tuned": ("mysql.db.replica-net-timeout=10s", "orchestrator.db.instance-poll-seconds=2s"),
     "lag-query": ("orchestrator.db.replication-lag-query=yes",),
-    "raft": (*_QUICK, "orchestrator.db.hosts=[a, b, c]"),
-    "writable": (*_QUICK, "orchestrator.db.recover-non-writeable-master=yes"),
+    "raft": (*_SHORT_TIMEOUTS, "orchestrator.db.hosts=[a, b, c]"),
+    "writable": (*_SHORT_TIMEOUTS, "orchestrator.db.recover-non-writeable-master=yes"),
     "semi-sync": (
-        *_QUICK,
+        *_SHORT_TIMEOUTS,
         *(f"mysql.db.rpl-semi-sync-{side}-enabled=yes" for side in ("source", "replica")),
     ),
 }
@@ -67,29 +67,34 @@ FAULTS: Final = {
     "with-replica": "isolate a at 10s; isolate b at 10s",
 }
 STEPS: Final = ("recovers", "promoted", "gap")
+"""The compared columns of ``trials.csv``, in seconds.
+
+``recovers`` is the time until the recovery starts, ``promoted`` until a replica is promoted, and
+``gap`` is the longest write outage.
+"""
 
 
 @cache
-def measured() -> dict[tuple[str, str], list[dict[str, str]]]:
+def read_measurements() -> dict[tuple[str, str], list[dict[str, str]]]:
     """Return the trials with real servers, by setting and fault."""
     trials: dict[tuple[str, str], list[dict[str, str]]] = {}
     with (Path(__file__).parent / "data/orchestrator/trials.csv").open(encoding="utf-8") as lines:
         for row in csv.DictReader(lines):
-            if row["fault"] in FAULTS and float(row["late"]) <= BUSY_S:
+            if row["fault"] in FAULTS and float(row["late"]) <= MAX_TIMER_LAG_S:
                 trials.setdefault((row["setting"], row["fault"]), []).append(row)
     return trials
 
 
 @cache
-def simulated(setting: str, fault: str) -> list[dict[str, Any]]:
+def simulate_trials(setting: str, fault: str) -> list[dict[str, Any]]:
     """Return the simulated trials."""
-    spec = sengu.Design.of(LAB, SETTINGS[setting]).spec
+    spec = sengu.Design.of(LAB_DESIGN, SETTINGS[setting]).spec
     script = parse_script(spec, tuple(FAULTS[fault].split("; ")))
     rows = []
     for number in range(TRIALS):
         waits = [0.0]
-        order = TrialConfig(spec, script, from_seconds(100), replication=number)
-        trial = run_trial(order, partial(_record_gaps, waits))
+        config = TrialConfig(spec, script, from_seconds(100), replication=number)
+        trial = run_trial(config, partial(_record_gaps, waits))
         log = EventLog(trial.world.trace.records, trial.fault_ns)
         events = {"recovers": log.first("recover-dead-master"), "promoted": log.first("promoted")}
         row = {column: event.at_s for column, event in events.items() if event}
@@ -121,11 +126,11 @@ def test_a_recovery_blocks_the_next_one_as_measured(fault: str) -> None:
     """If this fails, sengu predicts a recovery that a real Orchestrator blocks for an hour."""
     with (Path(__file__).parent / "data/orchestrator/outcomes.csv").open(encoding="utf-8") as lines:
         real = {row["while_blocked"] for row in csv.DictReader(lines) if row["fault"] == fault}
-    own = SETTINGS["writable"]
+    settings = SETTINGS["writable"]
     if fault == "leader-killed":
-        own = (*SETTINGS["raft"], "orchestrator.db.pre-failover-processes=10s")
+        settings = (*SETTINGS["raft"], "orchestrator.db.pre-failover-processes=10s")
     common = ("mysql.db.crash-recovery=0s", "orchestrator.db.promotion-rules={b: prefer}")
-    spec = sengu.Design.of(LAB, (*own, *common)).spec
+    spec = sengu.Design.of(LAB_DESIGN, (*settings, *common)).spec
     trial = run_trial(
         TrialConfig(spec, parse_script(spec, SECOND_FAULTS[fault]), from_seconds(100))
     )
@@ -134,11 +139,13 @@ def test_a_recovery_blocks_the_next_one_as_measured(fault: str) -> None:
 
 def compare_column(setting: str, fault: str, column: str) -> Comparison:
     """Compare one column; an event that never happened counts as infinitely late."""
-    real = [float(row[column] or "inf") for row in measured()[setting, fault]]
-    return Comparison(column, real, [row.get(column, inf) for row in simulated(setting, fault)])
+    real = [float(row[column] or "inf") for row in read_measurements()[setting, fault]]
+    return Comparison(
+        column, real, [row.get(column, inf) for row in simulate_trials(setting, fault)]
+    )
 
 
-@pytest.mark.parametrize(("setting", "fault"), measured())
+@pytest.mark.parametrize(("setting", "fault"), read_measurements())
 def test_each_step_matches_the_measurement(setting: str, fault: str) -> None:
     """If this fails, a failover takes the wrong time, or occurs where a real one does not.
 

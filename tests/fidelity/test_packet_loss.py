@@ -1,4 +1,4 @@
-"""Packet loss against measurements: TCP's delays, and their effect on Sentinel and etcd.
+"""Test the effect of packet loss on TCP, Sentinel and etcd against measurements.
 
 ``data/own/README.md`` describes the data.
 """
@@ -22,31 +22,31 @@ EPISODE_S = 1500
 
 def test_answers_are_late_as_often_as_measured() -> None:
     """If this fails, loss stalls connections more often, or for longer, than with real TCP."""
-    judged = 0
+    compared = 0
     for row in read_measured(OWN, "tcp_loss"):
         p_loss, longer_s = float(row["p_loss"]), float(row["longer_than_s"])
         late, requests = int(row["answered_later"]), int(row["requests"])
-        # At a third or more of loss, a sender that awaits each answer is delayed for longer.
+        # At a loss rate of 30 % or more, a sender that awaits each answer is delayed for longer.
         if longer_s < 1 or late < 30 or (row["traffic"] == "one-at-a-time" and p_loss >= 0.3):
             continue
-        judged += 1
+        compared += 1
         ratio = p_silence(p_loss, adapted_rto_s(p_loss), longer_s) / (late / requests)
         assert 0.5 < ratio < 2.0, (row, ratio)
-    assert judged > 30
+    assert compared > 30
 
 
 @pytest.mark.parametrize(
-    ("p_loss", "episodes", "apart"),
+    ("p_loss", "episodes", "tolerance"),
     [(0.1, 6, 0.0), pytest.param(0.2, 12, 0.5, marks=pytest.mark.slow), (0.3, 12, 0.3)],
 )
-def test_sentinels_lose_sight_of_the_master_as_often_as_measured(
-    p_loss: float, episodes: int, apart: float
+def test_sentinels_mark_the_master_down_as_often_as_measured(
+    p_loss: float, episodes: int, tolerance: float
 ) -> None:
     """If this fails, a lossy link causes failovers that real Sentinels do not start.
 
     At least 14 groups like ``sentinel-2-hosts`` ran for 25 minutes at each loss rate. At 10 and 20
-    %, none of 42 failed over; at 30 %, each did about once an hour. ``apart`` is the tolerance of
-    the +sdown rate for each hour and connection, in addition to three standard errors.
+    %, none of 42 failed over; at 30 %, each did about once an hour. ``tolerance`` is the relative
+    error allowed in the hourly +sdown rate, in addition to three standard errors.
     """
     measured = [
         row for row in read_measured(OWN, "loss_sentinels") if float(row["p_loss"]) == p_loss
@@ -54,18 +54,18 @@ def test_sentinels_lose_sight_of_the_master_as_often_as_measured(
     real_h = sum(float(row["observed_s"]) for row in measured) / 3600
     real = sum(int(row["S2_sdown_master"]) + int(row["S3_sdown_master"]) for row in measured)
     real_tried = sum(bool(row["tried_at_s"]) for row in measured)
-    seen, tried, hours = 0, 0, 0.0
+    sdown_count, tried, hours = 0, 0, 0.0
     for replication in range(episodes):
-        down, tried_at_s = _episode(p_loss, replication)
-        seen += down
+        down, tried_at_s = _simulate_episode(p_loss, replication)
+        sdown_count += down
         tried += tried_at_s is not None
         hours += (EPISODE_S if tried_at_s is None else tried_at_s) / 3600
-    error_per_h = 3 * (real / real_h**2 + seen / hours**2) ** 0.5
-    assert abs(seen / hours - real / real_h) <= apart * real / real_h + error_per_h
+    error_per_h = 3 * (real / real_h**2 + sdown_count / hours**2) ** 0.5
+    assert abs(sdown_count / hours - real / real_h) <= tolerance * real / real_h + error_per_h
     assert bool(tried) == bool(real_tried)
 
 
-def _episode(p_loss: float, replication: int) -> tuple[int, float | None]:
+def _simulate_episode(p_loss: float, replication: int) -> tuple[int, float | None]:
     """Return the master's +sdown count before the first failover attempt, and its time."""
     _, design = load_design("sentinel-2-hosts", ())
     script = parse_script(design, (f"loss a-b at 60s for {EPISODE_S}s p {p_loss:%}",))
@@ -80,14 +80,14 @@ def _episode(p_loss: float, replication: int) -> tuple[int, float | None]:
 
 def test_extreme_loss_acts_like_a_partition() -> None:
     """If this fails, extreme loss makes the model loop forever, or has no effect."""
-    tried_at_s = _episode(0.999999, 0)[1]
+    tried_at_s = _simulate_episode(0.999999, 0)[1]
     assert tried_at_s is not None and tried_at_s < 60
 
 
 @pytest.mark.parametrize("row", read_measured(OWN, "etcd_loss"), ids=lambda row: row["p_loss"])
 def test_etcd_loses_its_leader_as_often_as_measured(row: dict[str, str]) -> None:
     """If this fails, a lossy network deposes etcd's leader too often or too rarely."""
-    leaders, with_leader, looks = 0, 0, 0
+    leaders, with_leader, samples = 0, 0, 0
     for seed in range(4):
         world = EtcdWorld(seed=seed)
         for first, second in combinations("abc", 2):
@@ -97,8 +97,8 @@ def test_etcd_loses_its_leader_as_often_as_measured(row: dict[str, str]) -> None
             with_leader += sum(
                 member.known_leader is not None for member in world.cluster.members.values()
             )
-            looks += 3
+            samples += 3
         leaders += len(world.events("became-leader"))
-    assert with_leader / looks == pytest.approx(float(row["leader_known"]), abs=0.1)
+    assert with_leader / samples == pytest.approx(float(row["leader_known"]), abs=0.1)
     measured = 3600 * int(row["leaders"]) / int(row["lasts_s"])
-    assert 0.5 < 3600 * leaders / (looks / 3) / measured < 2.5
+    assert 0.5 < 3600 * leaders / (samples / 3) / measured < 2.5

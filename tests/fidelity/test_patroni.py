@@ -1,4 +1,4 @@
-"""Patroni against measured failures of real clusters."""
+"""Test the Patroni model against real clusters (``data/patroni-real`` and ``data/own``)."""
 
 from __future__ import annotations
 
@@ -22,7 +22,7 @@ OWN = Path(__file__).parent / "data" / "own"
 
 DEFAULT_3_0 = Setting("3.0.2", "default")
 DEFAULT_4_1 = Setting("4.1.5", "default")
-EVERY_DAY = (
+QUICK_CASES = (
     (DEFAULT_3_0, "host-silent"),
     (DEFAULT_3_0, "partition"),
     (DEFAULT_4_1, "host-silent"),
@@ -30,14 +30,14 @@ EVERY_DAY = (
 )
 
 # A switchover takes 3 s, mostly CPU work, and the machine's load varied between trials.
-WORK_OF_THE_MACHINE = {(DEFAULT_4_1, "switchover"), (Setting("3.0.2", "fast-sync"), "switchover")}
+CPU_BOUND_CASES = {(DEFAULT_4_1, "switchover"), (Setting("3.0.2", "fast-sync"), "switchover")}
 
 
-@pytest.mark.parametrize("case", slow_unless(EVERY_DAY.__contains__, measured()))
+@pytest.mark.parametrize("case", slow_unless(QUICK_CASES.__contains__, measured()))
 def test_failovers_match_the_measurement(case: tuple[Setting, str]) -> None:
     """If this fails, a failover step takes longer or shorter than with real Patroni."""
     report = compare(*case, measured()[case], simulated(*case, range(TRIALS)))
-    if case not in WORK_OF_THE_MACHINE:
+    if case not in CPU_BOUND_CASES:
         assert not report.missed
 
 
@@ -67,7 +67,7 @@ def test_a_short_partition_causes_a_longer_outage() -> None:
     assert max(float(row["gap_direct"]) for row in trials) > longest + 5
 
 
-def test_after_a_long_silence_the_old_primary_takes_the_key_back() -> None:
+def test_after_a_long_isolation_the_old_primary_retakes_the_leader_key() -> None:
     """If this fails, 3.0 loses fewer writes than it really does."""
     rows = read_measured(OWN, "patroni_long_silence")
     _, design = load_design("patroni-3-hosts", DEFAULT_3_0.overrides)
@@ -103,12 +103,12 @@ def test_without_etcd_a_primary_continues_for_retry_timeout(version: str, down_s
         if row["patroni"].startswith(version) and row["etcd_down_s"] == str(down_s)
     ]
     stopped = [float(row["gap_direct"]) for row in rows if row["demote_decided"]]
-    without = [lasted_s for lasted_s in down if lasted_s > 1]
-    known = proportion(len(stopped), len(rows), confidence=0.99)
-    assert (known.low or 0) <= len(without) / len(down) <= (known.high or 1)
+    outages_s = [lasted_s for lasted_s in down if lasted_s > 1]
+    interval = proportion(len(stopped), len(rows), confidence=0.99)
+    assert (interval.low or 0) <= len(outages_s) / len(down) <= (interval.high or 1)
     if stopped:
         # On the busy lab machine, a restart of PostgreSQL took up to 4 s longer.
-        assert -0.5 < np.median(stopped) - np.median(without) < 4
+        assert -0.5 < np.median(stopped) - np.median(outages_s) < 4
 
 
 def test_a_switchover_takes_as_long_as_on_a_quiet_machine() -> None:

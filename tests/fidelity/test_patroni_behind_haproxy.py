@@ -1,4 +1,4 @@
-"""HAProxy follows a Patroni failover with the measured delays (``data/patroni-real``)."""
+"""Test how quickly HAProxy follows a Patroni failover against ``data/patroni-real``."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ FAULT: Final = "host-silent"
 
 
 @cache
-def measured() -> tuple[list[float], list[float]]:
+def read_measurements() -> tuple[list[float], list[float]]:
     """Return the seconds until the old primary is DOWN, and from the new lock until UP."""
     file = Path(__file__).parent / "data/patroni-real/trials.csv"
     with file.open(encoding="utf-8", newline="") as lines:
@@ -28,7 +28,7 @@ def measured() -> tuple[list[float], list[float]]:
 
 
 @cache
-def simulated() -> tuple[list[float], list[float]]:
+def simulate_trials() -> tuple[list[float], list[float]]:
     """Return the same times from simulated trials."""
     design = design_of("patroni-haproxy")
     script = parse_script(design, ("isolate a at 1s for 60s",))
@@ -44,15 +44,15 @@ def simulated() -> tuple[list[float], list[float]]:
     return downs, ups
 
 
-def test_the_old_primary_is_taken_out_when_measured() -> None:
+def test_the_old_primary_is_marked_down_at_the_measured_time() -> None:
     """If this fails, connections to a silent primary are closed too early or too late."""
-    measured_s, model = measured()[0], simulated()[0]
+    measured_s, model = read_measurements()[0], simulate_trials()[0]
     assert abs(median(measured_s) - median(model)) < 0.6
     assert min(model) - 0.3 < min(measured_s) <= max(measured_s) < max(model) + 0.3
 
 
-def test_the_new_primary_is_used_when_measured() -> None:
+def test_the_new_primary_is_marked_up_at_the_measured_time() -> None:
     """If this fails, a failover behind HAProxy takes longer or shorter than measured."""
-    measured_s, model = measured()[1], simulated()[1]
+    measured_s, model = read_measurements()[1], simulate_trials()[1]
     assert abs(median(measured_s) - median(model)) < 0.6
     assert min(model) - 0.3 < min(measured_s) <= max(measured_s) < max(model) + 0.3

@@ -1,4 +1,4 @@
-"""Patroni on the Kubernetes API against measured failures (``data/patroni-kubernetes-real``).
+"""Test Patroni on the Kubernetes API against measured failures (``data/patroni-kubernetes-real``).
 
 The times depend on when the leader last renewed its annotations before the fault, so they are
 compared from that renewal.
@@ -24,7 +24,7 @@ TRIALS = 8
 Row = dict[str, str]
 
 
-def measured(setting: str, fault: str) -> list[Row]:
+def read_measurements(setting: str, fault: str) -> list[Row]:
     with DATA.open(newline="", encoding="utf-8") as file:
         return [
             row
@@ -33,7 +33,7 @@ def measured(setting: str, fault: str) -> list[Row]:
         ]
 
 
-def simulated(fault: str, *sets: str, trials: int = TRIALS) -> list[tuple[Trial, float]]:
+def simulate_trials(fault: str, *sets: str, trials: int = TRIALS) -> list[tuple[Trial, float]]:
     """Return trials, each with the seconds from the leader's last renewal to the fault."""
     _, design = load_design("patroni-kubernetes", sets)
     script, results = parse_script(design, (fault,)), list[tuple[Trial, float]]()
@@ -54,34 +54,37 @@ def simulated(fault: str, *sets: str, trials: int = TRIALS) -> list[tuple[Trial,
     return results
 
 
-def outage_s(trial: Trial) -> float:
+def get_outage_s(trial: Trial) -> float:
     """Return the length of the write outage."""
     return trial.class_seconds().get("down", 0.0)
 
 
-def test_a_silent_host_costs_a_fixed_time_since_the_last_renewal() -> None:
+def test_a_failover_ends_a_fixed_time_after_the_last_renewal() -> None:
     """If this fails, another member becomes primary sooner or later than measured."""
     real = [
         float(row["first_write"]) + float(row["since_renewal"])
-        for row in measured("default", "host-silent")
+        for row in read_measurements("default", "host-silent")
     ]
-    ours = [outage_s(trial) + since_s for trial, since_s in simulated("isolate a at 1s for 60s")]
-    assert median(ours) == pytest.approx(median(real), abs=1.5)
+    simulated_s = [
+        get_outage_s(trial) + since_s
+        for trial, since_s in simulate_trials("isolate a at 1s for 60s")
+    ]
+    assert median(simulated_s) == pytest.approx(median(real), abs=1.5)
 
 
 def test_a_primary_without_the_api_steps_down_before_another_takes_over() -> None:
     """If this fails, two primaries accept writes, or the outage is longer than measured."""
-    real = [float(row["gap_direct"]) for row in measured("default", "cut-from-api")]
-    trials = [trial for trial, _ in simulated("cut a-k at 1s for 60s")]
-    assert median(map(outage_s, trials)) == pytest.approx(median(real), abs=0.8)
+    real = [float(row["gap_direct"]) for row in read_measurements("default", "cut-from-api")]
+    trials = [trial for trial, _ in simulate_trials("cut a-k at 1s for 60s")]
+    assert median(map(get_outage_s, trials)) == pytest.approx(median(real), abs=0.8)
     assert not any(trial.class_seconds().get("split-brain") for trial in trials)
 
 
 def test_an_api_outage_stops_healthy_databases() -> None:
     """If this fails, a one-minute API outage stops no writes, or more than measured."""
-    rows = measured("default", "api-away")
+    rows = read_measurements("default", "api-away")
     real = [float(row["demote_decided"]) + float(row["since_renewal"]) for row in rows]
-    trials = simulated("kill kube-apiserver@k at 1s")
+    trials = simulate_trials("kill kube-apiserver@k at 1s")
     demoted = [
         demotion.at_s + since_s
         for trial, since_s in trials
@@ -92,10 +95,10 @@ def test_an_api_outage_stops_healthy_databases() -> None:
 
 
 @pytest.mark.parametrize("fault", ["isolate k at 1s for 60s", "cut a-k at 1s for 60s"])
-def test_with_failsafe_mode_nothing_stops(fault: str) -> None:
+def test_failsafe_mode_prevents_the_outage(fault: str) -> None:
     """If this fails, the advice to enable failsafe_mode does not help."""
-    trials = simulated(fault, "patroni.pg.failsafe-mode=yes")
-    assert max(outage_s(trial) for trial, _ in trials) < 0.5
+    trials = simulate_trials(fault, "patroni.pg.failsafe-mode=yes")
+    assert max(get_outage_s(trial) for trial, _ in trials) < 0.5
 
 
 SERVICE = (
@@ -106,12 +109,12 @@ SERVICE = (
 """The measured client of the Service, which reconnects after any error."""
 
 
-def test_kube_proxy_takes_a_new_address_at_most_once_a_second() -> None:
+def test_kube_proxy_updates_an_address_at_most_once_a_second() -> None:
     """If this fails, a switchover delays the clients of a Service no more than direct ones."""
-    rows = measured("default", "switchover")
+    rows = read_measurements("default", "switchover")
     real = median(float(row["gap_service"]) - float(row["gap_direct"]) for row in rows)
     direct, served = (
-        median(outage_s(trial) for trial, _ in simulated("switchover pg at 1s", *sets))
+        median(get_outage_s(trial) for trial, _ in simulate_trials("switchover pg at 1s", *sets))
         for sets in ((), SERVICE)
     )
     assert served - direct == pytest.approx(real, abs=0.4)
@@ -121,23 +124,27 @@ def test_kube_proxy_takes_a_new_address_at_most_once_a_second() -> None:
 def test_after_an_api_outage_the_leader_is_random_and_the_service_lags() -> None:
     """If this fails, the leader always moves, or its clients find it a minute too early."""
     real = [
-        float(row["gap_service"]) for row in measured("default", "api-away") if row["moved"] == "1"
+        float(row["gap_service"])
+        for row in read_measurements("default", "api-away")
+        if row["moved"] == "1"
     ]
-    trials = [trial for trial, _ in simulated("kill kube-apiserver@k at 1s", *SERVICE, trials=24)]
+    trials = [
+        trial for trial, _ in simulate_trials("kill kube-apiserver@k at 1s", *SERVICE, trials=24)
+    ]
     moved = [trial for trial in trials if not trial.world.stores["pg"].first_master.accepts_writes]
     assert 6 <= len(moved) <= 20
-    assert median(map(outage_s, moved)) == pytest.approx(median(real), rel=0.15)
+    assert median(map(get_outage_s, moved)) == pytest.approx(median(real), rel=0.15)
 
 
 def test_after_a_silent_api_server_the_service_finds_a_new_leader_late() -> None:
     """If this fails, kube-proxy keeps its watch through a minute of silence."""
-    rows = [row for row in measured("default", "api-silent") if row["moved"] == "1"]
+    rows = [row for row in read_measurements("default", "api-silent") if row["moved"] == "1"]
     real = [float(row["gap_service"]) - float(row["gap_direct"]) for row in rows]
     direct, served = (
-        simulated("isolate k at 1s for 60s", *sets, trials=16) for sets in ((), SERVICE)
+        simulate_trials("isolate k at 1s for 60s", *sets, trials=16) for sets in ((), SERVICE)
     )
     lags = [
-        outage_s(service_trial) - outage_s(direct_trial)
+        get_outage_s(service_trial) - get_outage_s(direct_trial)
         for (direct_trial, _), (service_trial, _) in zip(direct, served, strict=True)
         if not service_trial.world.stores["pg"].first_master.accepts_writes
     ]

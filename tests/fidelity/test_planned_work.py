@@ -1,4 +1,4 @@
-"""The impact of maintenance against measurements (``data/planned-real``)."""
+"""Test the simulated impact of planned maintenance against ``data/planned-real``."""
 
 from __future__ import annotations
 
@@ -34,7 +34,7 @@ DATA: Final = Path(__file__).parent / "data/planned-real"
 PAGE: Final = Path(__file__).parent / "data/planned-real/README.md"
 HOSTS: Final = ("db1", "db2", "db3")
 TRIALS: Final = 16
-QUIET_S: Final = 0.5
+MIN_GAP_S: Final = 0.5
 """Shorter gaps between writes are ignored, as in the measured table."""
 
 CLUSTERS: Final[dict[str, tuple[str, ...]]] = {
@@ -47,7 +47,7 @@ ONE_BY_ONE: Final = RolloutPolicy(masters_first=False, hands_over="no", waits="i
 AT_ONCE: Final = RolloutPolicy(masters_first=False, hands_over="no", waits="answers")
 
 
-Act = Callable[[World], object]
+Operation = Callable[[World], object]
 """An instantaneous operation."""
 
 
@@ -67,7 +67,7 @@ class Maintenance(NamedTuple):
     kind: str
     program: str
     lasts: Distribution
-    manner: RolloutPolicy
+    policy: RolloutPolicy
 
     def work(self, cluster: str) -> Work:
         program = self.program.format(store=cluster.partition("-")[0])
@@ -78,15 +78,17 @@ class Maintenance(NamedTuple):
         return Work("down", targets, self.lasts)
 
 
-SILENT, RESTART = Uniform(8.0, 18.0), Fixed(0.2)
-WORKS: Final[dict[str, Maintenance | Act]] = {
-    "reboot-careless": Maintenance("reboot", "", SILENT, CARELESS),
-    "reboot-careful": Maintenance("reboot", "", SILENT, RolloutPolicy(False, "plain", "in-step")),
+REBOOT_TIME, RESTART_TIME = Uniform(8.0, 18.0), Fixed(0.2)
+OPERATIONS: Final[dict[str, Maintenance | Operation]] = {
+    "reboot-careless": Maintenance("reboot", "", REBOOT_TIME, CARELESS),
+    "reboot-careful": Maintenance(
+        "reboot", "", REBOOT_TIME, RolloutPolicy(False, "plain", "in-step")
+    ),
     "upgrade": Maintenance("down", "{store}", Fixed(5.0), ONE_BY_ONE),
-    "setting": Maintenance("down", "{store}", RESTART, ONE_BY_ONE),
-    "etcd-restart": Maintenance("down", "etcd", RESTART, AT_ONCE),
-    "sentinel-restart": Maintenance("down", "sentinel", RESTART, AT_ONCE),
-    "haproxy-restart": Maintenance("down", "haproxy", RESTART, AT_ONCE),
+    "setting": Maintenance("down", "{store}", RESTART_TIME, ONE_BY_ONE),
+    "etcd-restart": Maintenance("down", "etcd", RESTART_TIME, AT_ONCE),
+    "sentinel-restart": Maintenance("down", "sentinel", RESTART_TIME, AT_ONCE),
+    "haproxy-restart": Maintenance("down", "haproxy", RESTART_TIME, AT_ONCE),
     "haproxy-reload": reload_haproxy,
 }
 PATRONICTL: Final = "setting", "patroni"
@@ -94,7 +96,7 @@ PATRONICTL: Final = "setting", "patroni"
 
 
 @cache
-def measured() -> dict[tuple[str, str], list[dict[str, str]]]:
+def read_measurements() -> dict[tuple[str, str], list[dict[str, str]]]:
     rounds: dict[tuple[str, str], list[dict[str, str]]] = {}
     with (DATA / "trials.csv").open(encoding="utf-8", newline="") as lines:
         for row in csv.DictReader(lines):
@@ -102,26 +104,26 @@ def measured() -> dict[tuple[str, str], list[dict[str, str]]]:
     return rounds
 
 
-def design_of(cluster: str) -> DesignSpec:
+def load_cluster_design(cluster: str) -> DesignSpec:
     return load_design(str(DATA / f"{cluster.partition('-')[0]}.yaml"), CLUSTERS[cluster])[1]
 
 
 @cache
 @patch.object(Switchovers, "_routes_to_old_master", False)
-def simulated(cluster: str, work: str) -> tuple[RolloutResult, ...]:
+def simulate_rollouts(cluster: str, work: str) -> tuple[RolloutResult, ...]:
     """Simulate the measured rollouts, which did not wait for HAProxy to mark the master DOWN."""
-    design, finished = design_of(cluster), WORKS[work]
+    design, operation = load_cluster_design(cluster), OPERATIONS[work]
     if (work, cluster.partition("-")[0]) == PATRONICTL:
-        finished = restart_primary
-    if not isinstance(finished, Maintenance):
-        return tuple(after(design, finished, number) for number in range(TRIALS))
+        operation = restart_primary
+    if not isinstance(operation, Maintenance):
+        return tuple(simulate_operation(design, operation, number) for number in range(TRIALS))
     return tuple(
-        simulate_rollout(design, finished.work(cluster), finished.manner, replication=number)
+        simulate_rollout(design, operation.work(cluster), operation.policy, replication=number)
         for number in range(TRIALS)
     )
 
 
-def after(design: DesignSpec, act: Act, number: int) -> RolloutResult:
+def simulate_operation(design: DesignSpec, operation: Operation, number: int) -> RolloutResult:
     """Return the impact of an instantaneous operation on the clients."""
     trial = trial_at_rest(TrialConfig(design, (), from_seconds(200.0), 0, number))
     writes, begin_ns = (
@@ -129,7 +131,7 @@ def after(design: DesignSpec, act: Act, number: int) -> RolloutResult:
         trial.start_ns + from_seconds(60.0),
     )
     trial.world.kernel.run_until(begin_ns)
-    act(trial.world)
+    operation(trial.world)
     trial.world.kernel.run_until(begin_ns + from_seconds(60.0))
     gaps = tuple(
         Gap(name, share, (start_ns - begin_ns) / 1e9, (end_ns - begin_ns) / 1e9)
@@ -140,18 +142,18 @@ def after(design: DesignSpec, act: Act, number: int) -> RolloutResult:
     return RolloutResult((), (), 0.0, False, True, gaps, (), 0.0, 0.0, 0.0)
 
 
-def down_s(course: RolloutResult, path: str) -> float:
-    gaps = (gap.end_s - gap.start_s for gap in course.writes if gap.application == path)
-    return sum(gap_s for gap_s in gaps if gap_s > QUIET_S)
+def sum_downtime_s(rollout: RolloutResult, path: str) -> float:
+    gaps = (gap.end_s - gap.start_s for gap in rollout.writes if gap.application == path)
+    return sum(gap_s for gap_s in gaps if gap_s > MIN_GAP_S)
 
 
-@pytest.mark.parametrize(("cluster", "work"), one_in(5, sorted(measured())))
+@pytest.mark.parametrize(("cluster", "work"), one_in(5, sorted(read_measurements())))
 def test_a_rollout_has_the_measured_impact(cluster: str, work: str) -> None:
     """If this fails, a runbook predicts a different gap from the one that clients see."""
-    courses = simulated(cluster, work)
+    rollouts = simulate_rollouts(cluster, work)
     for path in ("direct", "proxy"):
-        real = [float(row[f"down_{path}"]) for row in measured()[cluster, work]]
-        simulated_s = median(down_s(course, path) for course in courses)
+        real = [float(row[f"down_{path}"]) for row in read_measurements()[cluster, work]]
+        simulated_s = median(sum_downtime_s(rollout, path) for rollout in rollouts)
         # Programs started a few tenths of a second later on the busy lab machine.
         assert min(real) - 1.0 <= simulated_s <= max(real) + 1.0
 
@@ -159,22 +161,26 @@ def test_a_rollout_has_the_measured_impact(cluster: str, work: str) -> None:
 @pytest.mark.parametrize("cluster", ["redis-5s", "redis-30s"])
 def test_a_sentinel_failover_loses_writes_and_a_fenced_one_none(cluster: str) -> None:
     """If this fails, sengu misses that a planned SENTINEL FAILOVER loses 10 s of writes."""
-    real = median(float(row["lost_direct"]) for row in measured()[cluster, "reboot-careful"])
-    courses = simulated(cluster, "reboot-careful")
+    real = median(
+        float(row["lost_direct"]) for row in read_measurements()[cluster, "reboot-careful"]
+    )
+    rollouts = simulate_rollouts(cluster, "reboot-careful")
     # Three clients write, each at the rate of the one that was counted.
-    assert median(course.lost for course in courses) / 3 == pytest.approx(real, rel=0.15)
-    finished = WORKS["reboot-careful"]
-    manner = RolloutPolicy(masters_first=False, hands_over="safely", waits="served")
-    fenced = simulate_rollout(design_of(cluster), finished.work(cluster), manner)
+    assert median(rollout.lost for rollout in rollouts) / 3 == pytest.approx(real, rel=0.15)
+    operation = OPERATIONS["reboot-careful"]
+    policy = RolloutPolicy(masters_first=False, hands_over="safely", waits="served")
+    fenced = simulate_rollout(load_cluster_design(cluster), operation.work(cluster), policy)
     assert fenced.lost == 0
-    assert down_s(fenced, "proxy") < 5.0
+    assert sum_downtime_s(fenced, "proxy") < 5.0
 
 
 def test_a_reload_sends_new_connections_to_replicas_for_as_long_as_measured() -> None:
     """If this fails, an HAProxy reload looks harmless to clients that connect for each write."""
-    rows = measured()["redis-5s", "haproxy-reload"]
+    rows = read_measurements()["redis-5s", "haproxy-reload"]
     real = max(float(row["down_fresh"]) for row in rows)
-    trial = trial_at_rest(TrialConfig(design_of("redis-5s"), (), from_seconds(20.0), 0, 0))
+    trial = trial_at_rest(
+        TrialConfig(load_cluster_design("redis-5s"), (), from_seconds(20.0), 0, 0)
+    )
     section = trial.world.processes["haproxy@lb1"].program.sections["shop"]  # type: ignore[union-attr]
     assert len(section.used) == 1
     reload_haproxy(trial.world)
@@ -186,33 +192,36 @@ def test_a_reload_sends_new_connections_to_replicas_for_as_long_as_measured() ->
     assert real - 0.25 < until_s < real + 0.25
 
 
-def table() -> str:
+def format_table() -> str:
     """Return the measured and simulated impact of each operation, as Markdown."""
     lines = [["work", "cluster", "directly", "through HAProxy", "writes lost"], ["---"] * 5]
-    for (cluster, work), rows in sorted(measured().items(), key=lambda item: item[0][::-1]):
-        courses = simulated(cluster, work)
+    for (cluster, work), rows in sorted(
+        read_measurements().items(), key=lambda item: item[0][::-1]
+    ):
+        rollouts = simulate_rollouts(cluster, work)
         cells = [
             f"{mean(float(row[f'down_{path}']) for row in rows):.1f}, "
-            f"{mean(down_s(course, path) for course in courses):.1f}"
+            f"{mean(sum_downtime_s(rollout, path) for rollout in rollouts):.1f}"
             for path in ("direct", "proxy")
         ]
         lost = mean(float(row["lost_direct"]) for row in rows)
-        cells.append(f"{lost:.0f}, {mean(course.lost for course in courses) / 3:.0f}")
+        cells.append(f"{lost:.0f}, {mean(rollout.lost for rollout in rollouts) / 3:.0f}")
         lines.append([f"`{work}`", cluster, *cells])
     return "\n".join(f"| {' | '.join(cells)} |" for cells in lines)
 
 
 @pytest.mark.slow
-def test_the_page_shows_what_is_simulated_today() -> None:
+def test_the_readme_shows_the_current_simulation_results() -> None:
     """If this fails, the page reports an accuracy that the model no longer has.
 
     ``python -m tests.fidelity.test_planned_work`` regenerates the page.
     """
     page = PAGE.read_text(encoding="utf-8")
-    assert fill(page, {"measured-rounds": table()}) == page
+    assert fill(page, {"measured-rounds": format_table()}) == page
 
 
 if __name__ == "__main__":
     PAGE.write_text(
-        fill(PAGE.read_text(encoding="utf-8"), {"measured-rounds": table()}), encoding="utf-8"
+        fill(PAGE.read_text(encoding="utf-8"), {"measured-rounds": format_table()}),
+        encoding="utf-8",
     )

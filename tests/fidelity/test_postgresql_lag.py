@@ -1,4 +1,4 @@
-"""The lag of a PostgreSQL replica, against servers whose primary was killed."""
+"""Test PostgreSQL's replication lag against real servers (``data/own/postgresql_lag.csv``)."""
 
 from __future__ import annotations
 
@@ -13,7 +13,7 @@ from sengu.models.postgresql.spec import WRITE_LAG
 MEASURED = Path(__file__).parent / "data/own/postgresql_lag.csv"
 
 
-def test_a_standby_lags_as_measured() -> None:
+def test_a_replica_lags_as_measured() -> None:
     """If this fails, asynchronous replication loses more or fewer writes than measured."""
     with MEASURED.open(encoding="utf-8") as file:
         rows = [row for row in csv.DictReader(file) if row["load"] == "steady"]

@@ -1,4 +1,4 @@
-"""Outages in which the failover worked and the application stayed down, from public reports."""
+"""Reproduce published outages in which the failover worked but the application stayed down."""
 
 from __future__ import annotations
 
@@ -38,7 +38,7 @@ def test_a_published_outage_is_reproduced_and_its_remedy_ends_it(client: str) ->
     """If this fails, sengu misses a real outage, or the setting that prevents it."""
     (store, endpoint, fault), pool, remedy = OUTAGES[client]
 
-    def down_s(options: dict[str, object]) -> float:
+    def simulate_downtime_s(options: dict[str, object]) -> float:
         stores = {"db": {"client": client, **options}}
         design = {
             "hosts": {"zone1": ["db1", "web"], "zone2": ["db2"]},
@@ -51,8 +51,8 @@ def test_a_published_outage_is_reproduced_and_its_remedy_ends_it(client: str) ->
         )
         return median(float(row["down_s"]) for row in trials.rows)
 
-    assert down_s(pool) > 900.0
-    assert down_s({**pool, **remedy}) < 200.0
+    assert simulate_downtime_s(pool) > 900.0
+    assert simulate_downtime_s({**pool, **remedy}) < 200.0
 
 
 @pytest.mark.parametrize(
@@ -63,7 +63,7 @@ def test_a_published_outage_is_reproduced_and_its_remedy_ends_it(client: str) ->
         ({"haproxy.local.listen.primary.init-state": "down"}, 5.0, 10.0),
     ],
 )
-def test_a_restart_of_haproxy_can_last(
+def test_an_haproxy_restart_can_cause_a_long_outage(
     settings: dict[str, str], least_s: float, most_s: float
 ) -> None:
     """If this fails, the claims of docs/clients.md about HAProxy's start no longer hold."""

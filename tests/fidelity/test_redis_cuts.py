@@ -1,7 +1,7 @@
-"""After a partition, replication resumes at TCP's retransmission (``network/tcp_direction.py``).
+"""Test that Redis replication resumes at TCP's next retransmission after a partition.
 
-Measured with redis-server 7.0.15 (``data/own``): M9b, M9c and M9d isolate a replica for 30, 10 and
-75 s, and M15 isolates the master for 4 s.
+The model is in ``network/tcp_direction.py``. Measured with redis-server 7.0.15 (``data/own``): M9b,
+M9c and M9d isolate a replica for 30, 10 and 75 s, and M15 isolates the master for 4 s.
 """
 
 from __future__ import annotations
@@ -17,11 +17,11 @@ from sengu.sim.watch import Watch
 from tests.support.sentinel_worlds import log_of, trial
 
 TRIALS = 120
-RATE_OF_M9 = ("applications.app.stores.foo.write-rate=20/s",)
-OPTIONS = ("redis.foo.min-replicas-to-write=1", "redis.foo.replicas=[b]")
+M9_WRITE_RATE = ("applications.app.stores.foo.write-rate=20/s",)
+MIN_REPLICAS = ("redis.foo.min-replicas-to-write=1", "redis.foo.replicas=[b]")
 
 
-def resumes_at_s(*faults: str, direction: str, replication: int) -> float:
+def measure_resume_time_s(*faults: str, direction: str, replication: int) -> float:
     """Return when this direction carries data again, in seconds since the first fault."""
     times_s: list[float] = []
 
@@ -34,7 +34,7 @@ def resumes_at_s(*faults: str, direction: str, replication: int) -> float:
 
         Watch(link.kernel, "test/way", lambda: getattr(link, direction), on_change, initial=True)
 
-    trial(*faults, until_s=200, replication=replication, sets=RATE_OF_M9, attach=(listen,))
+    trial(*faults, until_s=200, replication=replication, sets=M9_WRITE_RATE, attach=(listen,))
     return times_s[0]
 
 
@@ -51,7 +51,8 @@ def test_a_replica_catches_up_as_measured(
     """If this fails, a short partition leaves no replica behind (M9c and M9b)."""
     isolate = f"isolate b at 60s for {cut_s}s"
     resumed_s = sorted(
-        resumes_at_s(isolate, direction="flows", replication=number) for number in range(TRIALS)
+        measure_resume_time_s(isolate, direction="flows", replication=number)
+        for number in range(TRIALS)
     )
     # The first waits of the two configurations, with 40 and 60 trials, differ by this much.
     assert median(resumed_s) == pytest.approx(median_s, rel=0.015)
@@ -59,11 +60,11 @@ def test_a_replica_catches_up_as_measured(
     assert resumed_s[-TRIALS // 10] == pytest.approx(p90_s, rel=0.015)
 
 
-def test_a_replica_that_timed_out_reconnects_at_its_cron() -> None:
+def test_a_replica_that_timed_out_reconnects_at_its_next_cron_tick() -> None:
     """If this fails, the replica waits for TCP first. M9d: p10 0.10, median 0.55, p90 0.98 s."""
     isolate = "isolate b at 60s for 75s"
     after_s = [
-        resumes_at_s(isolate, direction="flows", replication=number) - 75
+        measure_resume_time_s(isolate, direction="flows", replication=number) - 75
         for number in range(TRIALS)
     ]
     assert 0.35 < median(after_s) < 0.65
@@ -78,7 +79,7 @@ def test_each_end_waits_for_its_own_retransmission() -> None:
     """
     isolate = "isolate b at 60s for 10s"
     for replication in range(6):
-        acks = resumes_at_s(isolate, direction="acknowledges", replication=replication)
+        acks = measure_resume_time_s(isolate, direction="acknowledges", replication=replication)
         assert 63 * 0.207 < acks < 1 + 63 * 0.218
 
 
@@ -86,7 +87,7 @@ def test_the_backoff_continues_across_a_second_partition() -> None:
     """If this fails, a heal between two retransmissions resets the backoff (RFC 6298)."""
     cuts = ("isolate b at 60s for 4s", "isolate b at 65s for 4s")
     for replication in range(6):
-        flows = resumes_at_s(*cuts, direction="flows", replication=replication)
+        flows = measure_resume_time_s(*cuts, direction="flows", replication=replication)
         assert flows == pytest.approx(63 * 0.2105, rel=0.04)
 
 
@@ -107,7 +108,7 @@ def test_min_replicas_counts_acks() -> None:
     """
     for replication in range(6):
         finished = trial(
-            "isolate b at 60s for 8s", until_s=80, sets=OPTIONS, replication=replication
+            "isolate b at 60s for 8s", until_s=80, sets=MIN_REPLICAS, replication=replication
         )
         accepting = finished.servers["redis@a"].accepting
         refused_at, again_at = accepting[-2][1], accepting[-1][0]

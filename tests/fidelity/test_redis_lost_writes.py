@@ -1,4 +1,4 @@
-"""Lost writes by arithmetic: 100 a second, for as long as only the master has them.
+"""Test Redis's lost writes against arithmetic: 100 for each second of unreplicated writes.
 
 The code is in ``RedisServer.stopped`` and ``discard``. Measured (M15 in ``data/own``): at 100 a
 second, a 4 s partition and a kill 1.5 s later lost 550.
@@ -10,10 +10,10 @@ import pytest
 
 from tests.support.sentinel_worlds import log_of, trial
 
-FAR = "network.within-site=200ms"
+HIGH_LATENCY = "network.within-site=200ms"
 
 
-def lost(*faults: str, until_s: int = 200, sets: tuple[str, ...] = ()) -> float:
+def count_lost_writes(*faults: str, until_s: int = 200, sets: tuple[str, ...] = ()) -> float:
     """Return the writes lost since the first fault, according to the ledger."""
     finished = trial(*faults, until_s=until_s, sets=sets)
     logged = sum(int(str(event.words["count"])) for event in log_of(finished).all("writes-lost"))
@@ -37,13 +37,13 @@ def test_unreplicated_writes_are_lost_with_the_master(
     faults: tuple[str, ...], expected: float
 ) -> None:
     """If this fails, a partition before a crash loses nothing, or replicated writes are lost."""
-    assert lost(*faults, until_s=100) == pytest.approx(expected, abs=0.5)
+    assert count_lost_writes(*faults, until_s=100) == pytest.approx(expected, abs=0.5)
 
 
 @pytest.mark.parametrize("death", ["kill redis@a at 60s", "down a at 60s"])
 def test_writes_in_flight_are_lost_with_the_master(death: str) -> None:
     """If this fails, replication latency loses nothing, at 100 a second and 200 ms one way."""
-    assert lost(death, until_s=100, sets=(FAR,)) == pytest.approx(20, abs=0.5)
+    assert count_lost_writes(death, until_s=100, sets=(HIGH_LATENCY,)) == pytest.approx(20, abs=0.5)
 
 
 @pytest.mark.parametrize(
@@ -51,7 +51,7 @@ def test_writes_in_flight_are_lost_with_the_master(death: str) -> None:
 )
 def test_writes_sent_before_a_partition_arrive(silence: str, expected: float) -> None:
     """If this fails, a partition or a hang discards the 200 ms of writes in flight."""
-    lost_then = lost(silence, "kill redis@a at 62s", until_s=100, sets=(FAR,))
+    lost_then = count_lost_writes(silence, "kill redis@a at 62s", until_s=100, sets=(HIGH_LATENCY,))
     assert lost_then == pytest.approx(expected, abs=0.5)
 
 
@@ -61,10 +61,10 @@ def test_a_replica_stays_caught_up_after_a_pause_of_the_writer() -> None:
     The master dies 50 ms after they resume, so 5 writes are lost, not the usual 20 in flight.
     """
     pause = ("hang writer@a at 60s for 10s",)
-    assert lost(*pause, "kill redis@a at 70.05s", until_s=80, sets=(FAR,)) < 6
+    assert count_lost_writes(*pause, "kill redis@a at 70.05s", until_s=80, sets=(HIGH_LATENCY,)) < 6
 
 
-def test_a_restart_without_data_loses_all() -> None:
+def test_a_restart_without_persistence_loses_all_writes() -> None:
     """If this fails, a master that restarts empty loses nothing."""
     finished = trial("restart redis@a at 60s after 1s", until_s=80)
     ledger = finished.world.stores["foo"].history.lost

@@ -1,7 +1,7 @@
-"""When a replica needs a full resync, according to ``replication.c`` and ``server.c`` of 7.0.
+"""Test when a replica needs a full resync, against ``replication.c`` and ``server.c`` of Redis 7.0.
 
-Each docstring names the function of the source, and the measurement in ``data/own`` if there is
-one.
+Each docstring names the function in the Redis source, and the measurement in ``data/own`` (such as
+M8b) if there is one.
 """
 
 from __future__ import annotations
@@ -13,17 +13,19 @@ from sengu.models.redis.history import History
 from tests.support.sentinel_worlds import log_of, trial
 
 
-def resync_kinds(*faults: str, until_s: int, sets: tuple[str, ...] = (), entity: str) -> list[str]:
+def find_resync_kinds(
+    *faults: str, until_s: int, sets: tuple[str, ...] = (), entity: str
+) -> list[str]:
     """Return the kind of each resync of this server since the first fault."""
     log = log_of(trial(*faults, until_s=until_s, sets=sets))
     return [str(event.words["how"]) for event in log.all("link-up", entity=entity)]
 
 
 @pytest.mark.parametrize("replica", ["redis@b", "redis@c"])
-def test_an_aof_holds_no_replication_id(replica: str) -> None:
+def test_an_aof_stores_no_replication_id(replica: str) -> None:
     """If this fails, a restarted master allows a partial resync (``loadDataFromDisk``)."""
     restart, aof = "restart redis@a at 60s after 1s", ("redis.foo.appendonly=yes",)
-    assert resync_kinds(restart, until_s=80, sets=aof, entity=replica) == ["full-resync"]
+    assert find_resync_kinds(restart, until_s=80, sets=aof, entity=replica) == ["full-resync"]
 
 
 SNAPSHOTS = ("redis.foo.save=3600 1",)
@@ -37,13 +39,15 @@ def test_a_graceful_stop_leaves_the_replication_id_on_disk() -> None:
     """
     for server, replica in (("redis@b", "redis@b"), ("redis@a", "redis@b")):
         stop = f"down {server} at 60s for 2s"
-        assert resync_kinds(stop, until_s=80, sets=SNAPSHOTS, entity=replica) == ["partial-resync"]
+        assert find_resync_kinds(stop, until_s=80, sets=SNAPSHOTS, entity=replica) == [
+            "partial-resync"
+        ]
     kill, stop = "restart redis@a at 60s after 2s", "down redis@a at 60s for 2s"
-    assert resync_kinds(kill, until_s=80, sets=SNAPSHOTS, entity="redis@b") == ["full-resync"]
-    assert resync_kinds(stop, until_s=80, entity="redis@b") == ["full-resync"]
+    assert find_resync_kinds(kill, until_s=80, sets=SNAPSHOTS, entity="redis@b") == ["full-resync"]
+    assert find_resync_kinds(stop, until_s=80, entity="redis@b") == ["full-resync"]
 
 
-SLOWLY = ("applications.app.stores.foo.write-rate=20/s",)
+LOW_WRITE_RATE = ("applications.app.stores.foo.write-rate=20/s",)
 
 
 @pytest.mark.parametrize("away", ["restart redis@b at 60s after {}", "down redis@b at 60s for {}"])
@@ -54,7 +58,7 @@ def test_a_replica_resumes_from_the_dump_of_its_last_full_resync(away: str, afte
     ``readSyncBulkPayload``, with ``save ""``. M9a and M9e: all 100 resyncs were partial, after 8
     ms.
     """
-    log = log_of(trial(away.format(after), until_s=230, sets=SLOWLY))
+    log = log_of(trial(away.format(after), until_s=230, sets=LOW_WRITE_RATE))
     up = log.all("link-up", entity="redis@b")
     assert [event.words["how"] for event in up] == ["partial-resync"]
     assert up[0].at_s == pytest.approx(float(after[:-1]), abs=0.02)
@@ -63,18 +67,20 @@ def test_a_replica_resumes_from_the_dump_of_its_last_full_resync(away: str, afte
 def test_the_backlog_is_limited() -> None:
     """If this fails, the backlog is unlimited (``masterTryPartialResynchronization``)."""
     for size, expected in (("1048576", "partial-resync"), ("30000", "full-resync")):
-        sets = (*SLOWLY, f"redis.foo.repl-backlog-size={size}")
+        sets = (*LOW_WRITE_RATE, f"redis.foo.repl-backlog-size={size}")
         kill = "restart redis@b at 60s after 8s"
-        assert resync_kinds(kill, until_s=90, sets=sets, entity="redis@b") == [expected]
+        assert find_resync_kinds(kill, until_s=90, sets=sets, entity="redis@b") == [expected]
         cut = "isolate b at 60s for 80s"
-        assert resync_kinds(cut, until_s=160, sets=sets, entity="redis@b") == [expected]
+        assert find_resync_kinds(cut, until_s=160, sets=sets, entity="redis@b") == [expected]
 
 
-def test_the_dump_of_a_replica_serves_under_a_new_master_too() -> None:
+def test_a_replica_resumes_from_its_dump_under_a_new_master() -> None:
     """If this fails, a replica that missed a failover needs a full resync. M13: 0 of 60 did."""
     faults = ("kill redis@a at 60s", "restart redis@b at 60s after 12s")
-    sets = (*SLOWLY, "sentinel.foo.failover-timeout=10s")
-    assert resync_kinds(*faults, until_s=100, sets=sets, entity="redis@b") == ["partial-resync"]
+    sets = (*LOW_WRITE_RATE, "sentinel.foo.failover-timeout=10s")
+    assert find_resync_kinds(*faults, until_s=100, sets=sets, entity="redis@b") == [
+        "partial-resync"
+    ]
 
 
 def test_an_aborted_promotion_needs_a_full_resync() -> None:
@@ -95,7 +101,9 @@ def test_a_graceful_stop_loses_nothing() -> None:
     assert log_of(lost).all("writes-lost") == []
 
 
-def up_at(*faults: str, sets: tuple[str, ...] = (), replication: int) -> dict[str, float]:
+def find_resync_times(
+    *faults: str, sets: tuple[str, ...] = (), replication: int
+) -> dict[str, float]:
     """Return when each replica completed a full resync, in seconds since the first fault."""
     log = log_of(trial(*faults, until_s=100, sets=sets, replication=replication))
     return {event.entity: event.at_s for event in log.all("link-up", how="full-resync")}
@@ -107,12 +115,12 @@ NO_BACKLOG = "redis.foo.repl-backlog-size=1"
 def test_replicas_that_wait_share_one_snapshot() -> None:
     """If this fails, each replica has its own delay (``shouldStartChildReplication``)."""
     for replication in range(4):
-        up = up_at("restart redis@a at 60s after 2s", replication=replication)
+        up = find_resync_times("restart redis@a at 60s after 2s", replication=replication)
         assert up["redis@b"] == pytest.approx(up["redis@c"], abs=1e-6)
 
 
 @pytest.mark.slow
-def test_a_master_that_was_restarted_sends_at_its_fifth_or_sixth_cron() -> None:
+def test_a_restarted_master_starts_the_transfer_at_its_fifth_or_sixth_cron_tick() -> None:
     """If this fails, the transfer starts at other times than 5.04 or 6.05 s (M8a and M8b).
 
     In all 153 trials, the choice followed from the first replica's request (the earlier of two U(0,
@@ -121,7 +129,7 @@ def test_a_master_that_was_restarted_sends_at_its_fifth_or_sixth_cron() -> None:
     """
     at_s = []
     for replication in range(150):
-        up = up_at("restart redis@a at 60s after 1s", replication=replication)
+        up = find_resync_times("restart redis@a at 60s after 1s", replication=replication)
         assert up["redis@b"] == pytest.approx(up["redis@c"], abs=1e-6)
         at_s.append(up["redis@b"] - 1)
     early = [time_s for time_s in at_s if time_s == pytest.approx(5.045, abs=0.02)]
@@ -135,7 +143,7 @@ def test_a_replica_that_arrives_during_a_transfer_waits_for_the_next() -> None:
     sets = ("redis.foo.dataset={transfer-time: 10s}", NO_BACKLOG)
     for replication in range(4):
         late = ("restart redis@b at 60s after 1s", "restart redis@c at 60s after 9s")
-        up = up_at(*late, sets=sets, replication=replication)
+        up = find_resync_times(*late, sets=sets, replication=replication)
         assert up["redis@c"] == pytest.approx(up["redis@b"] + 10, abs=0.01)
 
 
@@ -143,7 +151,7 @@ def test_an_abandoned_snapshot_delays_no_replica() -> None:
     """If this fails, a replica waits for the snapshot of a dead one (``rdbPipeReadHandler``)."""
     sets = ("redis.foo.dataset={transfer-time: 10s}", NO_BACKLOG)
     faults = ("restart redis@b at 60s after 1s", "kill redis@b at 69s")
-    up = up_at(*faults, "restart redis@c at 66s after 4s", sets=sets, replication=0)
+    up = find_resync_times(*faults, "restart redis@c at 66s after 4s", sets=sets, replication=0)
     assert up["redis@c"] < 10 + 1 + 6 + 10 + 0.1
 
 
@@ -160,7 +168,7 @@ def test_the_replication_timeout_counts_whole_seconds() -> None:
     assert all(60 < at_s < 62.1 for at_s in timeouts_s) and max(timeouts_s) > 61
 
 
-def test_a_master_knows_the_id_before_its_own_and_no_older_one() -> None:
+def test_a_master_remembers_only_its_previous_replication_id() -> None:
     """If this fails, a replica that missed two failovers gets a partial resync.
 
     Source: ``masterTryPartialResynchronization``.

@@ -1,4 +1,4 @@
-"""Redis Sentinel against measured failovers in sixteen configurations, eight from ``data/own``."""
+"""Test Sentinel failovers against measurements of 16 configurations, 8 of them in ``data/own``."""
 
 from __future__ import annotations
 
@@ -19,11 +19,11 @@ from tests.validation.report import Report
 TRIALS = 240
 """The standard error of the simulated median of U(0, 1 s) is 0.03 s."""
 MORE_TRIALS = 1000
-"""The same for a Sentinel that is first in a third of the trials."""
+"""Gives the same standard error for a Sentinel that is first in only a third of the trials."""
 
 # In the 47 failovers of C6, the second of three +sdown events was late: its median is 5.66 s, while
 # three independent cycles give 5.54 +- 0.05 s. Each Sentinel alone is as expected, and a repetition
-# (data/own) does not show it, so it is a sampling accident. All later milestones inherit it. So C6
+# (data/own) does not show it, so it is sampling noise. All later milestones inherit it. So C6
 # is judged by the intervals between milestones, and its repetitions by all milestones.
 LATE_STARTS = {"C6, 6 s"}
 
@@ -34,20 +34,20 @@ STARTED_TOGETHER = "C6, 6 s, started together"
 
 STOPPED_AGAIN = (STARTED_TOGETHER, "C6, 6 s, started apart")
 
-# In so young a cluster, a Sentinel still pings both replicas together, because it learned of them
-# from one INFO. The first of the two is then no earlier than either.
-HEARD_OF_TOGETHER = ("M2", "S1_sdown_replica")
+# In a newly started cluster, a Sentinel still pings both replicas together, because it learned of
+# them from one INFO. The first of the two is then no earlier than either.
+DISCOVERED_TOGETHER = ("M2", "S1_sdown_replica")
 
 RARELY_FIRST = (*STOPPED_AGAIN, "M7", *CONFIGURATIONS_OF_2015)
 
-ALL = {case.name: case for case in MEASURED}
-EVERY_DAY = ("C1",)
-NAMES = slow_unless(EVERY_DAY.__contains__, ALL)
+CASES_BY_NAME = {case.name: case for case in MEASURED}
+QUICK_CASES = ("C1",)
+NAMES = slow_unless(QUICK_CASES.__contains__, CASES_BY_NAME)
 
 
 @cache
-def report(name: str) -> Report:
-    case = ALL[name]
+def make_report(name: str) -> Report:
+    case = CASES_BY_NAME[name]
     measured = read_measured(MEASURED[case], case.table)
     trials = MORE_TRIALS if name in RARELY_FIRST else TRIALS
     return compare(case, measured, simulated(case, measured, range(trials)))
@@ -58,11 +58,11 @@ def test_milestones_match_the_measurement(name: str) -> None:
     """If this fails, detection, election or failover is faster or slower than in real Redis."""
     missed = [
         comparison.sampling_error()
-        for comparison in report(name).comparisons
+        for comparison in make_report(name).comparisons
         if comparison.verdict == "MISS"
         and not comparison.column.endswith("_convert")
         and (name not in LATE_STARTS or "sdown" in comparison.column or " - " in comparison.column)
-        and (name, comparison.column) != HEARD_OF_TOGETHER
+        and (name, comparison.column) != DISCOVERED_TOGETHER
         and (name != STARTED_TOGETHER or not comparison.column.endswith(("_odown", "_try")))
     ]
     assert not missed, "\n".join(missed)
@@ -71,7 +71,7 @@ def test_milestones_match_the_measurement(name: str) -> None:
 @pytest.mark.parametrize("name", NAMES)
 def test_outcomes_match_the_measurement(name: str) -> None:
     """If this fails, sengu has failovers that did not occur, or keeps writes that were lost."""
-    failures = [fact.text for fact in report(name).facts if not fact.holds]
+    failures = [fact.text for fact in make_report(name).facts if not fact.holds]
     assert not failures, "\n".join(failures)
 
 
@@ -88,7 +88,7 @@ def test_large_samples_are_within_the_tolerance(name: str, large: int) -> None:
     """If this fails, a well-measured median is off by 60 ms, or a p90 by 120 ms."""
     off = [
         comparison.sampling_error()
-        for comparison in report(name).comparisons
+        for comparison in make_report(name).comparisons
         if len(comparison.real) >= large
         and not comparison.passes
         # These are mixtures with a 1 s gap at a quantile, so the measurement's sampling error
@@ -110,5 +110,5 @@ def test_large_samples_are_within_the_tolerance(name: str, large: int) -> None:
 )
 def test_lost_writes_match_the_measurement(name: str, column: str) -> None:
     """If this fails, the loss from a split brain or a restarted master is off by over 3 %."""
-    (comparison,) = (row for row in report(name).comparisons if row.column == column)
+    (comparison,) = (row for row in make_report(name).comparisons if row.column == column)
     assert comparison.passes, comparison.sampling_error()

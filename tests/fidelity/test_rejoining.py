@@ -1,4 +1,4 @@
-"""The return of a hung or crashed member, against real MySQL groups and Galera clusters.
+"""Test how a hung or crashed member rejoins, against real MySQL groups and Galera clusters.
 
 Each measured trial (``returns.csv`` in ``data/mysql-group`` and ``data/galera``) is replayed with
 its own start-up time, which depends on the machine's load rather than on the protocol.
@@ -40,14 +40,14 @@ FIRST_PREDICTED: Final = 300
 
 
 def read_trials(system: str) -> list[Row]:
-    """Return the trials that were predicted first."""
+    """Return the trials that were measured after their prediction was recorded."""
     file = Path(__file__).parent / "data" / system / "returns.csv"
     with file.open(encoding="utf-8", newline="") as lines:
         rows = [row for row in csv.DictReader(lines) if not row["readmitted"]]
     return [row for row in rows if int(row["trial"]) >= FIRST_PREDICTED]
 
 
-def script_of(fault: str) -> tuple[str, ...]:
+def make_script(fault: str) -> tuple[str, ...]:
     """Translate a lab's fault name into a script."""
     if fault == "pair-started":
         return f"down mysql@a at {FAULT_AT_S}s for 3s", f"down mysql@c at {FAULT_AT_S + 1}s for 2s"
@@ -60,11 +60,11 @@ def script_of(fault: str) -> tuple[str, ...]:
 
 def simulate(row: Row, runs: int) -> Iterator[Times]:
     """Yield the lab's columns for simulated runs of a trial; ``ready`` sets the start-up time."""
-    is_galera, script = row["system"] == "galera", script_of(row["fault"])
+    is_galera, script = row["system"] == "galera", make_script(row["fault"])
     options = {"members": ["a", "b", "c"], **OPTIONS.get(row["setting"], {})}
     back_s = float(script[0].rpartition(" ")[2].removesuffix("s"))
     if row.get("ready") and row["fault"].startswith("killed"):
-        # A Galera node is heard half a second after it connects.
+        # A Galera node is noticed by its peers half a second after it connects.
         start_s = float(row["ready"]) - back_s + 0.5 * is_galera
         options["start-time" if is_galera else "crash-recovery"] = f"{start_s:.3f}s"
     block = "galera" if is_galera else "group-replication"
@@ -72,11 +72,11 @@ def simulate(row: Row, runs: int) -> Iterator[Times]:
     design = sengu.design(parts).spec
     faults = parse_script(design, script)
     for replication in range(runs):
-        order = TrialConfig(design, faults, from_seconds(100), replication=replication)
-        yield _galera_times(order, back_s) if is_galera else _group_times(order, back_s)
+        config = TrialConfig(design, faults, from_seconds(100), replication=replication)
+        yield _simulate_galera(config, back_s) if is_galera else _simulate_group(config, back_s)
 
 
-def _group_times(order: TrialConfig, back_s: float) -> Times:
+def _simulate_group(config: TrialConfig, back_s: float) -> Times:
     admitted_ns: list[int] = []
 
     def watch(trial: Trial) -> None:
@@ -89,7 +89,7 @@ def _group_times(order: TrialConfig, back_s: float) -> Times:
         )
         meter.listen(lambda state, from_ns, to_ns: admitted_ns.extend([from_ns] * state))
 
-    trial = run_trial(order, watch)
+    trial = run_trial(config, watch)
     log = EventLog(trial.world.trace.records, trial.fault_ns)
     events = {"old_told": "was-expelled", "elected": "primary-elected", "rejoined": "online"}
     times = {column: event.at_s for column, name in events.items() if (event := log.first(name))}
@@ -97,7 +97,7 @@ def _group_times(order: TrialConfig, back_s: float) -> Times:
     return times | {"admitted": to_seconds(admitted_ns[0] - trial.fault_ns)}
 
 
-def _galera_times(order: TrialConfig, back_s: float) -> Times:
+def _simulate_galera(config: TrialConfig, back_s: float) -> Times:
     pauses_s: list[float] = []
 
     def on_interval(accepts: bool, from_ns: int, to_ns: int) -> None:
@@ -110,32 +110,32 @@ def _galera_times(order: TrialConfig, back_s: float) -> Times:
             on_interval
         )
 
-    trial = run_trial(order, watch)
+    trial = run_trial(config, watch)
     log = EventLog(trial.world.trace.records, trial.fault_ns)
-    whole = log.first("view", members=3, status="primary")
-    assert whole is not None
+    full_view = log.first("view", members=3, status="primary")
+    assert full_view is not None
     rejoined_s = max(event.at_s for event in log.all("synced")) - back_s
-    return {"admitted": whole.at_s, "rejoined": rejoined_s, "down_3": sum(pauses_s)}
+    return {"admitted": full_view.at_s, "rejoined": rejoined_s, "down_3": sum(pauses_s)}
 
 
 @cache
-def replays(system: str) -> list[tuple[Row, list[Times]]]:
+def replay_trials(system: str) -> list[tuple[Row, list[Times]]]:
     return [(row, [*simulate(row, runs=3)]) for row in read_trials(system)]
 
 
-def errors_s(system: str, column: str, faults: str = "") -> list[float]:
+def compute_errors_s(system: str, column: str, faults: str = "") -> list[float]:
     """Return how far the simulated median is from each trial whose fault contains ``faults``."""
     return [
         abs(median(run[column] for run in runs) - float(row[column]))
-        for row, runs in replays(system)
+        for row, runs in replay_trials(system)
         if row[column] and faults in row["fault"]
     ]
 
 
 @pytest.mark.parametrize("column", ["old_told", "elected"])
-def test_a_hung_member_is_expelled_and_finds_out_on_time(column: str) -> None:
+def test_a_hung_member_is_expelled_and_notices_at_the_measured_time(column: str) -> None:
     """If this fails, proxies route to an expelled primary for longer than measured."""
-    assert max(errors_s("mysql-group", column, "hung")) < 1.5
+    assert max(compute_errors_s("mysql-group", column, "hung")) < 1.5
 
 
 @pytest.mark.parametrize(
@@ -148,6 +148,8 @@ def test_a_hung_member_is_expelled_and_finds_out_on_time(column: str) -> None:
         ("galera", "down_3", "killed", 1.5),
     ],
 )
-def test_a_member_returns_on_time(system: str, column: str, faults: str, median_s: float) -> None:
+def test_a_member_rejoins_at_the_measured_time(
+    system: str, column: str, faults: str, median_s: float
+) -> None:
     """If this fails, a member's return or its stall of the others differs from the measurement."""
-    assert median(errors_s(system, column, faults)) < median_s
+    assert median(compute_errors_s(system, column, faults)) < median_s

@@ -1,4 +1,4 @@
-"""Each runbook was executed on real servers, with the predicted impact."""
+"""Test that each runbook had its predicted impact on real servers (``data/run-sheets``)."""
 
 from __future__ import annotations
 
@@ -14,14 +14,14 @@ from tests.support.parameters import one_in
 from tests.validation.real_programs.run_sheets import DATA, ROUNDS, TABLE
 
 PAGE: Final = Path(__file__).parent / "data/run-sheets/README.md"
-WITH_HOST: Final = re.compile(r"\b(db|lb)\d\b")
+HOST_PATTERN: Final = re.compile(r"\b(db|lb)\d\b")
 
 
-def commands_of(sheet: str) -> set[str]:
+def extract_commands(runbook: str) -> set[str]:
     """Return the commands of a runbook, without host names."""
     return {
-        WITH_HOST.sub("HOST", command)
-        for command in re.findall(r"(?m)^- (?:\[ \] )?`(.+?)`", sheet)
+        HOST_PATTERN.sub("HOST", command)
+        for command in re.findall(r"(?m)^- (?:\[ \] )?`(.+?)`", runbook)
     }
 
 
@@ -29,7 +29,7 @@ def commands_of(sheet: str) -> set[str]:
 def test_each_command_was_run_on_a_real_server(name: str) -> None:
     """If this fails, a runbook has untested commands; run `sengu validate run-sheets`."""
     followed = (DATA / f"{name}.md").read_text(encoding="utf-8")
-    assert commands_of(ROUNDS[name].plan(trials=1).sheet()) == commands_of(followed)
+    assert extract_commands(ROUNDS[name].plan(trials=1).sheet()) == extract_commands(followed)
 
 
 def test_the_impact_was_as_predicted() -> None:
@@ -37,12 +37,12 @@ def test_the_impact_was_as_predicted() -> None:
     rows = [*csv.DictReader(TABLE.read_text(encoding="utf-8").splitlines())]
     assert {row["round"] for row in rows} == {*ROUNDS}
     for row in rows:
-        foretold_s, measured_s = float(row["foretold_s"]), float(row["measured_s"])
-        assert measured_s <= max(foretold_s + 1.5, 1.3 * foretold_s), row
+        predicted_s, measured_s = float(row["foretold_s"]), float(row["measured_s"])
+        assert measured_s <= max(predicted_s + 1.5, 1.3 * predicted_s), row
         assert row["writes_lost"] == "0"
 
 
-def table() -> str:
+def format_table() -> str:
     """Return the predicted and measured impact, as Markdown."""
     _, *rows = csv.reader(TABLE.read_text(encoding="utf-8").splitlines())
     lines = [["sheet", "foretold", "measured", "writes lost", "took"], ["---"] * 5]
@@ -56,9 +56,9 @@ def test_the_page_shows_the_measured_impact() -> None:
     ``python -m tests.fidelity.test_run_sheets`` regenerates the page.
     """
     page = PAGE.read_text(encoding="utf-8")
-    assert fill(page, {"run-sheets": table()}) == page
+    assert fill(page, {"run-sheets": format_table()}) == page
 
 
 if __name__ == "__main__":
     page = PAGE.read_text(encoding="utf-8")
-    PAGE.write_text(fill(page, {"run-sheets": table()}), encoding="utf-8")
+    PAGE.write_text(fill(page, {"run-sheets": format_table()}), encoding="utf-8")

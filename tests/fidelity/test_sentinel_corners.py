@@ -1,7 +1,7 @@
-"""Corner cases in the middle of a failover, according to ``sentinel.c`` of 7.0.
+"""Test corner cases during a Sentinel failover against ``sentinel.c`` of Redis 7.0.
 
-Each docstring names the function of the source, and the measurement if there is one. The hosts a, b
-and c each run a Sentinel and a Redis; the master is on a.
+Each docstring names the function in the Redis source, and the measurement if there is one. The
+hosts a, b and c each run a Sentinel and a Redis server; the master is on a.
 """
 
 from __future__ import annotations
@@ -13,21 +13,21 @@ from sengu.sim.clock import NS_PER_S
 from sengu.sim.engine import Engine
 from tests.support.sentinel_worlds import log_of, only, trial
 
-FIVE = (
+FIVE_HOSTS = (
     *(f"hosts.{host}={{site: lan, boot: 30s}}" for host in "de"),
     "redis.foo.replicas=[b, c, d, e]",
 )
-LEADERS = 24
-SENT = "+slave-reconf-sent"
+RESTART_TIMES = 24
+RECONF_SENT = "+slave-reconf-sent"
 
 
-@pytest.mark.parametrize("share", range(LEADERS))
+@pytest.mark.parametrize("share", range(RESTART_TIMES))
 def test_a_leader_restarted_after_the_promotion_knows_the_new_master(share: int) -> None:
-    """If this fails, it demotes the new master again (``rewriteConfigSentinelOption``)."""
-    until = {"until_s": 360, "replication": share}
-    leader = only(log_of(trial("kill redis@a at 60s", **until)).first("+elected-leader")).entity
-    restart = f"restart {leader} at {65 + 3 * share / LEADERS:.2f}s after 2s"
-    finished = trial("kill redis@a at 60s", restart, **until)
+    """If this fails, the leader demotes the new master (``rewriteConfigSentinelOption``)."""
+    options = {"until_s": 360, "replication": share}
+    leader = only(log_of(trial("kill redis@a at 60s", **options)).first("+elected-leader")).entity
+    restart = f"restart {leader} at {65 + 3 * share / RESTART_TIMES:.2f}s after 2s"
+    finished = trial("kill redis@a at 60s", restart, **options)
     group = finished.world.managers["foo"].group
     answers = {member.answer for member in group.members}
     assert len(answers) == 1 and answers != {"redis@a"}
@@ -61,7 +61,7 @@ def test_a_ring_of_three_keeps_replicating() -> None:
 
 
 def test_a_returned_master_that_was_not_converted_is_not_chosen() -> None:
-    """If this fails, it is promoted although its recorded offset is 0.
+    """If this fails, the old master is promoted although its recorded offset is 0.
 
     ``compareSlavesForPromotion``: a master's INFO has no replica offset.
     """
@@ -106,12 +106,12 @@ def test_a_replica_of_an_aborted_promotion_keeps_its_offset() -> None:
     sets = ("sentinel.foo.failover-timeout=10s",)
     same = []
     for replication in range(40):
-        until = {"sets": sets, "replication": replication}
+        options = {"sets": sets, "replication": replication}
         promoted = only(
-            log_of(trial("kill redis@a at 60s", until_s=70, **until)).first("+promoted-slave")
+            log_of(trial("kill redis@a at 60s", until_s=70, **options)).first("+promoted-slave")
         )
         kill = f"kill {promoted.entity} at {60.003 + promoted.at_s:.3f}s"
-        log = log_of(trial("kill redis@a at 60s", kill, until_s=90, **until))
+        log = log_of(trial("kill redis@a at 60s", kill, until_s=90, **options))
         later_choices = [event.words["name"] for event in log.all("+selected-slave")][1:]
         same += [later_choices[0] == promoted.words["name"]] if later_choices else []
     assert len(same) > 30 and 0.6 < sum(same) / len(same) < 0.95
@@ -119,7 +119,9 @@ def test_a_replica_of_an_aborted_promotion_keeps_its_offset() -> None:
 
 def hang_before_reconfiguration(sets: tuple[str, ...]) -> tuple[EventLog, str]:
     """Hang the first replica just before it is reconfigured; return the log and its name."""
-    first_sent = only(log_of(trial("kill redis@a at 60s", until_s=100, sets=sets)).first(SENT))
+    first_sent = only(
+        log_of(trial("kill redis@a at 60s", until_s=100, sets=sets)).first(RECONF_SENT)
+    )
     name = str(first_sent.words["name"])
     faults = ("kill redis@a at 60s", f"hang {name} at {60 + first_sent.at_s - 0.02:.3f}s")
     return log_of(trial(*faults, until_s=150, sets=sets)), name
@@ -132,13 +134,13 @@ def test_a_stuck_replica_blocks_the_following_ones() -> None:
     same tick as the switch, which frees the connections. The other replicas are corrected only
     later, by +fix-slave-config.
     """
-    log, stuck = hang_before_reconfiguration(FIVE)
+    log, stuck = hang_before_reconfiguration(FIVE_HOSTS)
     promoted = only(log.first("+promoted-slave"))
     over = only(log.first("+failover-end-for-timeout")).at_s
     assert over == pytest.approx(promoted.at_s + 60, abs=0.3)
     assert only(log.first("+failover-end")).at_s == over
     assert log.first("-slave-reconf-sent-timeout") is None
-    assert [event.words["name"] for event in log.all(SENT)] == [stuck]
+    assert [event.words["name"] for event in log.all(RECONF_SENT)] == [stuck]
     others = {f"redis@{host}" for host in "bcde"} - {stuck, promoted.words["name"]}
     followed = {
         event.entity: event.at_s for event in log.all("role", master=promoted.words["name"])
@@ -152,8 +154,8 @@ def test_with_two_parallel_syncs_a_stuck_replica_is_skipped() -> None:
     With a down-after of 5 s it would be SDOWN by then, and those replicas are skipped anyway.
     """
     two = ("sentinel.foo.parallel-syncs=2", "sentinel.foo.down-after-milliseconds=20s")
-    log, stuck = hang_before_reconfiguration((*FIVE, *two))
-    sent = only(log.first(SENT, name=stuck))
+    log, stuck = hang_before_reconfiguration((*FIVE_HOSTS, *two))
+    sent = only(log.first(RECONF_SENT, name=stuck))
     timeout = only(log.first("-slave-reconf-sent-timeout", name=stuck))
     assert timeout.at_s == pytest.approx(sent.at_s + 10, abs=0.3)
     assert log.first("+failover-end-for-timeout") is None
@@ -203,14 +205,14 @@ def test_down_reports_carry_over_to_the_new_master() -> None:
     kill = "kill redis@a at 60s"
     lags = []
     for replication in range(6):
-        until = {"until_s": 75, "sets": sets, "replication": replication}
-        first = log_of(trial(kill, **until))
+        options = {"until_s": 75, "sets": sets, "replication": replication}
+        first = log_of(trial(kill, **options))
         if only(first.first("+elected-leader")).entity == "s1@a":
             continue
         switch = only(first.first("+switch-master", entity="s1@a"))
         name = str(switch.words["new"])
         cut = f"cut a-{name.partition('@')[2]} at {60.2 + switch.at_s:.3f}s"
-        log = log_of(trial(kill, cut, **until))
+        log = log_of(trial(kill, cut, **options))
         alone = only(log.first("+sdown", entity="s1@a", name=name, role="master"))
         agreed = only(log.first("+odown", entity="s1@a", name=name))
         lags.append(agreed.at_s - alone.at_s)
@@ -285,13 +287,13 @@ def test_replicas_are_reconfigured_in_hash_table_order() -> None:
     dead replica, which the master lists first, was first in 20 of 108 trials, second in 40 and
     third in 48.
     """
-    sets = (*FIVE, "sentinel.foo.processes={s1: a, s2: b, s3: c, s4: d, s5: e}")
+    sets = (*FIVE_HOSTS, "sentinel.foo.processes={s1: a, s2: b, s3: c, s4: d, s5: e}")
     two_down = ("down a at 60s", "down b at 60s")
     places = []
     for replication in range(60):
         quorum = (*sets, "sentinel.foo.quorum=3")
         log = log_of(trial(*two_down, until_s=75, sets=quorum, replication=replication))
-        order = [event.words["name"] for event in log.all(SENT)]
+        order = [event.words["name"] for event in log.all(RECONF_SENT)]
         places.append(order.index("redis@b"))
     assert set(places) == {0, 1, 2}
     assert places.count(0) < places.count(2) < 2 / 3 * len(places)
@@ -302,14 +304,14 @@ def test_all_engines_agree(engine: Engine) -> None:
     """If this fails, a guard of the state machine is narrower than its action."""
     faults = ("kill redis@a at 6s", "hang redis@d at 11.3s", "restart s2@b at 12s after 2s")
     traces = [
-        trial(*faults, until_s=100, sets=FIVE, engine=engine_name).world.trace.records
+        trial(*faults, until_s=100, sets=FIVE_HOSTS, engine=engine_name).world.trace.records
         for engine_name in (engine, "fast")
     ]
     assert traces[0] == traces[1]
 
 
-def test_an_old_master_that_loads_is_a_master_again_for_a_moment() -> None:
-    """If this fails, it obeys REPLICAOF while loading; ``replicaof.json`` has no LOADING flag."""
+def test_an_old_master_is_not_demoted_while_it_loads_its_data() -> None:
+    """If this fails, Redis obeys REPLICAOF while loading (no LOADING flag in replicaof.json)."""
     sets = ("redis.foo.appendonly=yes", "redis.foo.dataset.load-time=1min")
     log = log_of(trial("restart redis@a at 60s after 20s", until_s=200, sets=sets))
     loaded_s = only(log.first("started", entity="redis@a")).at_s + 60

@@ -1,6 +1,6 @@
-"""The schedule of a Sentinel's PINGs and INFOs, according to ``sentinel.c`` of 7.0.
+"""Test when Sentinel sends PING, INFO and hello messages, against ``sentinel.c`` of Redis 7.0.
 
-Each docstring names the function of the source, and the measurement if there is one.
+Each docstring names the function in the Redis source, and the measurement if there is one.
 """
 
 from __future__ import annotations
@@ -37,14 +37,14 @@ def test_the_next_ping_counts_from_the_last_answer(replication: int) -> None:
     assert all(3 + 1 + DOWN_AFTER_S < at_s < 3 + 1 + DOWN_AFTER_S + 2 * TICK_S for at_s in down)
 
 
-def test_a_silence_between_two_pings_shifts_none() -> None:
+def test_a_hang_between_two_pings_does_not_shift_their_phase() -> None:
     """If this fails, a silence without a pending PING shifts the phase."""
-    late = []
+    delays_s = []
     for replication in range(6):
         faults = ("hang redis@c at 60s for 20ms", "hang redis@c at 60.1s for 20s")
         log = log_of(trial(*faults, until_s=75, replication=replication))
-        late += [event.at_s - 0.1 - DOWN_AFTER_S for event in log.all("+sdown", name="redis@c")]
-    assert min(late) < 0.3 and max(late) > 0.8
+        delays_s += [event.at_s - 0.1 - DOWN_AFTER_S for event in log.all("+sdown", name="redis@c")]
+    assert min(delays_s) < 0.3 and max(delays_s) > 0.8
 
 
 def test_cycles_that_began_together_drift_apart() -> None:
@@ -52,16 +52,18 @@ def test_cycles_that_began_together_drift_apart() -> None:
 
     ``sentinelTimer`` draws a new hz at each tick, so they stay in step for only about a minute.
     """
-    apart = []
+    spreads_s = []
     for replication in range(6):
         faults = ("hang redis@c at 60s for 3s", "hang redis@c at 960s for 20s")
         log = log_of(trial(*faults, until_s=975, replication=replication))
         down = [event.at_s for event in log.all("+sdown", name="redis@c")]
-        apart.append(max(down) - min(down))
-    assert max(apart) < 1.2 and sum(spread > 2 * TICK_S for spread in apart) >= 4
+        spreads_s.append(max(down) - min(down))
+    assert max(spreads_s) < 1.2 and sum(spread > 2 * TICK_S for spread in spreads_s) >= 4
 
 
-def test_each_tick_asks_until_a_reply_arrives(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_a_sentinel_queries_its_peers_at_every_tick_until_they_reply(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
     """If this fails, too few elections between sites fail (see the model card).
 
     ``sentinelAskMasterStateToOtherSentinels`` counts its second from the last reply. Replies take
@@ -111,7 +113,7 @@ def test_attempts_to_reconnect_drift_apart() -> None:
     assert median(first) < 0.45 and median(last) > 0.75
 
 
-def test_pings_come_faster_with_a_short_down_after() -> None:
+def test_a_short_down_after_shortens_the_ping_period() -> None:
     """If this fails, a down-after below 1 s does not become the PING period.
 
     Source: ``sentinelSendPeriodicCommands``.
@@ -134,7 +136,7 @@ def test_a_new_record_times_out_from_its_creation(replication: int) -> None:
         assert switch.at_s + DOWN_AFTER_S < down.at_s < switch.at_s + DOWN_AFTER_S + TICK_S
 
 
-def after_a_reset(replication: int, for_s: int) -> tuple[SentinelGroup, EventLog]:
+def simulate_reset(replication: int, for_s: int) -> tuple[SentinelGroup, EventLog]:
     """Reset all Sentinels in the steady state; return them and the subsequent log."""
     finished = trial("hang redis@a at 1s for 10ms", until_s=20, replication=replication)
     kernel, group = finished.world.kernel, finished.world.managers["foo"].group
@@ -152,7 +154,7 @@ def test_a_reset_keeps_the_info_schedule() -> None:
     """
     waits = []
     for replication in range(6):
-        group, log = after_a_reset(replication, 11)
+        group, log = simulate_reset(replication, 11)
         for sentinel in group.members:
             first, second = log.all("+slave", entity=sentinel.name)
             assert first.at_s == pytest.approx(second.at_s, abs=2e-3)
@@ -170,16 +172,16 @@ def test_a_reset_keeps_the_hello_schedule() -> None:
     """
     waits = []
     for replication in range(12):
-        group, met = after_a_reset(replication, 4)
+        group, log = simulate_reset(replication, 4)
         for sentinel in group.members:
-            discovered_s = [event.at_s for event in met.all("+sentinel", entity=sentinel.name)]
+            discovered_s = [event.at_s for event in log.all("+sentinel", entity=sentinel.name)]
             assert len(discovered_s) == 2
             waits.append(max(discovered_s))
     assert max(waits) < 2 + 2 * TICK_S
     assert 1.2 < median(waits) < 1.7
 
 
-def test_a_restarted_sentinel_says_hello_after_two_seconds() -> None:
+def test_a_restarted_sentinel_sends_its_first_hello_after_two_seconds() -> None:
     """If this fails, a restarted Sentinel sends its hello at once.
 
     ``createSentinelRedisInstance`` sets ``last_pub_time`` to the current time. Measured
@@ -188,16 +190,16 @@ def test_a_restarted_sentinel_says_hello_after_two_seconds() -> None:
     """
     delays_s = []
     for replication in range(6):
-        until = {"until_s": 75, "replication": replication}
-        promoted = only(log_of(trial("kill redis@a at 60s", **until)).first("+promoted-slave"))
+        options = {"until_s": 75, "replication": replication}
+        promoted = only(log_of(trial("kill redis@a at 60s", **options)).first("+promoted-slave"))
         restart = f"restart {promoted.entity} at {60.003 + promoted.at_s:.3f}s after 3s"
-        log = log_of(trial("kill redis@a at 60s", restart, **until))
+        log = log_of(trial("kill redis@a at 60s", restart, **options))
         others = [event for event in log.all("+switch-master") if event.entity != promoted.entity]
         delays_s.append(others[0].at_s - promoted.at_s - 3.003)
     assert all(2 < wait < 2 + 2 * TICK_S for wait in delays_s)
 
 
-def test_a_failover_by_command_asks_for_info_at_the_next_tick() -> None:
+def test_a_manual_failover_requests_info_at_the_next_tick() -> None:
     """If this fails, the command itself requests INFO, and the promotion is a tick early.
 
     ``sentinelCommand`` only starts the failover; the timer sends INFO every second. Measured
@@ -259,7 +261,7 @@ def test_the_new_master_inherits_the_info_schedule() -> None:
 def _on_first_info(sentinel: Sentinel, callback: Callable[[int], object]) -> None:
     """Call back when the master's record receives its first INFO."""
 
-    def informed(is_informed: bool) -> None:
+    def on_change(is_informed: bool) -> None:
         if is_informed:
             callback(sentinel.kernel.now)
 
@@ -267,6 +269,6 @@ def _on_first_info(sentinel: Sentinel, callback: Callable[[int], object]) -> Non
         sentinel.kernel,
         f"test/{sentinel.name}/informed",
         lambda: sentinel.master_view.seen is not None,
-        informed,
+        on_change,
         initial=True,
     )

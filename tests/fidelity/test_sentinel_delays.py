@@ -1,4 +1,4 @@
-"""Elections between distant hosts against 1,816 measured trials (``data/own``)."""
+"""Test Sentinel elections between distant hosts against 1,816 measured trials (``data/own``)."""
 
 from __future__ import annotations
 
@@ -17,7 +17,9 @@ TRIALS = 300
 @pytest.mark.parametrize(
     ("fault", "script"), [("kill", "kill redis@a at 60s"), ("host-down", "down a at 60s")]
 )
-def test_as_many_first_elections_fail_between_distant_sentinels(fault: str, script: str) -> None:
+def test_first_elections_between_distant_sentinels_fail_as_often_as_measured(
+    fault: str, script: str
+) -> None:
     """If this fails, sengu misjudges the failover of a design that spans data centres.
 
     All live Sentinels start an election within one round trip, and each votes for itself.

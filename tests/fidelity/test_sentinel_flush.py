@@ -1,4 +1,4 @@
-"""The order of a Sentinel's log lines and replies around a slow configuration flush.
+"""Test the order of a Sentinel's log lines and replies around a slow configuration flush.
 
 This is not measured; it follows ``sentinel.c`` of 7.0, whose functions the docstrings name. Each
 fsync takes 0.3 s, and a flush has three.
@@ -18,7 +18,7 @@ from sengu.sim.watch import Watch
 from tests.support.sentinel_worlds import log_of, only, trial
 
 FLUSH_S = 3 * (0.3 + 0.25e-3)
-SLOW = tuple(f"slow {host} at 59s fsync 300ms" for host in "abc")
+SLOW_DISKS = tuple(f"slow {host} at 59s fsync 300ms" for host in "abc")
 
 
 @pytest.fixture(scope="module")
@@ -35,7 +35,7 @@ def log(answered: list[tuple[str, float]]) -> EventLog:
         for sentinel in new_trial.world.managers["foo"].group.members:
             _watch_answer(sentinel, new_trial, answered)
 
-    return log_of(trial(*SLOW, "kill redis@a at 60s", until_s=90, attach=(listen,)))
+    return log_of(trial(*SLOW_DISKS, "kill redis@a at 60s", until_s=90, attach=(listen,)))
 
 
 def _watch_answer(sentinel: Sentinel, trial_run: Trial, answered: list[tuple[str, float]]) -> None:
@@ -65,7 +65,10 @@ def test_a_voter_logs_the_epoch_and_the_vote_after_a_flush_each(log: EventLog) -
 def test_the_promotion_is_logged_and_answered_after_the_flush(
     log: EventLog, answered: list[tuple[str, float]]
 ) -> None:
-    """If this fails, clients learn of it before the flush (``sentinelRefreshInstanceInfo``)."""
+    """If this fails, clients see the new master before the flush.
+
+    Source: ``sentinelRefreshInstanceInfo``.
+    """
     promoted = only(log.first("+promoted-slave"))
     named = min(at_s for name, at_s in answered if name == promoted.entity)
     assert named == pytest.approx(promoted.at_s, abs=1e-6)
@@ -92,7 +95,7 @@ def test_each_discovered_instance_is_flushed() -> None:
 
     ``sentinelRefreshInstanceInfo`` and the hellos flush once for each new record.
     """
-    finished = trial(*SLOW, until_s=62)
+    finished = trial(*SLOW_DISKS, until_s=62)
     kernel, group = finished.world.kernel, finished.world.managers["foo"].group
     sentinel, reset_ns = group.members[0], kernel.now
     sentinel.reset()

@@ -1,4 +1,4 @@
-"""A vip-manager address moves, stays and disappears as measured (``data/vip-manager``)."""
+"""Test when vip-manager moves, keeps and drops its address against ``data/vip-manager``."""
 
 from __future__ import annotations
 
@@ -15,16 +15,16 @@ from sengu.sim.clock import from_seconds
 from tests.support.shipped_specs import design_of
 
 TRIALS: Final = 16
-NEVER: Final = "1h"
+WHOLE_TRIAL: Final = "1h"
 
 FAULTS: Final = {
-    "power": (f"down a at 10s for {NEVER}",),
+    "power": (f"down a at 10s for {WHOLE_TRIAL}",),
     "patroni-killed": ("kill patroni@a at 10s",),
-    "cut": (f"cut a-b at 10s for {NEVER}", f"cut a-c at 10s for {NEVER}"),
+    "cut": (f"cut a-b at 10s for {WHOLE_TRIAL}", f"cut a-c at 10s for {WHOLE_TRIAL}"),
     # The switchover started after 20 s, and etcd returned after 51 to 52 s.
-    "etcd-killed": ("down etcd@a at 10s for 51s", f"down patroni@a at 30s for {NEVER}"),
+    "etcd-killed": ("down etcd@a at 10s for 51s", f"down patroni@a at 30s for {WHOLE_TRIAL}"),
 }
-SETS: Final = (
+OVERRIDES: Final = (
     *("patroni.pg.version=3.0", "patroni.pg.restart=null"),
     "applications.app.stores.pg={resolver: vip-manager, write-rate: 20/s, connect-timeout: 1s, "
     "read-timeout: 1s, retry-interval: 100ms}",
@@ -35,7 +35,7 @@ Times = dict[str, list[float]]
 
 
 @cache
-def measured(fault: str) -> Times:
+def read_measurements(fault: str) -> Times:
     """Return the trials measured with version 5.0.0."""
     file = Path(__file__).parent / "data/vip-manager/trials.csv"
     with file.open(encoding="utf-8", newline="") as lines:
@@ -46,11 +46,11 @@ def measured(fault: str) -> Times:
 
 
 @cache
-def simulated(fault: str) -> Times:
+def simulate_trials(fault: str) -> Times:
     """Return the simulated trials."""
-    design = design_of("patroni-vip-manager", SETS)
+    design = design_of("patroni-vip-manager", OVERRIDES)
     script = parse_script(design, FAULTS[fault])
-    times: Times = {name: [] for name in measured(fault)}
+    times: Times = {name: [] for name in read_measurements(fault)}
     for number in range(TRIALS):
         trial = run_trial(TrialConfig(design, script, from_seconds(150), 0, number))
         log = EventLog(trial.world.trace.records, trial.fault_ns)
@@ -78,9 +78,9 @@ def simulated(fault: str) -> Times:
         ("etcd-killed", "gap_vip", 0.2),
     ],
 )
-def test_the_address_moves_when_measured(fault: str, event: str, tolerance_s: float) -> None:
+def test_the_address_moves_at_the_measured_time(fault: str, event: str, tolerance_s: float) -> None:
     """If this fails, clients of the address are down for longer or shorter than measured."""
-    real, model = sorted(measured(fault)[event]), sorted(simulated(fault)[event])
+    real, model = sorted(read_measurements(fault)[event]), sorted(simulate_trials(fault)[event])
     assert model[0] - tolerance_s < real[0]
     assert real[-1] < model[-1] + tolerance_s
     assert abs(real[len(real) // 2] - model[len(model) // 2]) < 4.0
@@ -89,6 +89,6 @@ def test_the_address_moves_when_measured(fault: str, event: str, tolerance_s: fl
 @pytest.mark.parametrize("fault", FAULTS)
 def test_the_new_leader_has_the_address_at_once(fault: str) -> None:
     """If this fails, vip-manager delays a failover, in the model or in the measurement."""
-    for times in (measured(fault), simulated(fault)):
+    for times in (read_measurements(fault), simulate_trials(fault)):
         late_s = [b - a for a, b in zip(times["key_taken"], times["new_address"], strict=True)]
         assert max(late_s) < 0.05

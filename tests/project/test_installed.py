@@ -19,7 +19,14 @@ from tests.support.deployments import write
 from tests.support.nearest import changed_files
 from tests.support.parameters import slow_if
 from tests.support.rendered_pairs import playbook
-from tests.support.virtual_environment import ROOT, VERSION, Environment, built, do_main_job, run
+from tests.support.virtual_environment import (
+    ROOT,
+    VERSION,
+    Environment,
+    build_wheel,
+    run,
+    run_smoke_test,
+)
 
 PYTHONS: Final = ("python3.11", "python3.12", "python3.13", "python3.14")
 
@@ -27,7 +34,7 @@ PYTHONS: Final = ("python3.11", "python3.12", "python3.13", "python3.14")
 @pytest.fixture(scope="module")
 def wheel(tmp_path_factory: pytest.TempPathFactory) -> Path:
     """The wheel that pip builds from the checkout."""
-    return built(ROOT, tmp_path_factory.mktemp("wheel"))
+    return build_wheel(ROOT, tmp_path_factory.mktemp("wheel"))
 
 
 @pytest.fixture(scope="module")
@@ -56,12 +63,12 @@ def contents(wheel: Path) -> dict[str, int]:
 def test_the_wheel_works_next_to_user_packages(wheel: Path, tmp_path: Path) -> None:
     """An installed command would fail, or sengu's `models` would shadow the user's own."""
     environment = Environment(tmp_path / "environment")
-    environment.link_needs()
+    environment.link_dependencies()
     before = set(environment.packages.iterdir())
     environment.install("--no-deps", wheel)
     added = {path.name for path in set(environment.packages.iterdir()) - before}
     assert added == {"sengu", f"sengu-{VERSION}.dist-info"}
-    do_main_job(environment, tmp_path / "user")
+    run_smoke_test(environment, tmp_path / "user")
 
 
 @pytest.mark.slow
@@ -71,13 +78,13 @@ def test_an_sdist_makes_the_same_wheel(wheel: Path, tmp_path: Path) -> None:
     builder.install("hatchling")
     run(builder.python, "-m", "hatchling", "build", "-t", "sdist", "-d", tmp_path, folder=ROOT)
     (sdist,) = tmp_path.glob("*.tar.gz")
-    assert contents(built(sdist, tmp_path)) == contents(wheel)
+    assert contents(build_wheel(sdist, tmp_path)) == contents(wheel)
 
 
 @pytest.mark.slow
 def test_a_git_url_makes_the_same_wheel(wheel: Path, repository: Path, tmp_path: Path) -> None:
     """`pip install git+https://...` would install different files from a checkout."""
-    assert contents(built(f"git+file://{repository}", tmp_path)) == contents(wheel)
+    assert contents(build_wheel(f"git+file://{repository}", tmp_path)) == contents(wheel)
 
 
 @pytest.mark.slow
@@ -86,11 +93,11 @@ def test_a_checkout_needs_no_symbolic_links(wheel: Path, repository: Path, tmp_p
     clone = tmp_path / "clone"
     run("git", "clone", "--quiet", "--config", "core.symlinks=false", repository, clone)
     assert (clone / "sengu" / "sim").is_file()
-    assert contents(built(clone, tmp_path)) == contents(wheel)
+    assert contents(build_wheel(clone, tmp_path)) == contents(wheel)
     environment = Environment(tmp_path / "environment")
-    environment.link_needs()
+    environment.link_dependencies()
     environment.install("--no-deps", "--editable", clone)
-    do_main_job(environment, tmp_path / "user")
+    run_smoke_test(environment, tmp_path / "user")
 
 
 def can_run(python: str) -> bool:
@@ -111,7 +118,7 @@ def test_the_newest_versions_work(python: str, wheel: Path, tmp_path: Path) -> N
         pytest.skip(f"there is no {python}")
     environment = Environment(tmp_path / "environment", python)
     environment.install(wheel)
-    do_main_job(environment, tmp_path / "user")
+    run_smoke_test(environment, tmp_path / "user")
 
 
 @pytest.mark.slow
@@ -122,7 +129,7 @@ def test_the_lowest_versions_work_together(wheel: Path, tmp_path: Path) -> None:
     extras = project["optional-dependencies"]
     requirements = [*project["dependencies"], *extras["dask"], *extras["sensitivity"]]
     environment.install(wheel, *(requirement.replace(">=", "==") for requirement in requirements))
-    do_main_job(environment, tmp_path / "user")
+    run_smoke_test(environment, tmp_path / "user")
     # Exercise Jinja's sandbox, the YAML loaders and tree-sitter (0.26.0 crashes on long scripts).
     script = (
         "".join(f"X{n}={n}\n" for n in range(400))

@@ -9,7 +9,7 @@ from typing import Any
 import nbformat
 import pytest
 
-from tests.support.notebook_execution import NOTEBOOKS, executed
+from tests.support.notebook_execution import NOTEBOOKS, execute_notebook
 
 NAMES = [
     "01-failure-distributions",
@@ -62,7 +62,7 @@ def test_no_notebook_is_missing() -> None:
 def test_a_notebook_reproduces_its_output(path: Path) -> None:
     """The saved output would be out of date, or a cell would fail."""
     saved = nbformat.read(path, as_version=4)
-    assert cell_outputs(executed(path)) == cell_outputs(saved)
+    assert cell_outputs(execute_notebook(path)) == cell_outputs(saved)
     assert any(part for part in cell_outputs(saved))
 
 

@@ -46,7 +46,7 @@ class FakeServer(Server):
 
 
 class Names(Entity):
-    """The result of looking up the master."""
+    """A fake name service, whose answer for the master is set by the test."""
 
     answer: Resolution = state(Resolution())
 

@@ -1,4 +1,4 @@
-"""Advice of `sengu check`: the files before and after, and the fault that shows the difference."""
+"""Test cases for the advice of `sengu check`: files before and after it, and a fault to inject."""
 
 from __future__ import annotations
 
@@ -18,15 +18,15 @@ SITES = {**dict.fromkeys((A, NEAR, "app1", "app2"), "east"), B: "west", C: "west
 
 
 class Advice(NamedTuple):
-    """Files that break a rule, and what becomes of them.
+    """Configuration files that break a rule, and the fix that `sengu check` recommends.
 
     Attributes:
-        said: words of what the finding says to write instead.
-        files: the bad ones, by their names.
-        write: those that change when somebody follows the advice.
-        fault: what is bad with the first, and harmless with the others; several, separated by ;.
-        least_s: by how many seconds it is less bad, at least.
-        given: what else must be so, as settings of the design.
+        said: a fragment of the recommendation.
+        files: the faulty files, by name.
+        write: the files that change when the advice is followed.
+        fault: a fault that is harmful only before the fix; separate several with ``;``.
+        least_s: the minimum improvement, in seconds.
+        given: additional overrides of the design.
     """
 
     said: str
@@ -38,7 +38,7 @@ class Advice(NamedTuple):
 
 
 def sentinel(*others: str) -> str:
-    """Return the file of a Sentinel beside a replica, which knows Sentinels on these hosts."""
+    """Return the file of a Sentinel on a replica's host, with known Sentinels on ``others``."""
     return "\n".join(
         (
             f"sentinel monitor shop {A} 6379 2",
@@ -66,7 +66,7 @@ def group(hosts: tuple[str, ...] = (A, B, C), super_read_only: str = "ON", extra
     )
 
 
-def replicated(watcher: str = orchestrator(), without: str = "-") -> dict[str, str]:
+def orchestrated_pair(watcher: str = orchestrator(), without: str = "-") -> dict[str, str]:
     """Return the files of a source and its replica, managed by Orchestrator."""
     lines = ("gtid_mode = ON", "read_only = ON", "slave_net_timeout = 4")
     rest = "\n".join(entry for entry in lines if not entry.startswith(without))
@@ -82,15 +82,15 @@ def galera(hosts: tuple[str, ...] = (A, B, C), node: str = A, options: str = "")
     )
 
 
-def before_galera(check: str, port: str = "") -> str:
+def galera_proxy(check: str, port: str = "") -> str:
     """Return an HAProxy file that routes clients to all three nodes."""
     servers = (f"    server {host} {host}:3306 check {port}" for host in (A, B, C))
     lines = ("listen shop", f"    {check}", "    default-server on-marked-down shutdown-sessions")
     return "\n".join(("defaults\n    timeout connect 4s\n    timeout server 30m", *lines, *servers))
 
 
-SAFE = "appendonly yes\nmin-replicas-to-write 1\nmin-replicas-max-lag 10"
-EMPTY = SAFE.replace("yes", "no") + '\nsave ""'
+SAFE_REDIS = "appendonly yes\nmin-replicas-to-write 1\nmin-replicas-max-lag 10"
+NO_PERSISTENCE = SAFE_REDIS.replace("yes", "no") + '\nsave ""'
 
 
 def unit(program: str, restart: str) -> str:
@@ -128,7 +128,7 @@ def proxy(inter: str = "3s", marked: str = "on-marked-down shutdown-sessions") -
     )
 
 
-def address(priority: int, weight: str, extra: str = "") -> str:
+def keepalived(priority: int, weight: str, extra: str = "") -> str:
     """Return the keepalived file of a host that may hold the proxies' virtual IP."""
     return (
         f'vrrp_script alive {{\n  script "killall -0 haproxy"\n  {weight}\n}}\n'
@@ -145,16 +145,16 @@ def sqlalchemy(options: str) -> str:
     return f"URL=postgresql+psycopg://{A},{B},{C}/shop?target_session_attrs=read-write&{options}"
 
 
-PRIMARY, PATIENT = "targetServerType=primary", "socketTimeout=30"
+PRIMARY, SOCKET_TIMEOUT = "targetServerType=primary", "socketTimeout=30"
 STRICT = "synchronous_mode: true, synchronous_mode_strict: true"
 PAIR = {"db": patroni(STRICT), "other": replica("false", STRICT)}
-BEHIND = {"db": patroni(), "proxy": proxy()}
-PINGED = (
+PROXIED_PATRONI = {"db": patroni(), "proxy": proxy()}
+REDIS_PROXY = (
     "defaults\n    timeout connect 4s\n    timeout server 1m\nlisten shop\n    {check}\n"
     "    default-server inter 1s on-marked-down shutdown-sessions\n"
     f"    server a {A}:6379 check\n    server b {B}:6379 check\n    server c {C}:6379 check"
 )
-ASK = "option tcp-check\n    tcp-check expect string role:master"
+ROLE_CHECK = "option tcp-check\n    tcp-check expect string role:master"
 DEAD_HOST, DEAD_PROXY = f"down {A} at 60s for 10min", "down haproxy@proxy1 at 60s for 10min"
 
 ADVICE = {
@@ -166,14 +166,14 @@ ADVICE = {
     ),
     "no-cluster-is-recovered": Advice(
         '"RecoverMasterClusterFilters": ["*"]',
-        replicated(orchestrator("_master_pattern_")),
-        replicated(),
+        orchestrated_pair(orchestrator("_master_pattern_")),
+        orchestrated_pair(),
         f"down {A} at 60s for 10min",
     ),
     "promotion-not-applied": Advice(
         '"ApplyMySQLPromotionAfterMasterFailover": true',
-        replicated(UNAPPLIED),
-        replicated(),
+        orchestrated_pair(UNAPPLIED),
+        orchestrated_pair(),
         f"down {A} at 60s for 10min",
     ),
     "stays-out-after-restart": Advice(
@@ -184,21 +184,21 @@ ADVICE = {
     ),
     "old-source-starts-writable": Advice(
         "read_only = ON",
-        replicated(without="read_only"),
-        replicated(),
+        orchestrated_pair(without="read_only"),
+        orchestrated_pair(),
         f"down {A} at 60s for 5min",
     ),
     "replicas-notice-late": Advice(
         "slave_net_timeout = 4",
-        replicated(without="slave_net_timeout"),
-        replicated(),
+        orchestrated_pair(without="slave_net_timeout"),
+        orchestrated_pair(),
         f"down {A} at 60s for 20min",
         45,
     ),
     "even-number-of-orchestrators": Advice(
         "3 nodes",
-        replicated(orchestrator(nodes=(A, B))),
-        replicated(orchestrator(nodes=(A, B, FAR))),
+        orchestrated_pair(orchestrator(nodes=(A, B))),
+        orchestrated_pair(orchestrator(nodes=(A, B, FAR))),
         f"down {A} at 60s for 10min",
     ),
     "even-number-of-nodes": Advice(
@@ -215,8 +215,8 @@ ADVICE = {
     ),
     "login-tells-nothing": Advice(
         "option httpchk",
-        {"my.cnf": galera(), "haproxy.cfg": before_galera("option mysql-check user x")},
-        {"haproxy.cfg": before_galera("option httpchk", "port 9200")},
+        {"my.cnf": galera(), "haproxy.cfg": galera_proxy("option mysql-check user x")},
+        {"haproxy.cfg": galera_proxy("option httpchk", "port 9200")},
         f"cut {C}-{A} at 60s for 10min; cut {C}-{B} at 60s for 10min",
     ),
     "even-number-in-group": Advice(
@@ -256,14 +256,14 @@ ADVICE = {
     ),
     "too-few-sentinels-left": Advice(
         "a Sentinel on each of 3 hosts",
-        {"watch": sentinel(A, A), "server": SAFE},
+        {"watch": sentinel(A, A), "server": SAFE_REDIS},
         {"watch": WATCH},
         DEAD_HOST,
     ),
     "cut-off-master-takes-writes": Advice(
         "min-replicas-to-write 1 and min-replicas-max-lag 10",
         {"watch": WATCH, "server": "appendonly yes"},
-        {"server": SAFE},
+        {"server": SAFE_REDIS},
         "cut east-west at 60s for 5min",
     ),
     "no-replica-to-promote": Advice(
@@ -271,28 +271,31 @@ ADVICE = {
         {
             "watch": WATCH,
             **{
-                host: f"bind {host}\nreplicaof {A} 6379\nreplica-priority 0\n{SAFE}"
+                host: f"bind {host}\nreplicaof {A} 6379\nreplica-priority 0\n{SAFE_REDIS}"
                 for host in (B, C)
             },
         },
-        {host: f"bind {host}\nreplicaof {A} 6379\nreplica-priority 100\n{SAFE}" for host in (B, C)},
+        {
+            host: f"bind {host}\nreplicaof {A} 6379\nreplica-priority 100\n{SAFE_REDIS}"
+            for host in (B, C)
+        },
         DEAD_HOST,
     ),
     "needs-every-replica": Advice(
         "min-replicas-to-write 1",
-        {"watch": WATCH, "server": SAFE.replace("write 1", "write 2")},
-        {"server": SAFE},
+        {"watch": WATCH, "server": SAFE_REDIS.replace("write 1", "write 2")},
+        {"server": SAFE_REDIS},
         f"down {B} at 60s for 10min",
     ),
     "restart-loses-everything": Advice(
         "appendonly yes",
-        {"watch": WATCH, "server": EMPTY},
-        {"server": SAFE},
+        {"watch": WATCH, "server": NO_PERSISTENCE},
+        {"server": SAFE_REDIS},
         f"kill redis@{A} at 60s",
     ),
     "restart-loses-everything, by its unit": Advice(
         "Restart=no in its systemd unit",
-        {"watch": WATCH, "server": EMPTY, "unit": unit("redis-server", "always")},
+        {"watch": WATCH, "server": NO_PERSISTENCE, "unit": unit("redis-server", "always")},
         {"unit": unit("redis-server", "no")},
         f"kill redis@{A} at 60s",
     ),
@@ -300,7 +303,7 @@ ADVICE = {
         "watchdog: {mode: required, device: /dev/watchdog}",
         {"db": patroni(watchdog="automatic")},
         {"db": patroni(watchdog="required, device: /dev/watchdog")},
-        # A killed one is often back before its lease ends.
+        # A killed Patroni is often back before its lease ends.
         f"hang patroni@{A} at 60s for 5min",
     ),
     "nobody-restarts-it": Advice(
@@ -329,92 +332,111 @@ ADVICE = {
     ),
     "single-member": Advice(
         "3 members",
-        {**BEHIND, "db": patroni(etcd=("etcd1",))},
+        {**PROXIED_PATRONI, "db": patroni(etcd=("etcd1",))},
         {"db": patroni(etcd=("etcd1", "etcd2", "etcd3"))},
         "down etcd1 at 60s for 10min",
     ),
     "even-number-of-members": Advice(
         "3 members",
-        {**BEHIND, "db": patroni(etcd=("etcd1", "etcd2"))},
+        {**PROXIED_PATRONI, "db": patroni(etcd=("etcd1", "etcd2"))},
         {"db": patroni(etcd=("etcd1", "etcd2", "etcd3"))},
         "down etcd1 at 60s for 10min",
     ),
     "member-named-twice": Advice(
         "the address of each member once",
-        {**BEHIND, "db": patroni(etcd=("etcd1", "etcd1", "etcd2"))},
+        {**PROXIED_PATRONI, "db": patroni(etcd=("etcd1", "etcd1", "etcd2"))},
         {"db": patroni(etcd=("etcd1", "etcd2", "etcd3"))},
         "down etcd1 at 60s for 10min",
     ),
     "proxy-slower-than-lease": Advice(
-        "inter 3s fall 3", {**BEHIND, "proxy": proxy(inter="60s")}, BEHIND, DEAD_HOST
+        "inter 3s fall 3",
+        {**PROXIED_PATRONI, "proxy": proxy(inter="60s")},
+        PROXIED_PATRONI,
+        DEAD_HOST,
     ),
     "sessions-stay": Advice(
         "on-marked-down shutdown-sessions",
-        {**BEHIND, "proxy": proxy(marked=""), "application": url(f"{PRIMARY}&socketTimeout=900")},
-        BEHIND,
+        {
+            **PROXIED_PATRONI,
+            "proxy": proxy(marked=""),
+            "application": url(f"{PRIMARY}&socketTimeout=900"),
+        },
+        PROXIED_PATRONI,
         DEAD_HOST,
     ),
     "weight-moves-nothing": Advice(
         "no weight",
-        {**BEHIND, "one": address(150, "weight 2"), "two": address(100, "weight 2")},
-        {"one": address(150, ""), "two": address(100, "")},
+        {**PROXIED_PATRONI, "one": keepalived(150, "weight 2"), "two": keepalived(100, "weight 2")},
+        {"one": keepalived(150, ""), "two": keepalived(100, "")},
         DEAD_PROXY,
     ),
     "weight-moves-nothing, with nopreempt": Advice(
         "no weight",
         {
-            **BEHIND,
-            "one": address(101, "weight -20", "nopreempt"),
-            "two": address(100, "weight -20", "nopreempt"),
+            **PROXIED_PATRONI,
+            "one": keepalived(101, "weight -20", "nopreempt"),
+            "two": keepalived(100, "weight -20", "nopreempt"),
         },
-        {"one": address(101, "", "nopreempt"), "two": address(100, "", "nopreempt")},
+        {"one": keepalived(101, "", "nopreempt"), "two": keepalived(100, "", "nopreempt")},
         DEAD_PROXY,
     ),
     "nothing-tracked": Advice(
         "track_script { alive }",
-        {**BEHIND, "one": address(150, "").replace("track_script", "#"), "two": address(100, "")},
-        {"one": address(150, "")},
+        {
+            **PROXIED_PATRONI,
+            "one": keepalived(150, "").replace("track_script", "#"),
+            "two": keepalived(100, ""),
+        },
+        {"one": keepalived(150, "")},
         DEAD_PROXY,
     ),
     "nopreempt-without-effect": Advice(
         "state BACKUP",
         {
-            **BEHIND,
-            "one": address(150, "", "nopreempt").replace("state BACKUP", "state MASTER"),
-            "two": address(100, "", "nopreempt"),
+            **PROXIED_PATRONI,
+            "one": keepalived(150, "", "nopreempt").replace("state BACKUP", "state MASTER"),
+            "two": keepalived(100, "", "nopreempt"),
         },
-        {"one": address(150, "", "nopreempt")},
+        {"one": keepalived(150, "", "nopreempt")},
         "down proxy1 at 60s for 5min",
         least_s=0,
     ),
     "equal-priority": Advice(
         "a different priority on each host, and state BACKUP and nopreempt on all",
-        {**BEHIND, "one": address(100, ""), "two": address(100, "")},
-        {"one": address(101, "", "nopreempt"), "two": address(100, "", "nopreempt")},
+        {**PROXIED_PATRONI, "one": keepalived(100, ""), "two": keepalived(100, "")},
+        {"one": keepalived(101, "", "nopreempt"), "two": keepalived(100, "", "nopreempt")},
         "down proxy2 at 60s for 5min",
         least_s=0,
     ),
     "writes-go-to-replicas": Advice(
         "role:master",
-        {"watch": WATCH, "server": SAFE, "proxy": PINGED.format(check="option redis-check")},
-        {"proxy": PINGED.format(check=ASK)},
+        {
+            "watch": WATCH,
+            "server": SAFE_REDIS,
+            "proxy": REDIS_PROXY.format(check="option redis-check"),
+        },
+        {"proxy": REDIS_PROXY.format(check=ROLE_CHECK)},
         DEAD_HOST,
     ),
     "writes-go-to-replicas, of Patroni": Advice(
         "option httpchk OPTIONS /primary",
-        {**BEHIND, "other": replica("true"), "proxy": proxy().replace("/primary", "/health")},
+        {
+            **PROXIED_PATRONI,
+            "other": replica("true"),
+            "proxy": proxy().replace("/primary", "/health"),
+        },
         {"proxy": proxy()},
         DEAD_HOST,
     ),
     "majority-at-one-site": Advice(
         "a member at a third site",
-        {**BEHIND, "db": patroni(etcd=(A, NEAR, C))},
+        {**PROXIED_PATRONI, "db": patroni(etcd=(A, NEAR, C))},
         {"db": patroni(etcd=(A, NEAR, B, C, FAR))},
         f"{DEAD_HOST}; down {NEAR} at 60s for 10min",
     ),
     "crashed-primary-keeps-role": Advice(
         "primary_start_timeout: 60",
-        {**BEHIND, "db": patroni("primary_start_timeout: 900")},
+        {**PROXIED_PATRONI, "db": patroni("primary_start_timeout: 900")},
         {"db": patroni("primary_start_timeout: 60")},
         f"kill postgresql@{A} at 60s",
         given=("postgresql.shop.crash-recovery=20min",),
@@ -422,7 +444,7 @@ ADVICE = {
     "no-socket-timeout": Advice(
         "socketTimeout=30 in the URL; this also aborts slow queries",
         {"db": patroni(), "application": url(PRIMARY)},
-        {"application": url(f"{PRIMARY}&{PATIENT}")},
+        {"application": url(f"{PRIMARY}&{SOCKET_TIMEOUT}")},
         DEAD_HOST,
     ),
     "no-answer-timeout": Advice(
@@ -439,15 +461,15 @@ ADVICE = {
         DEAD_HOST,
     ),
     "timeout-in-milliseconds": Advice(
-        PATIENT,
+        SOCKET_TIMEOUT,
         {"db": patroni(), "application": url(f"{PRIMARY}&socketTimeout=30000")},
-        {"application": url(f"{PRIMARY}&{PATIENT}")},
+        {"application": url(f"{PRIMARY}&{SOCKET_TIMEOUT}")},
         DEAD_HOST,
     ),
     "takes-any-host": Advice(
         PRIMARY,
-        {"db": patroni(), "application": url(PATIENT)},
-        {"application": url(f"{PRIMARY}&{PATIENT}")},
+        {"db": patroni(), "application": url(SOCKET_TIMEOUT)},
+        {"application": url(f"{PRIMARY}&{SOCKET_TIMEOUT}")},
         DEAD_HOST,
     ),
 }

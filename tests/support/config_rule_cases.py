@@ -1,4 +1,4 @@
-"""Configuration files for each rule of `sengu check`: with the finding, and without it."""
+"""Test cases for each rule of `sengu check`: files that trigger it, and files that do not."""
 
 from __future__ import annotations
 
@@ -8,18 +8,24 @@ from typing import NamedTuple
 
 
 class Case(NamedTuple):
-    """Files by their names, with what the rule says of the bad ones."""
+    """The files for one rule, by name.
+
+    Attributes:
+        bad: files that trigger the rule.
+        values: the values that the finding must quote.
+        good: similar files that do not trigger it.
+    """
 
     bad: Mapping[str, str]
     values: str
     good: Mapping[str, str]
 
 
-BUDGET = (
+DISRUPTION_BUDGET = (
     '{{"apiVersion": "policy/v1", "kind": "PodDisruptionBudget", '
     '"spec": {{{}, selector: {{matchLabels: {{app: db}}}}}}}}'
 )
-SET = (
+STATEFUL_SET = (
     '{"apiVersion": "apps/v1", "kind": "StatefulSet", '
     '"spec": {replicas: 3, template: {metadata: {labels: {app: db, tier: data}}}}}'
 )
@@ -28,7 +34,7 @@ CLUSTER = (
     '{{"apiVersion": "postgresql.cnpg.io/v1", "kind": "Cluster", "metadata": {{"name": "db"}}, '
     '"spec": {{{}}}}}'
 )
-"""As ``kubectl get -o json`` prints it, in a line."""
+"""A CloudNativePG cluster as ``kubectl get -o json`` prints it, on one line."""
 
 FENCED = CLUSTER.replace("{}}}}}", "}}}}").replace(
     '"db"', '"db", "annotations": {{"cnpg.io/fencedInstances": "[{}]"}}'
@@ -111,7 +117,7 @@ def member(name: str, host: str) -> str:
 
 
 def etcd(*hosts: str) -> str:
-    """Return the etcd file of the first database host."""
+    """Return the Patroni file of the first database host, with these etcd members."""
     return patroni(
         f"postgresql: {{connect_address: '{A}:5432'}}\netcd3: {{hosts: '{','.join(hosts)}'}}"
     )
@@ -134,8 +140,8 @@ GALERA = (
 A, B, C = "192.0.2.11", "192.0.2.12", "192.0.2.13"
 REPLICAS = f"\nsentinel known-replica shop {B} 6379\nsentinel known-replica shop {C} 6379"
 REST = "restapi:\n  listen: 0.0.0.0:8008\n"
-KEEPS = "min-replicas-to-write 1"
-EMPTY = 'port 6379\nsave ""\nappendonly no'
+MIN_REPLICAS = "min-replicas-to-write 1"
+NO_PERSISTENCE = 'port 6379\nsave ""\nappendonly no'
 
 
 def nodes(*shards: tuple[str, ...]) -> str:
@@ -151,7 +157,7 @@ def nodes(*shards: tuple[str, ...]) -> str:
     return "\n".join(lines)
 
 
-MONITORS = f"sentinel monitor shop {A} 6379 2"
+SENTINEL_MONITOR = f"sentinel monitor shop {A} 6379 2"
 SERVICE = 'service {{ name = "web" check {{ http = "http://localhost" interval = "{}" }} }}'
 
 CASES = {
@@ -159,14 +165,16 @@ CASES = {
         files(consul=SERVICE.format("7")), "interval 7", files(consul=SERVICE.format("7s"))
     ),
     "protected-mode-refuses-peers": Case(
-        files(sentinel=f"{MONITORS}\nprotected-mode yes"),
+        files(sentinel=f"{SENTINEL_MONITOR}\nprotected-mode yes"),
         "protected-mode yes, and no password",
-        files(sentinel=f"{MONITORS}\nprotected-mode no"),
+        files(sentinel=f"{SENTINEL_MONITOR}\nprotected-mode no"),
     ),
     "same-sentinel-id": Case(
-        files(**{host: f"bind {host}\n{MONITORS}\nsentinel myid 0a" for host in (A, B)}),
+        files(**{host: f"bind {host}\n{SENTINEL_MONITOR}\nsentinel myid 0a" for host in (A, B)}),
         f"the same sentinel myid on {A}, {B}",
-        files(**{host: f"bind {host}\n{MONITORS}\nsentinel myid {host}" for host in (A, B)}),
+        files(
+            **{host: f"bind {host}\n{SENTINEL_MONITOR}\nsentinel myid {host}" for host in (A, B)}
+        ),
     ),
     "hostname-not-resolved": Case(
         files(sentinel="sentinel monitor shop db1 6379 2\nsentinel resolve-hostnames no"),
@@ -174,9 +182,9 @@ CASES = {
         files(sentinel="sentinel monitor shop db1 6379 2\nsentinel resolve-hostnames yes"),
     ),
     "command-renamed": Case(
-        files(sentinel=MONITORS, redis='rename-command CONFIG ""'),
+        files(sentinel=SENTINEL_MONITOR, redis='rename-command CONFIG ""'),
         "rename-command CONFIG",
-        files(sentinel=MONITORS, redis='rename-command FLUSHALL ""'),
+        files(sentinel=SENTINEL_MONITOR, redis='rename-command FLUSHALL ""'),
     ),
     "most-masters-on-one-host": Case(
         files(nodes=nodes((B, C), (B, "192.0.2.19"), (C, B))),
@@ -201,13 +209,13 @@ CASES = {
     "restart-loses-everything": Case(
         files(
             sentinel=sentinel(2, B, C),
-            redis=EMPTY,
+            redis=NO_PERSISTENCE,
             unit="[Service]\nExecStart=/usr/bin/redis-server\nRestart=always",
         ),
         'save "", appendonly no, Restart=always',
         files(
             sentinel=sentinel(2, B, C),
-            redis=EMPTY,
+            redis=NO_PERSISTENCE,
             unit="[Service]\nExecStart=/usr/bin/redis-server\nRestart=no",
         ),
     ),
@@ -371,11 +379,14 @@ CASES = {
         files(sentinel=sentinel(2, B, C) + REPLICAS, redis="min-replicas-to-write 1"),
     ),
     "no-replica-to-promote": Case(
-        files(sentinel=sentinel(2, B, C), redis=f"replicaof {A} 6379\nreplica-priority 0\n{KEEPS}"),
+        files(
+            sentinel=sentinel(2, B, C),
+            redis=f"replicaof {A} 6379\nreplica-priority 0\n{MIN_REPLICAS}",
+        ),
         "replica-priority 0 on each replica",
         files(
             sentinel=sentinel(2, B, C) + REPLICAS,
-            redis=f"replicaof {A} 6379\nreplica-priority 0\n{KEEPS}",
+            redis=f"replicaof {A} 6379\nreplica-priority 0\n{MIN_REPLICAS}",
         ),
     ),
     "master-cannot-log-in": Case(
@@ -527,9 +538,9 @@ CASES = {
         {"pods.txt": PODS.format("n2")},
     ),
     "no-eviction-allowed": Case(
-        {"budget.yaml": BUDGET.format("minAvailable: 3"), "pods.yaml": SET},
+        {"budget.yaml": DISRUPTION_BUDGET.format("minAvailable: 3"), "pods.yaml": STATEFUL_SET},
         "minAvailable: 3, replicas: 3",
-        {"budget.yaml": BUDGET.format("minAvailable: 2"), "pods.yaml": SET},
+        {"budget.yaml": DISRUPTION_BUDGET.format("minAvailable: 2"), "pods.yaml": STATEFUL_SET},
     ),
     "pods-may-share-a-node": Case(
         {"db.yaml": CLUSTER.format("instances: 3, affinity: {enablePodAntiAffinity: false}")},

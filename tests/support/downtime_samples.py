@@ -20,7 +20,10 @@ def uniforms(label: str, count: int) -> NDArray[np.float64]:
 def downtime_samples(
     label: str, samples: int, n: int, per_year: float, shape: float
 ) -> NDArray[np.float64]:
-    """Yearly downtime, shape (samples, n): Poisson outages, lognormal repair of mean 1."""
+    """Return yearly downtime as an array of shape (samples, n).
+
+    Outages are Poisson, and repair times are lognormal with mean 1.
+    """
     outages = poisson.ppf(uniforms(f"{label}/outages", samples * n), per_year).astype(int)
     scale = np.exp(-(shape**2) / 2)
     repairs = lognorm.ppf(uniforms(f"{label}/repairs", int(outages.sum())), shape, scale=scale)

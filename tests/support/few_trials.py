@@ -1,4 +1,4 @@
-"""Commands that try each fault once, for tests of what they print, and where."""
+"""Reduce the commands to one trial for each fault, for tests that check only their output."""
 
 from __future__ import annotations
 
@@ -10,9 +10,9 @@ import pytest
 
 @contextmanager
 def one_trial_each() -> Iterator[None]:
-    """Have `sengu faults`, and what else tries the faults of a design, do it once, or for a year.
+    """Make `sengu faults` and related commands run one trial of each fault.
 
-    The annual estimate gets its smallest sample.
+    The annual estimate uses its smallest sample size.
     """
     from sengu.experiments.commands.compare import answer as comparison
     from sengu.experiments.commands.faults import answer as faults

@@ -92,7 +92,7 @@ class HaproxyWorld:
         self.kernel.run_until(from_seconds(at_s))
 
     def marked(self, event: str) -> list[float]:
-        """Return when servers were marked ``UP`` or ``DOWN``, s."""
+        """Return the times in seconds at which servers were marked ``UP`` or ``DOWN``."""
         return [
             to_seconds(record.time_ns) for record in self.trace.records if record.event == event
         ]

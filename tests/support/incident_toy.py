@@ -47,7 +47,7 @@ TOY: Final = BaseProposals.of(
 HARM_PER_S: Final = 0.1
 
 
-def value_of(state: str, start: Start, left_s: float) -> float:
+def compute_harm(state: str, start: Start, left_s: float) -> float:
     """Return an incident's harm; ``left_s`` is the repair time left at the second fault."""
     if start.second_fault == NO_FAULT:
         return 1.0 if state == "whole" else 4.0 * start.first_fault
@@ -56,7 +56,7 @@ def value_of(state: str, start: Start, left_s: float) -> float:
     return (3000.0 if state == "worn" and start.second_fault == 1 else 100.0) + HARM_PER_S * left_s
 
 
-def state_after(state: str, first: int) -> str:
+def get_next_state(state: str, first: int) -> str:
     """Return the state after an incident, given its first fault."""
     return {0: state, 1: "whole", 2: "worn"}[first]
 
@@ -77,8 +77,8 @@ def toy_stream(
         if left_s < 0:
             start = start._replace(second_fault=NO_FAULT, second_after_s=lasted_s)
         fix_s = -FIX_S * math.log(fixes.uniform())
-        value = value_of(before, start, left_s) + per_s * fix_s
-        after, awaited = state_after(before, start.first_fault), per_s * (fix_s - FIX_S)
+        value = compute_harm(before, start, left_s) + per_s * fix_s
+        after, awaited = get_next_state(before, start.first_fault), per_s * (fix_s - FIX_S)
         cycles.append(Cycle(before, after, start, lasted_s, value, awaited, 20))
         before = after
     return cycles
@@ -87,11 +87,11 @@ def toy_stream(
 def toy_study(number: int, per_s: float = 0.0) -> Estimate:
     """Return the estimate from 32 streams, sampled in adaptive batches."""
 
-    def simulated(numbers: range, mixture: Mixture) -> list[list[Cycle]]:
+    def simulate_streams(numbers: range, mixture: Mixture) -> list[list[Cycle]]:
         return [toy_stream(32 * number + index, mixture, per_s=per_s) for index in numbers]
 
     parts = Parts(TOY)
-    parts.begin(32, simulated)
+    parts.begin(32, simulate_streams)
     return yearly_mean(parts.sample())
 
 
@@ -104,8 +104,8 @@ def toy_truth() -> float:
         moved = {"whole": 0.0, "worn": 0.0}
         for state, p_state in share.items():
             for first, probability in enumerate(p_state * RATES_PER_S / RATE_PER_S):
-                total += per_step * probability * _mean_of(state, first)
-                moved[state_after(state, first)] += probability
+                total += per_step * probability * _compute_mean_harm(state, first)
+                moved[get_next_state(state, first)] += probability
         share = {
             state: p_state * (1 - per_step) + moved[state] * per_step
             for state, p_state in share.items()
@@ -118,7 +118,7 @@ def incidents_a_year() -> float:
     return YEAR_S / (1 / RATE_PER_S + REPAIR_S)
 
 
-def _mean_of(state: str, first: int) -> float:
+def _compute_mean_harm(state: str, first: int) -> float:
     """Return the mean harm of an incident that starts with this fault."""
     if first == 2:
         p_overlap = -math.expm1(-RATE_PER_S * REPAIR_S)
@@ -127,9 +127,9 @@ def _mean_of(state: str, first: int) -> float:
         p_overlap = RATE_PER_S / (RATE_PER_S + 1 / REPAIR_S)
         # The exponential distribution is memoryless, so the remaining time has the same mean.
         left_s = REPAIR_S
-    single_harm = value_of(state, Start(first, 1.0, 0.0, NO_FAULT, 0.0), 0.0)
+    single_harm = compute_harm(state, Start(first, 1.0, 0.0, NO_FAULT, 0.0), 0.0)
     overlap_harms = [
-        value_of(state, Start(first, 1.0, 0.0, second, 0.0), left_s) for second in range(3)
+        compute_harm(state, Start(first, 1.0, 0.0, second, 0.0), left_s) for second in range(3)
     ]
     return (1 - p_overlap) * single_harm + p_overlap * float(
         RATES_PER_S / RATE_PER_S @ np.array(overlap_harms)

@@ -48,7 +48,7 @@ class FakeServer(Entity):
 
     @property
     def address(self) -> str:
-        """Its name."""
+        """The server's name."""
         return self.process.path
 
     @property

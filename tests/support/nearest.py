@@ -30,12 +30,12 @@ def changed_files() -> list[str]:
 
 def nearest(files: Iterable[str]) -> list[str]:
     """Return the test files and directories that cover the changed files."""
-    tests = {test for file in files for test in _tests_of(Path(file)) if test.exists()}
+    tests = {test for file in files for test in _find_tests(Path(file)) if test.exists()}
     outermost = (test for test in tests if tests.isdisjoint(test.parents))
     return sorted(test.relative_to(ROOT).as_posix() for test in outermost)
 
 
-def _tests_of(file: Path) -> Iterator[Path]:
+def _find_tests(file: Path) -> Iterator[Path]:
     top, *rest = file.parts
     if top == "tests" and file.match("test_*.py"):
         yield ROOT / file

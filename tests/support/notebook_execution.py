@@ -16,21 +16,21 @@ from nbclient import NotebookClient
 from tests.support.paths import ROOT
 
 NOTEBOOKS: Final = sorted((ROOT / "notebooks").glob("*.ipynb"))
-LIMIT_S: Final = 300
-INLINE: Final = "module://matplotlib_inline.backend_inline"
+TIMEOUT_S: Final = 300
+INLINE_BACKEND: Final = "module://matplotlib_inline.backend_inline"
 """The default plotting backend of a kernel, which the environment of `make` overrides."""
 
 
-def executed(path: Path) -> Any:
+def execute_notebook(path: Path) -> Any:
     """Run a notebook from top to bottom and return it with its new outputs, without saving it."""
     notebook = nbformat.read(path, as_version=4)
     NotebookClient(
         notebook,
-        timeout=LIMIT_S,
+        timeout=TIMEOUT_S,
         kernel_name="python3",
         record_timing=False,
         resources={"metadata": {"path": str(path.parent)}},
-    ).execute(env={**os.environ, "MPLBACKEND": INLINE})
+    ).execute(env={**os.environ, "MPLBACKEND": INLINE_BACKEND})
     for cell in notebook.cells:
         cell["metadata"].pop("execution", None)
         if "outputs" in cell:
@@ -41,5 +41,5 @@ def executed(path: Path) -> Any:
 
 if __name__ == "__main__":
     for notebook_path in NOTEBOOKS:
-        nbformat.write(executed(notebook_path), notebook_path)
+        nbformat.write(execute_notebook(notebook_path), notebook_path)
         print(notebook_path.name)

@@ -23,7 +23,7 @@ _DURATIONS: Final = ("100ms", "1s", "10s", "1min", "10min")
 _RESTARTS: Final = (None, "100ms", "1s", "30s", {"law": "exponential", "mean": "20s"})
 _SHARE_OF_OPTIONS: Final = 0.15
 
-_PLACED: Final = frozenset(
+_PLACEMENT_KEYS: Final = frozenset(
     {
         *("master", "replicas", "slaves", "primary", "hosts", "host", "members", "servers"),
         *("processes", "instances", "stores", "calls", "priority", "track-script", "listen", "of"),
@@ -57,31 +57,31 @@ def random_design(random: Random) -> Block:
         "title": "random",
         "hosts": {
             host: {"site": sites[number % len(sites)], "boot": "1min"}
-            | _options(random, "HostSpec")
+            | _draw_block_options(random, "HostSpec")
             for number, host in enumerate(hosts)
         },
         "network": {"within-site": "0.25ms", "between-sites": random.choice(["1ms", "80ms"])},
     }
-    kinds = {"redis": _redis, "mysql": _mysql, "postgresql": _postgresql}
+    kinds = {"redis": _add_redis, "mysql": _add_mysql, "postgresql": _add_postgresql}
     for kind in random.sample(sorted(kinds), random.randint(1, 2)):
         kinds[kind](random, design, hosts)
     if "patroni" in design and random.random() < 0.5:
-        _vip_manager(random, design)
+        _add_vip_manager(random, design)
     if "consul" not in design and random.random() < 0.2:
-        design["consul"] = _consul(random, hosts)
+        design["consul"] = _draw_consul(random, hosts)
     chance = random.random()
     if chance < 0.4:
-        _proxies(random, design, hosts)
+        _add_proxies(random, design, hosts)
     elif chance < 0.5:
-        _endpoints(random, design)
-    _applications(random, design, hosts)
+        _add_endpoints(random, design)
+    _add_applications(random, design, hosts)
     if random.random() < 0.4:
         design["operator"] = {"alert-after": random.choice(["1min", "10min"])}
         if random.random() < 0.3:
-            store = random.choice(_stores(design))[0]
+            store = random.choice(_list_stores(design))[0]
             design["operator"]["swaps"] = {"every": "7d", "stores": [store], "takes": "30s"}
     if random.random() < 0.3:
-        _redis_cluster(random, design, hosts)
+        _add_redis_cluster(random, design, hosts)
     return design
 
 
@@ -128,7 +128,7 @@ _FAULT_OPTIONS: Final[Mapping[str, Block]] = {
 }
 
 
-def _options(random: Random, spec: str) -> Block:
+def _draw_block_options(random: Random, spec: str) -> Block:
     """Draw some options for the block with this class name."""
     return _draw_options(random, _SCHEMA["$defs"][spec])
 
@@ -137,14 +137,14 @@ def _draw_options(random: Random, schema: Block) -> Block:
     options = {}
     needed = schema.get("required", ())
     for key, field in schema.get("properties", {}).items():
-        if key not in _PLACED and (key in needed or random.random() < _SHARE_OF_OPTIONS):
-            values = _values(random, field)
+        if key not in _PLACEMENT_KEYS and (key in needed or random.random() < _SHARE_OF_OPTIONS):
+            values = _list_candidates(random, field)
             if values:
                 options[key] = random.choice(values)
     return options
 
 
-def _values(random: Random, schema: Block) -> list[Any]:
+def _list_candidates(random: Random, schema: Block) -> list[Any]:
     """Return candidate values for an option; none if its schema is not supported."""
     if schema.get("title") == "duration":
         default_s = (schema.get("default") or 0) / NS_PER_S
@@ -153,9 +153,9 @@ def _values(random: Random, schema: Block) -> list[Any]:
     if "enum" in schema:
         return [value for value in schema["enum"] if not isinstance(value, bool)]
     if "anyOf" in schema:
-        return [value for variant in schema["anyOf"] for value in _values(random, variant)]
+        return [value for variant in schema["anyOf"] for value in _list_candidates(random, variant)]
     if "$ref" in schema:
-        return [_options(random, schema["$ref"].rpartition("/")[2])]
+        return [_draw_block_options(random, schema["$ref"].rpartition("/")[2])]
     if schema.get("type") == "integer":
         lower = schema.get("minimum", schema.get("exclusiveMinimum", -1) + 1)
         upper = schema.get("maximum", 10**9)
@@ -164,7 +164,7 @@ def _values(random: Random, schema: Block) -> list[Any]:
     return []
 
 
-def _restart(random: Random) -> Block:
+def _draw_restart(random: Random) -> Block:
     restart = random.choice(_RESTARTS)
     return {"restart": restart} if restart else {}
 
@@ -173,62 +173,67 @@ def _sample_hosts(random: Random, hosts: list[str], limit: int) -> list[str]:
     return random.sample(hosts, random.randint(1, min(limit, len(hosts))))
 
 
-def _stores(design: Block) -> list[tuple[str, str]]:
+def _list_stores(design: Block) -> list[tuple[str, str]]:
     """Return each data store with its block."""
     blocks = ("redis", "mysql", "postgresql")
     return [(name, block) for block in blocks for name in design.get(block, {})]
 
 
-def _redis(random: Random, design: Block, hosts: list[str]) -> None:
+def _add_redis(random: Random, design: Block, hosts: list[str]) -> None:
     master, *replicas = _sample_hosts(random, hosts, 3)
     version = {"version": random.choice(["7.0", "2015"])}
-    servers = {"master": master, "replicas": replicas, **_restart(random)}
-    design["redis"] = {"cache": _options(random, "RedisGroupSpec") | servers | version}
+    servers = {"master": master, "replicas": replicas, **_draw_restart(random)}
+    design["redis"] = {"cache": _draw_block_options(random, "RedisGroupSpec") | servers | version}
     if random.random() < 0.8:
         number = random.randint(1, 5)
-        watch = {"quorum": random.randint(1, number), **_restart(random)}
+        watch = {"quorum": random.randint(1, number), **_draw_restart(random)}
         watch["processes"] = {f"s{index}": random.choice(hosts) for index in range(1, number + 1)}
         needed = {"down-after-milliseconds": "5s", "failover-timeout": "1min", "parallel-syncs": 1}
-        options = needed | _options(random, "SentinelSpec")
+        options = needed | _draw_block_options(random, "SentinelSpec")
         design["sentinel"] = {"cache": options | watch | version}
 
 
-def _redis_cluster(random: Random, design: Block, hosts: list[str]) -> None:
+def _add_redis_cluster(random: Random, design: Block, hosts: list[str]) -> None:
     """Add a Redis Cluster with freely placed shards, and make the application use it."""
     shards = [random.choices(hosts, k=random.randint(1, 3)) for _ in range(random.randint(1, 5))]
-    options = _options(random, "RedisClusterSpec") | {"version": "7.0", **_restart(random)}
+    options = _draw_block_options(random, "RedisClusterSpec") | {
+        "version": "7.0",
+        **_draw_restart(random),
+    }
     design["redis-cluster"] = {"carts": options | {"shards": shards}}
     use = {"resolver": "cluster", "write-rate": "30/s", "client": "redis-py"}
     design["applications"]["app"]["stores"]["carts"] = use
 
 
-def _mysql(random: Random, design: Block, hosts: list[str]) -> None:
+def _add_mysql(random: Random, design: Block, hosts: list[str]) -> None:
     master, *slaves = _sample_hosts(random, hosts, 3)
-    servers = {"master": master, "slaves": slaves, **_restart(random)}
-    design["mysql"] = {"orders": _options(random, "MySqlSpec") | servers}
+    servers = {"master": master, "slaves": slaves, **_draw_restart(random)}
+    design["mysql"] = {"orders": _draw_block_options(random, "MySqlSpec") | servers}
     if slaves and random.random() < 0.6:
         design["mysql"]["orders"]["gtid-mode"] = "yes"
         watch = {"of": "orders", "host": random.choice(hosts), "master": master, "slaves": slaves}
         design["mysqlfailover"] = {
-            "monitor": _options(random, "MonitorSpec") | watch | _restart(random)
+            "monitor": _draw_block_options(random, "MonitorSpec") | watch | _draw_restart(random)
         }
 
 
-def _postgresql(random: Random, design: Block, hosts: list[str]) -> None:
+def _add_postgresql(random: Random, design: Block, hosts: list[str]) -> None:
     primary, *replicas = _sample_hosts(random, hosts, 4)
     servers = {"primary": primary, "replicas": replicas}
-    design["postgresql"] = {"pg": _options(random, "PostgresqlSpec") | servers}
+    design["postgresql"] = {"pg": _draw_block_options(random, "PostgresqlSpec") | servers}
     if random.random() < 0.85:
-        design["patroni"] = {"pg": _options(random, "PatroniSpec") | _restart(random)}
+        design["patroni"] = {
+            "pg": _draw_block_options(random, "PatroniSpec") | _draw_restart(random)
+        }
         if random.random() < 0.7:
             members = _sample_hosts(random, hosts, 3)
-            options = _options(random, "EtcdSpec")
-            design["etcd"] = options | {"members": members, **_restart(random)}
+            options = _draw_block_options(random, "EtcdSpec")
+            design["etcd"] = options | {"members": members, **_draw_restart(random)}
         else:
-            design["consul"] = _consul(random, hosts)
+            design["consul"] = _draw_consul(random, hosts)
 
 
-def _vip_manager(random: Random, design: Block) -> None:
+def _add_vip_manager(random: Random, design: Block) -> None:
     """Add a vip-manager on every server's host, so that the address can follow the leader."""
     servers = [design["postgresql"]["pg"]["primary"], *design["postgresql"]["pg"]["replicas"]]
     kind = random.choice(["patroni", "etcd" if "etcd" in design else "consul"])
@@ -237,23 +242,25 @@ def _vip_manager(random: Random, design: Block) -> None:
         dcs["trigger-key"] = "/service/pg/leader"
     if kind == "etcd":
         dcs["dcs-endpoints"] = design["etcd"]["members"]
-    options = _options(random, "VipManagerSpec") | {
+    options = _draw_block_options(random, "VipManagerSpec") | {
         "version": random.choice(["2.8" if kind == "patroni" else "2.0", "4.2", "5.0"])
     }
     placement = {"hosts": servers}
-    design["vip-manager"] = {"pg-address": options | dcs | placement | _restart(random)}
+    design["vip-manager"] = {"pg-address": options | dcs | placement | _draw_restart(random)}
 
 
-def _consul(random: Random, hosts: list[str]) -> Block:
-    options = _options(random, "ConsulSpec")
-    return options | {"servers": _sample_hosts(random, hosts, 3), **_restart(random)}
+def _draw_consul(random: Random, hosts: list[str]) -> Block:
+    options = _draw_block_options(random, "ConsulSpec")
+    return options | {"servers": _sample_hosts(random, hosts, 3), **_draw_restart(random)}
 
 
-def _proxies(random: Random, design: Block, hosts: list[str]) -> None:
+def _add_proxies(random: Random, design: Block, hosts: list[str]) -> None:
     checks = {"redis": "redis-check", "mysql": "mysql-check", "postgresql": "pgsql-check"}
     listen = {}
-    for name, block in _stores(design):
-        section = _options(random, "ListenSpec") if "ListenSpec" in _SCHEMA["$defs"] else {}
+    for name, block in _list_stores(design):
+        section = (
+            _draw_block_options(random, "ListenSpec") if "ListenSpec" in _SCHEMA["$defs"] else {}
+        )
         for key in ("check", "expect", "uri"):
             section.pop(key, None)
         section |= {"of": name, "check": random.choice(["connect", checks[block]])}
@@ -265,36 +272,36 @@ def _proxies(random: Random, design: Block, hosts: list[str]) -> None:
     proxy_hosts = random.sample(hosts, 2)
     timeouts = {"timeout-connect": "4s", "timeout-server": random.choice(["1min", "30min"])}
     design["haproxy"] = {
-        "lb": {"hosts": proxy_hosts, **timeouts, "listen": listen, **_restart(random)}
+        "lb": {"hosts": proxy_hosts, **timeouts, "listen": listen, **_draw_restart(random)}
     }
     if random.random() < 0.5:
         priority = {host: 101 - number for number, host in enumerate(proxy_hosts)}
         script = {"of": "lb", "interval": "2s", "weight": random.choice([0, 2, -2])}
         design["keepalived"] = {
-            "address": _options(random, "VrrpInstanceSpec")
-            | {"priority": priority, "track-script": {"check": script}, **_restart(random)}
+            "address": _draw_block_options(random, "VrrpInstanceSpec")
+            | {"priority": priority, "track-script": {"check": script}, **_draw_restart(random)}
         }
 
 
-def _endpoints(random: Random, design: Block) -> None:
+def _add_endpoints(random: Random, design: Block) -> None:
     promoted = {*design.get("sentinel", {}), *design.get("patroni", {})}
     promoted |= {monitor["of"] for monitor in design.get("mysqlfailover", {}).values()}
     design["endpoint"] = {}
-    for name, block in _stores(design):
+    for name, block in _list_stores(design):
         servers = design[block][name]
         spare = servers.get("replicas") or servers.get("slaves")
         managed = spare and name not in promoted
         providers = ["aurora", "rds-multi-az", "cloud-sql"] if managed else ["kubernetes"]
-        options = _options(random, "EndpointSpec") if managed else {}
+        options = _draw_block_options(random, "EndpointSpec") if managed else {}
         design["endpoint"][name] = options | {"provider": random.choice(providers)}
 
 
-def _applications(random: Random, design: Block, hosts: list[str]) -> None:
+def _add_applications(random: Random, design: Block, hosts: list[str]) -> None:
     uses = {}
-    for name, _ in _stores(design):
+    for name, _ in _list_stores(design):
         use = {"write-rate": random.choice(["1/s", "2000/s"]), "connect-timeout": "1s"}
         use |= {"read-timeout": random.choice(["1s", "10min"]), "retry-interval": "1s"}
-        use |= _options(random, "StoreUseSpec")
+        use |= _draw_block_options(random, "StoreUseSpec")
         if name in design.get("patroni", {}) and "vip-manager" in design:
             use["resolver"] = "vip-manager"
         elif "haproxy" in design:
@@ -310,8 +317,8 @@ def _applications(random: Random, design: Block, hosts: list[str]) -> None:
     instances = {
         f"app{number}": host for number, host in enumerate(_sample_hosts(random, hosts, 3), 1)
     }
-    app = {"instances": instances, "stores": uses, **_restart(random)}
-    design["applications"] = {"app": _options(random, "ApplicationGroupSpec") | app}
+    app = {"instances": instances, "stores": uses, **_draw_restart(random)}
+    design["applications"] = {"app": _draw_block_options(random, "ApplicationGroupSpec") | app}
 
 
 def as_text(document: Block) -> str:

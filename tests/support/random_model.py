@@ -69,22 +69,24 @@ class RandomModel:
         self.draw = draw
         self.knobs = tuple(Knob(kernel, f"knob/{n}") for n in range(draw.between(2, 6)))
         self.lower = tuple(
-            Lower(kernel, f"lower/{n}", tuple(self._knob() for _ in range(draw.between(1, 4))))
+            Lower(
+                kernel, f"lower/{n}", tuple(self._choose_knob() for _ in range(draw.between(1, 4)))
+            )
             for n in range(2)
         )
         self.upper = Upper(kernel, "upper", self.lower, self.knobs[0])
         self.watches: list[Watch[int]] = []
         self.alarms = tuple(Alarm(kernel, f"alarm/{n}") for n in range(2))
         for n in range(draw.between(2, 7)):
-            self._ticker(n)
+            self._add_ticker(n)
         for n in range(draw.between(0, 6)):
-            self._watch(n)
-        self._turns(seed)
+            self._add_watch(n)
+        self._schedule_changes(seed)
 
     def turn_from_outside(self) -> None:
         """Change and read state outside any event, as building a world does."""
         for _ in range(self.draw.between(0, 4)):
-            knob = self._knob()
+            knob = self._choose_knob()
             knob.value = self.draw.between(0, 4)
             self._log("outside", self.upper.chosen)
             knob.other = self.draw.between(0, 3)
@@ -96,12 +98,12 @@ class RandomModel:
         # Ten times the longest normal log. A deliberately broken kernel may loop at one instant.
         assert len(self.log) < MAX_LOG_LINES, "the model does not terminate"
 
-    def _knob(self) -> Knob:
+    def _choose_knob(self) -> Knob:
         return self.draw.choice(self.knobs)
 
-    def _reading(self) -> Callable[[], int]:
+    def _make_condition(self) -> Callable[[], int]:
         """Return a random short-circuiting condition over cells and alarms."""
-        a, b = self._knob(), self._knob()
+        a, b = self._choose_knob(), self._choose_knob()
         alarm = self.draw.choice(self.alarms)
         level = self.draw.between(0, 3)
         forms: tuple[Callable[[], int], ...] = (
@@ -114,7 +116,7 @@ class RandomModel:
         )
         return self.draw.choice(forms)
 
-    def _grid(self, n: int) -> Grid:
+    def _make_grid(self, n: int) -> Grid:
         phase, period = self.draw.between(0, 5), self.draw.between(1, 6)
         regular = Regular(phase, period)
         stream: Stream = self.kernel.stream("grid", str(n))
@@ -129,10 +131,10 @@ class RandomModel:
         self._log(f"grid {type(grid).__name__}", n)
         return grid
 
-    def _ticker(self, n: int) -> None:
-        guard, target = self._reading(), self._knob()
+    def _add_ticker(self, n: int) -> None:
+        guard, target = self._make_condition(), self._choose_knob()
         modulus = self.draw.between(2, 5)
-        after = self._side_effect(f"tick/{n}", modulus, lambda: ticker)
+        after = self._choose_side_effect(f"tick/{n}", modulus, lambda: ticker)
 
         def act() -> None:
             self._log(f"tick/{n}", self.upper.chosen)
@@ -141,14 +143,14 @@ class RandomModel:
             self._log("middle", self.upper.chosen + self.lower[1].smallest)
             after(target)
 
-        ticker = Ticker(self.kernel, f"tick/{n}", self._grid(n), guard, act)
+        ticker = Ticker(self.kernel, f"tick/{n}", self._make_grid(n), guard, act)
 
-    def _side_effect(
+    def _choose_side_effect(
         self, path: str, modulus: int, ticker: Callable[[], Ticker]
     ) -> Callable[[Knob], None]:
         """Choose a random side effect for a ticker."""
         alarm = self.draw.choice(self.alarms)
-        soon = self._soon(path, lambda other: (other + 1) % 3)
+        soon = self._make_cascade(path, lambda other: (other + 1) % 3)
 
         def arm(_: Knob) -> None:
             self._log("arm", alarm.due)
@@ -173,7 +175,7 @@ class RandomModel:
 
         return self.draw.choice((arm, arm, disarm, turn, turn, soon, soon, regrid, retire))
 
-    def _soon(self, path: str, turned: Callable[[int], int]) -> Callable[[Knob], None]:
+    def _make_cascade(self, path: str, turned: Callable[[int], int]) -> Callable[[Knob], None]:
         """Return a zero-delay cascade: an event of another rank at this very instant."""
         rank = self.kernel.claim_rank(f"soon/{path}")
 
@@ -186,12 +188,12 @@ class RandomModel:
 
         return cascade
 
-    def _watch(self, n: int) -> None:
+    def _add_watch(self, n: int) -> None:
         """Add a random watch. Reactions only increase values, so settling terminates."""
-        reading, target = self._reading(), self._knob()
+        reading, target = self._make_condition(), self._choose_knob()
         alarm, wait = self.draw.choice(self.alarms), self.draw.between(1, 4)
         kind = self.draw.between(0, 4)
-        soon = self._soon(f"watch/{n}", lambda other: max(other, 2))
+        soon = self._make_cascade(f"watch/{n}", lambda other: max(other, 2))
 
         def react(new: int) -> None:
             self._log(f"watch/{n}", int(new))
@@ -206,7 +208,7 @@ class RandomModel:
 
         self.watches.append(Watch(self.kernel, f"watch/{n}", reading, react, initial=0))
 
-    def _turns(self, seed: int) -> None:
+    def _schedule_changes(self, seed: int) -> None:
         """Schedule the random external events that drive the model."""
         draw = Streams(seed, 1).stream("turns")
         for n in range(25):

@@ -23,16 +23,16 @@ from tests.support.server_worlds import Clients, ServerWorld
 RATE_PER_S = 100.0
 
 
-class Acknowledged:
-    """The writes that one server has acknowledged to its clients."""
+class AckCounter:
+    """Counts the writes that one server has acknowledged to its clients."""
 
     def __init__(self, server: RedisServer, clients: Clients) -> None:
         self.server, self.clients = server, clients
         self.count, self.rate_per_s, self.since_ns = 0.0, 0.0, 0
         path = f"test/{server.address}/acknowledged"
-        Watch(server.kernel, path, self._accepted, self.change, initial=0.0)
+        Watch(server.kernel, path, self._get_accepted_rate, self.change, initial=0.0)
 
-    def _accepted(self) -> float:
+    def _get_accepted_rate(self) -> float:
         return self.clients.rate_per_s if self.server.accepts_writes else 0.0
 
     def change(self, rate_per_s: float) -> None:
@@ -41,7 +41,7 @@ class Acknowledged:
         self.count += self.rate_per_s * to_seconds(now - self.since_ns)
         self.rate_per_s, self.since_ns = rate_per_s, now
 
-    def up_to_now(self) -> float:
+    def count_so_far(self) -> float:
         """Return the number of writes acknowledged so far."""
         self.change(self.rate_per_s)
         return self.count
@@ -86,7 +86,7 @@ class RedisWorld(ServerWorld):
             self.clients[name] = Clients(self.kernel, f"clients/{name}")
         self._settle()
         self.acknowledged = [
-            Acknowledged(server, self.clients[name]) for name, server in self.servers.items()
+            AckCounter(server, self.clients[name]) for name, server in self.servers.items()
         ]
         self.write("r1", RATE_PER_S)
 
@@ -110,7 +110,7 @@ class RedisWorld(ServerWorld):
 
     def acked_writes(self) -> float:
         """Return how many writes were ever acknowledged."""
-        return sum(counter.up_to_now() for counter in self.acknowledged)
+        return sum(counter.count_so_far() for counter in self.acknowledged)
 
     def held_writes(self) -> float:
         """Return the number of distinct writes that exist in memory or on disk anywhere."""

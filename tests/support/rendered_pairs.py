@@ -1,4 +1,4 @@
-"""Small deployments as source, for comparison with the output of the tools that render them.
+"""Small Compose, Helm, Kustomize and Ansible projects, to compare with the real tools' output.
 
 The outputs are stored in ``tests/models/assembly/data/rendered``. To renew them, put
 ``docker-compose``, ``helm``, ``kubectl`` and ``ansible-inventory`` on the path, and run
@@ -22,8 +22,8 @@ class Pair(NamedTuple):
     """The files of a deployment, and the command that renders them.
 
     Attributes:
-        gap: a word of the guess that makes the reading inconclusive; empty if it must be exact.
-        arguments: the paths that sengu gets.
+        gap: a fragment of the guess that sengu must report; empty if it must match exactly.
+        arguments: the paths to pass to sengu.
     """
 
     files: dict[str, str]
@@ -160,15 +160,15 @@ def _helm(
     return Pair(files | (more or {}), f"helm template shop . {flags}", gap)
 
 
-def _either(condition: str) -> str:
+def _if_else(condition: str) -> str:
     return f"{{{{ if {condition} }}}}7000{{{{ else }}}}20000{{{{ end }}}}"
 
 
 _HELM: Final = {
-    "unknown-function": _helm(_either('hasPrefix "p" .Values.env'), "env: prod", "hasPrefix"),
-    "no-is-false": _helm(_either("not .Values.slow"), "slow: no"),
-    "capabilities": _helm(_either('.Capabilities.APIVersions.Has "v1"'), gap="Capabilities"),
-    "version-test": _helm(_either('semverCompare "<1" "2.0.0"'), gap="semverCompare"),
+    "unknown-function": _helm(_if_else('hasPrefix "p" .Values.env'), "env: prod", "hasPrefix"),
+    "no-is-false": _helm(_if_else("not .Values.slow"), "slow: no"),
+    "capabilities": _helm(_if_else('.Capabilities.APIVersions.Has "v1"'), gap="Capabilities"),
+    "version-test": _helm(_if_else('semverCompare "<1" "2.0.0"'), gap="semverCompare"),
     "preprod": _helm(
         "{{ .Values.down }}",
         "down: 1",

@@ -1,4 +1,7 @@
-"""Trials of ``sentinel-3-hosts`` as measured: a Sentinel and a Redis on each of a, b and c."""
+"""Run trials of ``sentinel-3-hosts``, configured like the measured clusters.
+
+Each of the hosts a, b and c runs a Sentinel and a Redis server.
+"""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Two designs to compare: two server rooms with a witness, and three rooms."""
+"""Two designs to compare: two sites with a witness, and three sites."""
 
 from sengu.experiments.api.designs import parse_design
 

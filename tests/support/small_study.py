@@ -29,7 +29,7 @@ def tables_of(directory: Path) -> dict[str, bytes]:
     return {name: (directory / f"{name}.parquet").read_bytes() for name in FILES}
 
 
-class Enough(KeyboardInterrupt):
+class SimulatedInterrupt(KeyboardInterrupt):
     """A simulated Ctrl-C."""
 
 
@@ -41,7 +41,7 @@ def interrupted(directory: Path, after_runs: int, *, chunk_runs: int = 1) -> Non
         nonlocal done
         done += runs
         if done >= after_runs:
-            raise Enough
+            raise SimulatedInterrupt
 
-    with pytest.raises(Enough):
+    with pytest.raises(SimulatedInterrupt):
         run_study(study(), Execution(chunk_runs=chunk_runs, finished=count), directory=directory)

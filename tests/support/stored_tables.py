@@ -26,10 +26,10 @@ def write_tables(directory: Path | str, tables: Tables) -> None:
 def summarise(tables: Tables) -> list[DesignSummary]:
     """Return the summaries of a study with these rows, after grouping the rows by point."""
 
-    def ordered(table: pd.DataFrame) -> pd.DataFrame:
+    def group_by_point(table: pd.DataFrame) -> pd.DataFrame:
         points = [rows for _, rows in table.groupby(["design", "profile"], sort=False)]
         return pd.concat(points) if points else table
 
     with TemporaryDirectory() as place:
-        write_tables(place, Tables(*map(ordered, tables)))
+        write_tables(place, Tables(*map(group_by_point, tables)))
         return [*summarise_stored(Path(place))]

@@ -42,7 +42,7 @@ class Environment:
         """Install packages with pip, from its configured index."""
         run(*PIP, "--python", self.python, "install", "--quiet", "--no-compile", *requirements)
 
-    def link_needs(self) -> None:
+    def link_dependencies(self) -> None:
         """Symlink sengu's declared dependencies, recursively, from the test environment.
 
         This is an instant substitute for installing them. Undeclared packages stay missing.
@@ -68,7 +68,7 @@ class Environment:
         return run(self.python.with_name("sengu"), *words, folder=folder)
 
 
-def built(source: str | Path, place: Path) -> Path:
+def build_wheel(source: str | Path, place: Path) -> Path:
     """Build a wheel from a checkout, an sdist or a URL, in a directory of its own."""
     folder = place / "wheel"
     run(*PIP, "wheel", "--quiet", "--no-deps", "--wheel-dir", folder, source)
@@ -93,8 +93,8 @@ def run(*words: str | Path, folder: Path | None = None) -> str:
     return result.stdout
 
 
-def do_main_job(environment: Environment, folder: Path) -> None:
-    """Run, inject, plot, review and import sengu, as a user who has installed it.
+def run_smoke_test(environment: Environment, folder: Path) -> None:
+    """Use the installed package as a user would: run, inject, plot, review and import it.
 
     The user's directory has modules with the same names as sengu's top-level directories.
     """

@@ -1,1 +1,4 @@
-"""The failures of the talk as scenarios: the faults to inject, and what to measure."""
+"""Scenarios for the failures that kenjiskywalker's talk (YAPC::Asia Tokyo 2015) describes.
+
+Each scenario defines the faults to inject and what to measure. ``test_talk.py`` runs them.
+"""

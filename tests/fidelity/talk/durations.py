@@ -1,4 +1,4 @@
-"""The time that a reading spent at each value during a trial."""
+"""Measure how long an observed variable has each of its values during a trial."""
 
 from __future__ import annotations
 
@@ -14,10 +14,10 @@ T = TypeVar("T")
 
 
 class Durations(Generic[T]):
-    """A histogram of a reading, from ``after_s`` after the first fault.
+    """A time-weighted histogram of ``read()``, starting ``after_s`` after the first fault.
 
-    ``seconds`` has the time at each value, and ``starts`` how often each began. Create it before
-    the trial starts, and close it afterwards.
+    ``seconds`` maps each value to its total duration, and ``starts`` to the number of times it was
+    entered. Create the histogram before the trial starts, and close it afterwards.
     """
 
     def __init__(
@@ -30,9 +30,9 @@ class Durations(Generic[T]):
         self._meter.listen(self._on_interval)
 
     def _on_interval(self, value: T, start_ns: int, end_ns: int) -> None:
-        held_ns = end_ns - max(start_ns, self._from_ns)
-        if held_ns > 0:
-            self.seconds[value] += held_ns / NS_PER_S
+        duration_ns = end_ns - max(start_ns, self._from_ns)
+        if duration_ns > 0:
+            self.seconds[value] += duration_ns / NS_PER_S
             self.starts[value] += start_ns >= self._from_ns
 
     def close(self) -> None:
@@ -41,11 +41,11 @@ class Durations(Generic[T]):
 
     def add(self, other: Durations[T]) -> None:
         """Add the durations of another trial."""
-        for value, held_s in other.seconds.items():
-            self.seconds[value] += held_s
+        for value, duration_s in other.seconds.items():
+            self.seconds[value] += duration_s
         self.starts += other.starts
 
     def shares(self) -> dict[T, float]:
-        """Return the share of the time at each value."""
+        """Return the fraction of the time spent at each value."""
         total = sum(self.seconds.values())
         return {value: held_s / total for value, held_s in self.seconds.items()}

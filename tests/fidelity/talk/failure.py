@@ -1,4 +1,4 @@
-"""A failure of the talk: the ``sengu inject`` command that shows it."""
+"""Describe a failure from the talk by the ``sengu inject`` command that reproduces it."""
 
 from __future__ import annotations
 
@@ -17,7 +17,7 @@ from sengu.experiments.simulation.trials.trial import (
 )
 from sengu.experiments.spec.catalogue import load_design
 from sengu.sim.clock import parse_duration
-from tests.fidelity.talk.predicates import Shows
+from tests.fidelity.talk.predicates import Predicate
 
 
 @dataclass(frozen=True)
@@ -30,11 +30,11 @@ class Command:
     sets: tuple[str, ...] = ()
     seed: int = 0
 
-    def order(self, replication: int = 0) -> TrialConfig:
+    def make_config(self, replication: int = 0) -> TrialConfig:
         """Return the configuration of one replication, as the command would run it."""
-        return replace(_first_order(self), replication=replication)
+        return replace(_load_config(self), replication=replication)
 
-    def words(self) -> list[str]:
+    def argv(self) -> list[str]:
         """Return the command line, as a shell would split it."""
         options = [("--set", text) for text in self.sets]
         options += [("--fault", text) for text in self.faults]
@@ -43,16 +43,16 @@ class Command:
 
 
 @cache
-def _first_order(command: Command) -> TrialConfig:
+def _load_config(command: Command) -> TrialConfig:
     _, spec = load_design(command.design, command.sets)
     script = parse_script(spec, command.faults)
     return TrialConfig(spec, script, parse_duration(command.until), command.seed)
 
 
-def trials(command: Command, n: int, *attach: Attach) -> Iterator[tuple[Trial, EventLog]]:
-    """Run ``n`` trials, each with its own phases; ``attach`` is called with each before it runs."""
+def run_trials(command: Command, n: int, *attach: Attach) -> Iterator[tuple[Trial, EventLog]]:
+    """Run ``n`` trials with independent timer phases, calling ``attach`` before each one."""
     for replication in range(n):
-        trial = run_trial(command.order(replication), *attach)
+        trial = run_trial(command.make_config(replication), *attach)
         yield trial, EventLog(trial.world.trace.records, trial.fault_ns)
 
 
@@ -61,9 +61,9 @@ class Failure(NamedTuple):
 
     name: str
     command: Command
-    shows: Shows
+    shows: Predicate
 
-    def attach_to(self, seed: int) -> bool:
-        """Return whether the command shows the failure with this seed."""
-        ((finished, log),) = trials(replace(self.command, seed=seed), 1)
+    def is_reproduced(self, seed: int) -> bool:
+        """Return whether the command reproduces the failure with this seed."""
+        ((finished, log),) = run_trials(replace(self.command, seed=seed), 1)
         return self.shows(finished, log)

@@ -1,11 +1,16 @@
-"""Failures of MySQL, mysqlfailover and the scripts that it runs."""
+"""Scenarios from the talk for MySQL, mysqlfailover and its hook scripts."""
 
 from __future__ import annotations
 
 from typing import Final
 
-from tests.fidelity.talk.failure import Command, Failure, trials
-from tests.fidelity.talk.predicates import lasts, logged, lost_writes, wrong_name
+from tests.fidelity.talk.failure import Command, Failure, run_trials
+from tests.fidelity.talk.predicates import (
+    has_lost_writes,
+    has_wrong_name,
+    logs_event,
+    stays_in_class,
+)
 
 NO_RECOVERY: Final = "mysql.foo-db.crash-recovery=10ms"
 """A mysqld that restarts at once, so that the outage is as long as the fault."""
@@ -15,16 +20,16 @@ SHORT_OUTAGE = Command(
 )
 
 
-def outage(lasts_s: int, kind: str) -> Command:
-    """Return a short outage in which the ``path`` refuses, or the ``mysqld`` is dead."""
+def make_outage(lasts_s: int, kind: str) -> Command:
+    """Return a short outage: the link refuses connections (``path``), or ``mysqld`` is down."""
     if kind == "path":
         return Command("deck-mysql", (f"cut admin01-db01 at 1s for {lasts_s}s refuse",), "80s")
     return Command("deck-mysql", (f"down mysql@db01 at 1s for {lasts_s}s",), "80s", (NO_RECOVERY,))
 
 
-def verdicts(command: Command, n: int) -> list[float]:
+def measure_detection_times(command: Command, n: int) -> list[float]:
     """Return the seconds from the fault to each confirmation that the master is down."""
-    events = (log.first("master-is-confirmed-down") for _, log in trials(command, n))
+    events = (log.first("master-is-confirmed-down") for _, log in run_trials(command, n))
     return [event.at_s for event in events if event is not None]
 
 
@@ -35,7 +40,7 @@ SILENT = Command("deck-mysql", ("cut admin01-db01 at 60s",), "40min")
 FALSE_FAILOVER = Command("deck-mysql", ("cut admin01-db01 at 60s for 45s refuse",), "5min")
 
 
-TWICE = Command(
+TWO_FAILURES = Command(
     "deck-mysql",
     ("down mysql@db01 at 60s for 3min", "down mysql@db02 at 6min"),
     "9min",
@@ -61,10 +66,10 @@ QUIET = Command("deck-full-quiet-admin", _BUSY, "8min", seed=1)
 BUSY_ONLY = Command("deck-full", _BUSY[:1], "8min")
 
 
-def names_lost(command: Command, n: int) -> tuple[int, int, list[float]]:
+def count_name_failures(command: Command, n: int) -> tuple[int, int, list[float]]:
     """Return the counts of lost leaders and wrong names, and the detection times in seconds."""
     leaders, wrong_names, detected = 0, 0, []
-    for finished, log in trials(command, n):
+    for finished, log in run_trials(command, n):
         leaders += bool(log.first("leader-lost"))
         names = (name for name in finished.world.service.published if name.store.name == "foo-db")
         wrong_names += any(name.state != "right" for name in names)
@@ -75,10 +80,10 @@ def names_lost(command: Command, n: int) -> tuple[int, int, list[float]]:
 
 
 FAILURES: Final = (
-    Failure("short-outage", SHORT_OUTAGE, lasts("split-brain", 60.0)),
-    Failure("silence", SILENT, logged("master-is-confirmed-down", 600.0)),
-    Failure("stale-writes", FALSE_FAILOVER, lost_writes),
-    Failure("second-failure", TWICE, logged("exit", reason="no-candidate-found")),
-    Failure("scripts", NO_LEADER, wrong_name),
-    Failure("busy-disk", BUSY, wrong_name),
+    Failure("short-outage", SHORT_OUTAGE, stays_in_class("split-brain", 60.0)),
+    Failure("silence", SILENT, logs_event("master-is-confirmed-down", 600.0)),
+    Failure("stale-writes", FALSE_FAILOVER, has_lost_writes),
+    Failure("second-failure", TWO_FAILURES, logs_event("exit", reason="no-candidate-found")),
+    Failure("scripts", NO_LEADER, has_wrong_name),
+    Failure("busy-disk", BUSY, has_wrong_name),
 )

@@ -1,4 +1,4 @@
-"""Failures of Consul, the hosts files that consul-template writes, and the backends behind them."""
+"""Scenarios from the talk for Consul, the generated hosts files, and the backends in them."""
 
 from __future__ import annotations
 
@@ -12,19 +12,19 @@ from tests.fidelity.talk.durations import Durations
 from tests.fidelity.talk.failure import (
     Command,
     Failure,
-    trials,
+    run_trials,
 )
-from tests.fidelity.talk.predicates import lasts, logged
+from tests.fidelity.talk.predicates import logs_event, stays_in_class
 
 _NO_CONSUL = ("down consul@consul01 at 60s for 3min", "down consul@admin01 at 60s for 3min")
 BY_CONSUL = Command("deck-mysql", (*_NO_CONSUL, "restart web1@web01 at 90s after 5s"), "6min")
 BY_HOSTS = Command("deck-full", (*_NO_CONSUL, "restart a1@a01 at 90s after 5s"), "6min")
 
 
-def waits(command: Command, n: int, application: str, server: str) -> list[float]:
+def measure_connect_delays(command: Command, n: int, application: str, server: str) -> list[float]:
     """Return the seconds that a restarted instance waited for its connection to a server."""
     waits_s = []
-    for _, log in trials(command, n):
+    for _, log in run_trials(command, n):
         started = log.first("started", entity=application)
         connected = log.first("connected", entity=application, server=server)
         assert started and connected
@@ -36,7 +36,7 @@ FIRST_LINE = Command("deck-names", ("down foo-app01 at 60s",), "3min")
 _BY_DNS = "applications.bar-app.calls.foo-app.resolver=consul"
 
 
-def shares_of_load(world: World, application: str) -> list[float]:
+def compute_load_shares(world: World, application: str) -> list[float]:
     """Return each instance's current share of the calls, ordered by name."""
     loads = [instance.load_per_s for instance in world.applications[application]]
     total = sum(loads)
@@ -48,8 +48,11 @@ OVERLOAD = Command("deck-names", ("down bar2@bar-app02 at 60s for 1min",), "4min
 OVERLOAD_SPREAD = replace(OVERLOAD, sets=(_TOO_SMALL, _BY_DNS))
 
 
-def overload(command: Command, n: int) -> tuple[float, list[float]]:
-    """Return the overloaded share of the last 7 min, and the length of each overload in seconds."""
+def measure_overload(command: Command, n: int) -> tuple[float, list[float]]:
+    """Return the fraction of the last 7 min with an overload, and each trial's mean period.
+
+    The period is the time in seconds from the start of one overload to the start of the next.
+    """
     failing, periods = 0.0, []
     longer = replace(command, until="10min")
     for replication in range(n):
@@ -63,7 +66,7 @@ def overload(command: Command, n: int) -> tuple[float, list[float]]:
 
             meters.append(Durations(new_trial, "overloaded", read, (), 120.0))
 
-        run_trial(longer.order(replication), attach)
+        run_trial(longer.make_config(replication), attach)
         (durations,) = meters
         durations.close()
         shares = durations.shares()
@@ -77,17 +80,17 @@ FAILOVER = Command("deck-full", ("down mysql@db01 at 60s",), "3min")
 HANGING_HOST = Command("deck-full", ("hang b02 at 60s for 20s",), "5min")
 
 
-def lossy(p: int) -> Command:
-    """Return 20 minutes in which ``p`` percent of the packets between the sites are lost."""
+def make_lossy_link(p: int) -> Command:
+    """Return a command that drops ``p`` percent of the packets between the sites for 20 min."""
     return Command("deck-redis", (f"loss east-west at 60s for 20min p {p}%",), "25min")
 
 
-def _second_gets_all(finished: Trial, log: EventLog) -> bool:
-    """Return whether the whole load moves to the next line."""
-    return shares_of_load(finished.world, "foo-app") == [0.0, 1.0, 0.0]
+def _second_backend_has_all_load(finished: Trial, log: EventLog) -> bool:
+    """Return whether the whole load has moved to the second backend in the hosts file."""
+    return compute_load_shares(finished.world, "foo-app") == [0.0, 1.0, 0.0]
 
 
-def _restarted_everywhere(finished: Trial, log: EventLog) -> bool:
+def _dnsmasq_restarted_everywhere(finished: Trial, log: EventLog) -> bool:
     """Return whether dnsmasq was restarted on every host."""
     names = finished.world.names
     return names is not None and all(dnsmasq.restarts for dnsmasq in names.dnsmasqs.values())
@@ -95,10 +98,12 @@ def _restarted_everywhere(finished: Trial, log: EventLog) -> bool:
 
 FAILURES: Final = (
     Failure(
-        "no-consul", BY_CONSUL, logged("connected", 60.0, entity="web1@web01", server="mysql@db01")
+        "no-consul",
+        BY_CONSUL,
+        logs_event("connected", 60.0, entity="web1@web01", server="mysql@db01"),
     ),
-    Failure("first-line", FIRST_LINE, _second_gets_all),
-    Failure("overload", OVERLOAD, lasts("down", 60.0)),
-    Failure("dnsmasq", FAILOVER, _restarted_everywhere),
-    Failure("lost-leader", replace(lossy(20), seed=2), logged("leader-lost")),
+    Failure("first-line", FIRST_LINE, _second_backend_has_all_load),
+    Failure("overload", OVERLOAD, stays_in_class("down", 60.0)),
+    Failure("dnsmasq", FAILOVER, _dnsmasq_restarted_everywhere),
+    Failure("lost-leader", replace(make_lossy_link(20), seed=2), logs_event("leader-lost")),
 )

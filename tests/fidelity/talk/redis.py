@@ -1,4 +1,4 @@
-"""Failures of Redis, Sentinel, and the name that Consul gives to the Redis master."""
+"""Scenarios from the talk for Redis, Sentinel, and the master's DNS name in Consul."""
 
 from __future__ import annotations
 
@@ -11,9 +11,9 @@ from tests.fidelity.talk.durations import Durations
 from tests.fidelity.talk.failure import (
     Command,
     Failure,
-    trials,
+    run_trials,
 )
-from tests.fidelity.talk.predicates import logged, lost_writes, no_master
+from tests.fidelity.talk.predicates import has_lost_writes, has_no_master, logs_event
 
 NO_SUPERVISOR: Final = "redis.foo.restart=null"
 
@@ -33,21 +33,21 @@ _LOSSES = ("down redis@a01 at 1s for 60s", "down a02 at 1000s")
 NEVER_MOVED = Command("deck-redis-never-moved", _LOSSES, "1120s")
 
 
-def survived(command: Command, n: int) -> int:
+def count_survivals(command: Command, n: int) -> int:
     """Return the number of trials in which a server accepts writes at the end."""
-    return sum(bool(finished.world.service.accepting) for finished, _ in trials(command, n))
+    return sum(bool(finished.world.service.accepting) for finished, _ in run_trials(command, n))
 
 
 CUT = Command("deck-redis", ("cut east-west at 60s for 45s",), "4min")
 
 
-def _moved(reset: str) -> Command:
+def _make_sentinel_move(reset: str) -> Command:
     sets = (f"operator.move-sentinels={{after: 30s, reset: {reset}}}",)
     return Command("deck-redis", _LOSSES, "1120s", sets, seed=3)
 
 
-WITHOUT_RESET = _moved("no")
-WITH_RESET = _moved("yes")
+WITHOUT_RESET = _make_sentinel_move("no")
+WITH_RESET = _make_sentinel_move("yes")
 
 
 # The name of the master ------------------------------------------------------------------------
@@ -55,10 +55,10 @@ WITH_RESET = _moved("yes")
 CRASH = Command("deck-redis", ("kill redis@a01 at 60s",), "2min", (NO_SUPERVISOR,), seed=2)
 
 
-def publications(n: int) -> list[tuple[float, float, float]]:
-    """Return the seconds from each crash to the promotion, publication and old name's removal."""
+def measure_publication_times(n: int) -> list[tuple[float, float, float]]:
+    """Return the seconds from each crash to the promotion, new DNS record and old one's removal."""
     rows = []
-    for _, log in trials(CRASH, n):
+    for _, log in run_trials(CRASH, n):
         promoted = log.first("role", entity="redis@a02", role="master")
         published = log.first("synced", entity="consul@a02", status="passing")
         removed = log.first("synced", entity="consul@a01", status="critical")
@@ -71,12 +71,12 @@ def publications(n: int) -> list[tuple[float, float, float]]:
 _SETTLED_S = 200.0
 
 
-def answers(command: Command, n: int) -> Durations[tuple[str, ...]]:
-    """Return Consul's DNS answers on a third host, over all trials."""
+def measure_dns_answers(command: Command, n: int) -> Durations[tuple[str, ...]]:
+    """Return the duration of each DNS answer on a third host, summed over all trials."""
     total: Durations[tuple[str, ...]] | None = None
     for replication in range(n):
         meters: list[Durations[tuple[str, ...]]] = []
-        _run(command, replication, meters)
+        _run_with_dns_meter(command, replication, meters)
         meters[0].close()
         if total is None:
             total = meters[0]
@@ -86,7 +86,9 @@ def answers(command: Command, n: int) -> Durations[tuple[str, ...]]:
     return total
 
 
-def _run(command: Command, replication: int, meters: list[Durations[tuple[str, ...]]]) -> None:
+def _run_with_dns_meter(
+    command: Command, replication: int, meters: list[Durations[tuple[str, ...]]]
+) -> None:
     def attach(new_trial: Trial) -> None:
         consul, designed = new_trial.world.consul, new_trial.config.design.consul
         assert consul is not None and designed is not None
@@ -97,16 +99,16 @@ def _run(command: Command, replication: int, meters: list[Durations[tuple[str, .
 
         meters.append(Durations(new_trial, "answers", read, (), _SETTLED_S))
 
-    run_trial(command.order(replication), attach)
+    run_trial(command.make_config(replication), attach)
 
 
-AN_HOUR = Command("deck-redis", ("cut a01-a02 at 1s",), "3800s")
+HOUR_OF_SPLIT_BRAIN = Command("deck-redis", ("cut a01-a02 at 1s",), "3800s")
 
 
-def guarded(script: str) -> Command:
-    """Return an hour with two masters under another check script."""
+def make_split_brain(script: str) -> Command:
+    """Return a command for an hour with two masters, using this health check script."""
     check = f"{{name: redis-master, interval: 30s, script: {script}}}"
-    return replace(AN_HOUR, sets=(f"consul.services.foo-redis.check={check}",))
+    return replace(HOUR_OF_SPLIT_BRAIN, sets=(f"consul.services.foo-redis.check={check}",))
 
 
 def _both_published(finished: Trial, log: EventLog) -> bool:
@@ -116,7 +118,7 @@ def _both_published(finished: Trial, log: EventLog) -> bool:
     return new is not None and old is not None and new.at_s < old.at_s
 
 
-def _flaps(finished: Trial, log: EventLog) -> bool:
+def _name_flaps(finished: Trial, log: EventLog) -> bool:
     """Return whether each master is removed from the name and returns."""
     return all(
         len(log.all("synced", entity=f"consul@{host}", status=status)) > 1
@@ -126,11 +128,15 @@ def _flaps(finished: Trial, log: EventLog) -> bool:
 
 
 FAILURES: Final = (
-    Failure("silent-host", SILENT, logged("role", _IN_TIME_S, entity="redis@a02", role="master")),
-    Failure("majority", ONE_EACH, no_master),
-    Failure("cut", CUT, lost_writes),
-    Failure("reset", WITHOUT_RESET, no_master),
-    Failure("late-name", CRASH, logged("synced", 15.0, entity="consul@a02", status="passing")),
+    Failure(
+        "silent-host", SILENT, logs_event("role", _IN_TIME_S, entity="redis@a02", role="master")
+    ),
+    Failure("majority", ONE_EACH, has_no_master),
+    Failure("cut", CUT, has_lost_writes),
+    Failure("reset", WITHOUT_RESET, has_no_master),
+    Failure("late-name", CRASH, logs_event("synced", 15.0, entity="consul@a02", status="passing")),
     Failure("two-names", Command("deck-redis", ("cut a01-a02 at 60s",), "8min"), _both_published),
-    Failure("flapping", Command("deck-redis", ("cut a01-a02 at 60s for 4min",), "7min"), _flaps),
+    Failure(
+        "flapping", Command("deck-redis", ("cut a01-a02 at 60s for 4min",), "7min"), _name_flaps
+    ),
 )

@@ -56,11 +56,11 @@ from tests.support.incident_toy import (
     REPAIR_S,
     TOY,
     YEAR_S,
+    compute_harm,
+    get_next_state,
     incidents_a_year,
-    state_after,
     toy_stream,
     toy_truth,
-    value_of,
 )
 from tests.support.shipped_specs import design_of, profile_of
 
@@ -139,8 +139,8 @@ def toy_years(random: Stream, years: range) -> list[tuple[int, float]]:
             if after_s > lasted_s:
                 second, after_s = NO_FAULT, lasted_s
             start = Start(first, 1.0, lasted_s, second, after_s)
-            incidents.append((year, value_of(state, start, lasted_s - after_s)))
-            state = state_after(state, first)
+            incidents.append((year, compute_harm(state, start, lasted_s - after_s)))
+            state = get_next_state(state, first)
             now_s += lasted_s + wait_s(1 / RATE_PER_S)
     return incidents
 
