@@ -1,10 +1,11 @@
-"""Lets real clients take what `sengu check` says to write, and measures what they do then.
+"""Measure how real clients behave with the settings that `sengu check` recommends.
 
     python again.py ADVICE WORK
 
-Needs root on Debian 12, with Node.js 20. ADVICE is a file with the text by client (`sengu validate client-advice` makes it), WORK
-a folder outside of the repository that the user postgres can enter. All that is missing is installed there, or by Debian.
-Each trial has a network namespace of its own, with nothing but the loopback interface: see ../clients-real/lab.py.
+Requires root on Debian 12, and Node.js 20. ADVICE is a JSON file with the recommended settings of each client, written
+by `sengu validate client-advice`. WORK is a directory outside the repository that the user postgres can access. Missing
+dependencies are installed there, or from Debian packages. Each trial runs in its own network namespace, with only the
+loopback interface; see ../clients-real/lab.py.
 """
 
 import csv
@@ -38,44 +39,46 @@ NODE = """
     pg@8.23.1 postgres@4.3.0 sequelize@6.37.8 knex@3.3.0 typeorm@1.1.4 ioredis@6.2.0 ioredis-5@npm:ioredis@5.9.2 redis@6.4.0 redis-4@npm:redis@4.7.1 mysql2@3.27.0
     prisma@7.10.1 @prisma/client@7.10.1 @prisma/adapter-pg@7.10.1
 """.split()
-ELSEWHERE = {
+UNPACKAGED = {
     "m_mysql_java": "java/mysql-connector-j-*.jar",
     "r_lettuce": "java/lettuce-core-*.jar",
     "c_libpq_hosts": "go/src/github.com/lib/pq",
 }
-"""What no package has, but WORK may. Without it, the rows of these clients stay as they are."""
+"""Libraries that no package provides, as paths in WORK. If one is absent, its client's row is left unchanged."""
 JARS = "HikariCP postgresql mariadb-java-client slf4j-api slf4j-nop".split()
 
 TRIALS = {
-    # name: situation, writer, seconds between two writes, seconds to watch
+    # name: situation, writer, seconds between writes, seconds to observe
     "idle": ("idle", "one", 45, 140),
     "silent_one": ("silent", "one", 0.5, 170),
     "silent_many": ("silent", "many", 0.5, 170),
     "frozen_one": ("frozen", "one", 0.5, 170),
     "demoted": ("demoted", "one", 0.5, 330),
 }
-"""`idle`: nothing happens, and each client is idle for longer than its time-outs. `frozen`: the processes of the old
-server stand still, and its kernel goes on to acknowledge what it gets."""
+"""In `idle` there is no fault, and each client is idle for longer than its timeouts.
+
+In `frozen` the old server's processes are stopped, but its kernel still acknowledges packets.
+"""
 
 
-def module(name):
-    """Import a program of the measurements beside this one."""
+def import_lab_module(name):
+    """Import a script from ../clients-real."""
     spec = importlib.util.spec_from_file_location(name, REAL / f"{name}.py")
     made = importlib.util.module_from_spec(spec)
     spec.loader.exec_module(made)
     return made
 
 
-lab, table = module("lab"), module("table")
+lab, table = import_lab_module("lab"), import_lab_module("table")
 
 
-def of_linux(texts):
-    """Tell whether advice is an option of Linux, which all clients on a host share."""
+def is_kernel_setting(texts):
+    """Return whether the advice sets a Linux kernel option, which affects all clients on a host."""
     return any(text.startswith(KERNEL) for text in texts)
 
 
 def prepare(work, advice):
-    """Install the clients, and build the programs that hold the advice."""
+    """Install the clients, and build the programs that have the advice compiled in."""
 
     def run(*command, **options):
         subprocess.run([str(part) for part in command], check=True, **options)
@@ -104,14 +107,14 @@ def prepare(work, advice):
 
 
 class Trial(lab.Trial):
-    """A trial of the measurements, with other clients."""
+    """A trial of ../clients-real, run with the advised clients."""
 
     def clients(self):
         self.start("writer-python", [sys.executable, REAL / "writer.py", HERE / "clients", self.writer])
         self.start("writer-node", ["node", "writer.mjs", ".", self.writer], cwd=self.work / "node")
 
     def servers(self):
-        """Start them, and have one more address that never answers."""
+        """Start the servers, and add an address that never responds."""
         subprocess.run(["ip", "address", "add", f"{SILENT}/32", "dev", "lo"], check=True)
         self.rules(f"add rule ip lab received ip daddr {SILENT} drop\n")
         super().servers()
@@ -125,32 +128,32 @@ class Trial(lab.Trial):
                     for pid in [process.pid, *map(int, backends)]:
                         os.kill(pid, signal.SIGSTOP)
             time.sleep(5)
-            self.lead_to("new")
+            self.route_to("new")
         return began if self.situation in ("idle", "frozen") else super().fault()
 
 
-def inside(work, name):
-    """Carry one trial out, in the namespaces that were made for it, and nowhere else."""
+def run_in_namespace(work, name):
+    """Run one trial. Exit unless this process is in a network namespace created for it."""
     if os.readlink(NETWORK) == os.environ.get("OUTSIDE", os.readlink(NETWORK)):
-        sys.exit("again.py --inside needs a network namespace of its own: leave the option out")
+        sys.exit("again.py --inside must run in its own network namespace; omit the option")
     advice = json.loads(Path(os.environ["ADVICE"]).read_text())
-    if any(map(of_linux, advice.values())):
+    if any(map(is_kernel_setting, advice.values())):
         Path("/proc/sys/net/ipv4/tcp_retries2").write_text("8")
     lab.keys = lambda letter: [key for key in advice if key.startswith(f"{letter}_")]
     situation, writer, _, watch = TRIALS[name]
     trial = Trial(work, situation, writer, os.environ["GROUP"], watch)
     trial.folder = work / "trials" / f"{name}-{os.environ['GROUP']}"
     trial.run()
-    os._exit(0)  # the process namespace ends, and with it all that was started
+    os._exit(0)  # ends the PID namespace, and every process in it
 
 
-def carry_out(work, advice):
-    """Do all trials: those that an option of Linux helps have it set, and are apart from the others."""
+def run_all_trials(work, advice):
+    """Run all trials. Clients that need a kernel option run separately, with that option set."""
     lab.keys = lambda letter: [key for key in advice if key.startswith(f"{letter}_")]
     lab.template(work)
     groups = {"kernel": {}, "options": {}, "ages": {}}
     for key, texts in advice.items():
-        groups["kernel" if of_linux(texts) else "ages" if key.endswith("_age") else "options"][key] = texts
+        groups["kernel" if is_kernel_setting(texts) else "ages" if key.endswith("_age") else "options"][key] = texts
     running = []
     for name, (_, _, period, _) in TRIALS.items():
         for group, texts in groups.items():
@@ -167,37 +170,37 @@ def carry_out(work, advice):
         one.wait()
 
 
-def results(work, advice):
-    """Return a row for each client: what went wrong while it was idle, and when it was back, s."""
-    found = {key: dict.fromkeys(COLUMNS, "") | {"client": key, "advice": " + ".join(texts)} for key, texts in advice.items()}
+def collect_results(work, advice):
+    """Return a row for each client: its failures while idle, and its recovery times in seconds."""
+    rows = {key: dict.fromkeys(COLUMNS, "") | {"client": key, "advice": " + ".join(texts)} for key, texts in advice.items()}
     for path in sorted((work / "trials").glob("*/facts.json")):
         facts, name = json.loads(path.read_text()), path.parent.name.partition("-")[0]
         names, writes = table.writes(path.parent)
         for key, (program, _) in names.items():
             made = table.row(writes.get(key, []), [], facts)
-            found[key]["program"] = program
+            rows[key]["program"] = program
             if name == "idle":
-                found[key]["idle_failed"] = made["failed"] + made["waiting"] if made else "never connected"
+                rows[key]["idle_failed"] = made["failed"] + made["waiting"] if made else "never connected"
             else:
-                found[key][f"{name}_s"] = made["back"] or made["at_end"] if made else "never connected"
-    return list(found.values())
+                rows[key][f"{name}_s"] = made["back"] or made["at_end"] if made else "never connected"
+    return list(rows.values())
 
 
 def main():
     if sys.argv[1] == "--inside":
-        inside(Path(sys.argv[2]), sys.argv[3])
-    given, work = json.loads(Path(sys.argv[1]).read_text()), Path(sys.argv[2]).resolve()
-    advice = {key: texts for key, texts in given.items() if key not in ELSEWHERE or any(work.glob(ELSEWHERE[key]))}
+        run_in_namespace(Path(sys.argv[2]), sys.argv[3])
+    requested, work = json.loads(Path(sys.argv[1]).read_text()), Path(sys.argv[2]).resolve()
+    advice = {key: texts for key, texts in requested.items() if key not in UNPACKAGED or any(work.glob(UNPACKAGED[key]))}
     prepare(work, advice)
     shutil.rmtree(work / "trials", ignore_errors=True)
-    carry_out(work, advice)
+    run_all_trials(work, advice)
     with (HERE / "trials.csv").open(newline="") as file:
         rows = {row["client"]: row for row in csv.DictReader(file)}
-    rows |= {row["client"]: row for row in results(work, advice)}
+    rows |= {row["client"]: row for row in collect_results(work, advice)}
     with (HERE / "trials.csv").open("w", newline="") as out:
         writer = csv.DictWriter(out, COLUMNS, lineterminator="\n")
         writer.writeheader()
-        writer.writerows(rows[key] for key in given if key in rows)
+        writer.writerows(rows[key] for key in requested if key in rows)
 
 
 if __name__ == "__main__":

@@ -1,9 +1,9 @@
 #!/usr/bin/env python3
-"""Who has an address of keepalived, and whom a client reaches by it. Prints one row a trial.
+"""Measure which host holds a keepalived address, and which one a client reaches. Prints one CSV row per trial.
 
-A pair of hosts and a client, each a network namespace on one bridge in a further namespace.
+Two hosts and a client each have a network namespace, connected by a bridge in another namespace.
 
-    lab.py --group a --rounds 8      # root, Debian 12 with keepalived and nftables; several groups at once
+    lab.py --group a --rounds 8      # as root, on Debian 12 with keepalived and nftables; groups can run in parallel
 """
 
 import argparse

@@ -1,9 +1,9 @@
 #!/usr/bin/env python3
-"""When a real control plane calls a silent node lost, and what becomes of its pods.
+"""Measure when a real Kubernetes control plane marks an unresponsive node as lost, and what happens to its pods.
 
-API server, etcd, scheduler and controller manager are the real ones, with their defaults. A node is a thread that does
-what a kubelet does towards the API: it renews its Lease every 10 s, and calls its pods ready. It falls silent by
-doing neither any more.
+The API server, etcd, scheduler and controller manager are real, with default settings. Each node is a thread that
+imitates a kubelet's API calls: it renews its Lease every 10 s, and reports its pods as ready. To simulate a failure,
+the thread stops doing both.
 
     ip netns exec NAMESPACE lab.py FOLDER_OF_PROGRAMS WORK_FOLDER > trials.csv
 """
@@ -23,14 +23,14 @@ import urllib.request
 from pathlib import Path
 
 if [name for _, name in socket.if_nameindex() if name not in ("lo", "sit0", "tunl0")]:
-    sys.exit("run this in a network namespace of its own, which has only lo")
+    sys.exit("run this script in its own network namespace, with only the loopback interface")
 
 BIN, WORK = map(Path, sys.argv[1:3])
 API = "https://127.0.0.1:6443"
 TLS = ssl._create_unverified_context()  # the API server makes its own certificate
 NODES = {f"{zone}{number}": zone for zone in "abc" for number in range(12)} | {f"d{n}": "d" for n in range(3)}
-ALONE = [f"{zone}{number}" for number in range(5) for zone in "abc"]
-"""They fall silent one by one, and then all of zone d at once. Fewer than 55 % of a zone, where evictions would stop."""
+SINGLE_FAILURES = [f"{zone}{number}" for number in range(5) for zone in "abc"]
+"""Nodes that fail one by one, before all of zone d fails. They are under 55 % of a zone, where evictions stop."""
 ZONE, HOST = "topology.kubernetes.io/zone", "kubernetes.io/hostname"
 PODS, LEASES = "api/v1/namespaces/default/pods", "apis/coordination.k8s.io/v1/namespaces/kube-node-lease/leases"
 COLUMNS = ["node_unknown", "pod_not_ready", "endpoint_not_ready", "tainted", "pod_evicted", "deployment_replaced",
@@ -56,30 +56,30 @@ def now(form="%Y-%m-%dT%H:%M:%SZ"):
     return datetime.datetime.now(datetime.UTC).strftime(form)
 
 
-def thread(function, *arguments):
+def start_thread(function, *arguments):
     threading.Thread(target=function, args=arguments, daemon=True).start()
 
 
-def watch(path, see):
-    def go():
+def watch(path, on_object):
+    def stream_events():
         while True:
             for line in request("GET", f"{path}?watch=1"):
                 event = json.loads(line)
                 if event["type"] in ("ADDED", "MODIFIED"):
-                    see(event["object"])
+                    on_object(event["object"])
 
-    thread(go)
+    start_thread(stream_events)
 
 
-def note(node, what):
+def record_event(node, what):
     if node in silent:
         seen.setdefault((node, what), time.time() - silent[node])
 
 
 def kubelet(node):
-    room = {"cpu": "8", "memory": "8Gi", "pods": "110"}
+    capacity = {"cpu": "8", "memory": "8Gi", "pods": "110"}
     ready = {"type": "Ready", "status": "True", "lastHeartbeatTime": now()}
-    status = {"capacity": room, "allocatable": room, "conditions": [ready]}
+    status = {"capacity": capacity, "allocatable": capacity, "conditions": [ready]}
     labels = {ZONE: NODES[node], HOST: node}
     api("POST", "api/v1/nodes", {"metadata": {"name": node, "labels": labels}, "status": status})
     lease = {"holderIdentity": node, "leaseDurationSeconds": 40, "renewTime": now("%Y-%m-%dT%H:%M:%S.%fZ")}
@@ -91,45 +91,45 @@ def kubelet(node):
         time.sleep(10 * random.uniform(1, 1.04))  # the jitter of the kubelet's lease controller
 
 
-def see_pod(pod):
+def on_pod(pod):
     meta, node = pod["metadata"], pod["spec"].get("nodeName")
     kind, _, first = meta["labels"]["app"].partition("-")
     conditions = {one["type"]: one["status"] for one in pod["status"].get("conditions", [])}
     if node and node != first:
-        note(first, f"{kind}_replaced")
+        record_event(first, f"{kind}_replaced")
     if conditions.get("Ready") == "False":
-        note(node, "pod_not_ready")
+        record_event(node, "pod_not_ready")
     if "deletionTimestamp" in meta:
-        note(node, "pod_evicted")
+        record_event(node, "pod_evicted")
     if node and node not in silent and "Ready" not in conditions:
         address = f"10.1.{random.randrange(250)}.{random.randrange(1, 250)}"
         status = {"phase": "Running", "podIP": address, "conditions": [{"type": "Ready", "status": "True"}]}
         api("PATCH", f"{PODS}/{meta['name']}/status", {"status": status})
 
 
-def see_node(node):
+def on_node(node):
     name = node["metadata"]["name"]
     if any(one["type"] == "Ready" and one["status"] == "Unknown" for one in node["status"]["conditions"]):
-        note(name, "node_unknown")
+        record_event(name, "node_unknown")
     if any(one["effect"] == "NoExecute" for one in node["spec"].get("taints", [])):
-        note(name, "tainted")
+        record_event(name, "tainted")
 
 
-def see_slice(one):
+def on_endpoint_slice(one):
     for endpoint in one.get("endpoints") or []:
         if not endpoint["conditions"].get("ready"):
-            note(endpoint.get("nodeName"), "endpoint_not_ready")
+            record_event(endpoint.get("nodeName"), "endpoint_not_ready")
 
 
-def pods_for(node):
-    """A Deployment and a StatefulSet of one pod each, which prefer this node; and a Service before the second."""
-    wish = {"weight": 100, "preference": {"matchExpressions": [{"key": HOST, "operator": "In", "values": [node]}]}}
+def create_pods(node):
+    """Create a one-pod Deployment and StatefulSet that prefer this node, and a Service for the StatefulSet."""
+    preference = {"weight": 100, "preference": {"matchExpressions": [{"key": HOST, "operator": "In", "values": [node]}]}}
     spec = {"containers": [{"name": "c", "image": "none"}],
-            "affinity": {"nodeAffinity": {"preferredDuringSchedulingIgnoredDuringExecution": [wish]}}}  # fmt: skip
+            "affinity": {"nodeAffinity": {"preferredDuringSchedulingIgnoredDuringExecution": [preference]}}}  # fmt: skip
     for kind in ("deployment", "statefulset"):
         labels = {"app": f"{kind}-{node}"}
-        whole = {"selector": {"matchLabels": labels}, "template": {"metadata": {"labels": labels}, "spec": spec}}
-        api("POST", f"apis/apps/v1/namespaces/default/{kind}s", {"metadata": {"name": labels["app"]}, "spec": whole})
+        workload = {"selector": {"matchLabels": labels}, "template": {"metadata": {"labels": labels}, "spec": spec}}
+        api("POST", f"apis/apps/v1/namespaces/default/{kind}s", {"metadata": {"name": labels["app"]}, "spec": workload})
     service = {"selector": labels, "ports": [{"port": 5432}]}
     api("POST", "api/v1/namespaces/default/services", {"metadata": {"name": node}, "spec": service})
 
@@ -167,16 +167,16 @@ def measure(programs):
     programs.append(start("kube-controller-manager", f"{own} --cert-dir={WORK}/kcm"))
     programs.append(start("kube-scheduler", f"{own} --cert-dir={WORK}/scheduler"))
     for node in NODES:
-        thread(kubelet, node)
-    watch(PODS, see_pod)
-    watch("api/v1/nodes", see_node)
-    watch("apis/discovery.k8s.io/v1/namespaces/default/endpointslices", see_slice)
+        start_thread(kubelet, node)
+    watch(PODS, on_pod)
+    watch("api/v1/nodes", on_node)
+    watch("apis/discovery.k8s.io/v1/namespaces/default/endpointslices", on_endpoint_slice)
     time.sleep(40)
     together = [node for node, zone in NODES.items() if zone == "d"]
-    for node in (*ALONE, *together):
-        pods_for(node)
+    for node in (*SINGLE_FAILURES, *together):
+        create_pods(node)
     time.sleep(20)
-    for node in ALONE:
+    for node in SINGLE_FAILURES:
         silent[node] = time.time()
         time.sleep(random.uniform(15, 25))
     silent.update(dict.fromkeys(together, time.time()))
@@ -185,7 +185,7 @@ def measure(programs):
     rows.writerow(["fault", "node", "since_renewal", *COLUMNS])
     for node, at in silent.items():
         times = (f"{seen[node, one]:.2f}" if (node, one) in seen else "" for one in COLUMNS)
-        rows.writerow(["node" if node in ALONE else "zone", node, f"{at - renewed[node]:.2f}", *times])
+        rows.writerow(["node" if node in SINGLE_FAILURES else "zone", node, f"{at - renewed[node]:.2f}", *times])
 
 
 started: list[subprocess.Popen] = []

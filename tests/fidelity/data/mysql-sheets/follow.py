@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
-"""Follow a run-sheet for an upgrade of Galera, of a group, or of MySQL below Orchestrator, as ../run-sheets does.
+"""Execute an upgrade runbook on real Galera, Group Replication or Orchestrator clusters, as in ../run-sheets.
 
-follow.py galera galera-upgrade.md --work FOLDER     # root; FOLDER/image made by image.sh
+follow.py galera galera-upgrade.md --work FOLDER     # as root; image.sh creates FOLDER/image
 """
 
 import asyncio
@@ -17,19 +17,19 @@ import stands  # noqa: E402
 from clusters import ADDRESSES, BALANCER, ServerError  # noqa: E402
 from hosts import Host, Switch  # noqa: E402
 from planned import NAMES  # noqa: E402
-from stands import ACCOUNTS, FOLLOWS, MYSQL_CONF, MYSQL_UNIT, MySql, MySqlConnection, number  # noqa: E402
+from stands import ACCOUNTS, REPLICATE_SQL, MYSQL_CONF, MYSQL_UNIT, MySql, MySqlConnection, count_matches  # noqa: E402
 
-stands.SEES |= {
-    "the whole size, and Synced but after wsrep_desync": lambda told: (
-        number(r"size\s+3", told) == 3 and number("Synced|Desynced", told) == 3
+stands.OUTPUT_CHECKS |= {
+    "the whole size, and Synced but after wsrep_desync": lambda output: (
+        count_matches(r"size\s+3", output) == 3 and count_matches("Synced|Desynced", output) == 3
     ),
-    "all ONLINE, one PRIMARY": lambda told: (number("ONLINE", told), number("PRIMARY", told)) == (3, 1),
-    "it tells of nothing": lambda told: not told.strip(),
+    "all ONLINE, one PRIMARY": lambda output: (count_matches("ONLINE", output), count_matches("PRIMARY", output)) == (3, 1),
+    "it tells of nothing": lambda output: not output.strip(),
 }
 
 
 class Upgraded(MySql):
-    """MySQL 8.0, which the package replaces by 8.4."""
+    """Hosts with MySQL 8.0, which the package upgrade replaces with 8.4."""
 
     more = ""
 
@@ -52,10 +52,10 @@ class Upgraded(MySql):
             wanted = host.root / "etc/systemd/system/multi-user.target.wants/mysql.service"
             wanted.symlink_to("/etc/systemd/system/mysql.service")
 
-    async def kept(self) -> set[int]:
+    async def read_stored_writes(self) -> set[int]:
         versions = [(await self.sql(host, "SELECT @@version")).strip() for host in self.hosts]
         print(json.dumps({"versions": versions}), file=sys.stderr)
-        return await super().kept()
+        return await super().read_stored_writes()
 
 
 class Group(Upgraded):
@@ -93,14 +93,14 @@ class Orchestrated(Upgraded):
         unit = "[Service]\nExecStart=/usr/local/bin/orchestrator -verbose http\n"
         files = {"/lib/systemd/system/orchestrator.service": unit, "/etc/orchestrator.conf.json": json.dumps(ORCHESTRATOR)}
         host.install(["orchestrator"], files)
-        self.knows |= {"ORCHESTRATOR_API": "http://orc:3000/api"}
+        self.environment |= {"ORCHESTRATOR_API": "http://orc:3000/api"}
         self.programs = f"/usr/bin:{self.switch.image}/usr/local/bin"
 
     async def prepare(self) -> None:
         await self.sql(self.hosts[0], f"{ACCOUNTS}; SET GLOBAL read_only = 0")
         for host in self.hosts[1:]:
-            await self.sql(host, FOLLOWS.partition("; SET PERSIST")[0])
-        await asyncio.sleep(20)  # until it has found them
+            await self.sql(host, REPLICATE_SQL.partition("; SET PERSIST")[0])
+        await asyncio.sleep(20)  # until Orchestrator has discovered the servers
 
 
 GALERA = """[mysqld]
@@ -156,18 +156,18 @@ class Galera(Upgraded):
 
     async def is_healthy(self) -> bool:
         try:
-            await self.all_run("systemctl is-active clustercheck", self.hosts)
+            await self.run_on_all("systemctl is-active clustercheck", self.hosts)
         except subprocess.CalledProcessError:
             return False
         return True
 
     async def prepare(self) -> None:
-        await self.all_run("systemctl enable mariadb", self.hosts)
+        await self.run_on_all("systemctl enable mariadb", self.hosts)
         await self.hosts[0].run("galera_new_cluster")
         await self.sql(self.hosts[0], ACCOUNTS)
         for host in self.hosts[1:]:
             await host.run("systemctl start mariadb")
-        await asyncio.sleep(8)  # until HAProxy has seen them
+        await asyncio.sleep(8)  # until HAProxy has marked the nodes UP
 
     def writers(self) -> list[tuple[str, object]]:
         async def save(state: dict, n: int) -> None:
@@ -188,7 +188,7 @@ class MariaDbConnection(MySqlConnection):
         super().send(number, body.replace(b"caching_sha2_password", b"mysql_native_password"))
 
 
-stands.STANDS |= {"galera": Galera, "group": Group, "orchestrator": Orchestrated}
+stands.TEST_BEDS |= {"galera": Galera, "group": Group, "orchestrator": Orchestrated}
 
 if __name__ == "__main__":
     runpy.run_path(str(DATA / "run-sheets" / "follow.py"), run_name="__main__")

@@ -1,9 +1,9 @@
 #!/usr/bin/env python3
-"""When does mysqlfailover replace a master that fails, and who takes writes then? Prints one row a trial.
+"""Measure when mysqlfailover replaces a failed master, and when writes resume. Prints one CSV row per trial.
 
-A master, two slaves with `read_only = ON` and the host of the tool, each a network namespace on one bridge in a further one.
+The master, two replicas with `read_only = ON` and the tool's host each have a network namespace on one bridge.
 
-    lab.py --group a --rounds 8      # root; mysqld and mysql 5.7 and mysqlfailover on the PATH; several groups at once
+    lab.py --group a --rounds 8      # as root; mysqld and mysql 5.7 and mysqlfailover on the PATH; groups can run in parallel
 """
 
 import argparse
@@ -32,8 +32,8 @@ GRANT ALL ON *.* TO tool WITH GRANT OPTION;
 CREATE USER IF NOT EXISTS app IDENTIFIED BY 'app';
 GRANT INSERT ON shop.* TO app;
 """
-AFTER = "#!/bin/sh\nexec mysql -utool -ptool -h$3 -P$4 -e 'SET GLOBAL read_only = OFF'\n"
-WATCHED_S = 100
+EXEC_AFTER_HOOK = "#!/bin/sh\nexec mysql -utool -ptool -h$3 -P$4 -e 'SET GLOBAL read_only = OFF'\n"
+OBSERVED_S = 100
 COLUMNS = "fault,suspected,confirmed,written"
 LINES = {"suspected": "Master may be down", "confirmed": "confirmed to be down"}
 
@@ -49,7 +49,7 @@ class Lab:
         self.work = Path(tempfile.mkdtemp(prefix="mysqlfailover-"))
 
     def build(self) -> None:
-        """Make the network, and an empty server of which each trial has copies."""
+        """Create the network, and an empty data directory that each trial copies."""
         sh(f"ip netns add {self.switch}; ip -n {self.switch} link add br0 type bridge; ip -n {self.switch} link set br0 up")
         for host, space in self.spaces.items():
             sh(f"ip netns add {space}")
@@ -58,13 +58,13 @@ class Lab:
             sh(f"ip -n {space} addr add {HOSTS[host]}/24 dev eth0; ip -n {space} link set eth0 up; ip -n {space} link set lo up")
         (self.work / "my.cnf").write_text(OPTIONS)
         (self.work / "users.sql").write_text(USERS)
-        (self.work / "after").write_text(AFTER)
+        (self.work / "after").write_text(EXEC_AFTER_HOOK)
         (self.work / "after").chmod(0o755)
         sh(f"mysqld --defaults-file={self.work}/my.cnf --server-id=1 --user=root --initialize-insecure --datadir={self.work}/empty")
         (self.work / "empty/auto.cnf").unlink()
 
     def end(self) -> None:
-        """End whatever runs on the hosts."""
+        """Kill all processes on the hosts."""
         for space in self.spaces.values():
             for pid in sh(f"ip netns pids {space}", check=False).split():
                 with contextlib.suppress(ProcessLookupError):
@@ -115,7 +115,7 @@ class Lab:
         else:
             sh(f"ip -n {self.switch} link set port-m nomaster")
         write = f"ip netns exec {self.spaces['tool']} mysql -uapp -papp -h{HOSTS['s']} -e 'INSERT INTO shop.t VALUES (1)'"
-        while time.time() < began + WATCHED_S and tool.poll() is None and "written" not in seen:
+        while time.time() < began + OBSERVED_S and tool.poll() is None and "written" not in seen:
             text = log.read_text()
             for name, line in LINES.items():
                 if line in text:

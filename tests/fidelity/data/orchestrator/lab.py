@@ -1,10 +1,10 @@
 #!/usr/bin/env python3
-"""Real MySQL sources that fail under a real Orchestrator, and what clients see.
+"""Inject faults into real MySQL sources that a real Orchestrator manages, and record what clients observe.
 
-Each trial is one JSON line with everything that was seen; table.py makes the rows from these lines.
+Each trial is saved as one JSON line with all observations; table.py converts these lines to CSV rows.
 
-    lab.py --work FOLDER --mysql PREFIX --orchestrator PROGRAM --side-by-side 3     # root; all of the plan
-    lab.py ... --only default/killed/3                                              # one trial again
+    lab.py --work FOLDER --mysql PREFIX --orchestrator PROGRAM --side-by-side 3     # as root; runs the whole plan
+    lab.py ... --only default/killed/3                                              # repeats one trial
 """
 
 import argparse
@@ -21,13 +21,13 @@ from pathlib import Path
 import pymysql
 
 sys.path.append(str(Path(__file__).resolve().parent.parent / "mysql-group"))
-from common import BROKEN, HOSTS, NODES, Site, ask, connect, main, sh  # noqa: E402
+from common import CONNECTION_ERRORS, HOSTS, NODES, Site, ask, connect, main, sh  # noqa: E402
 
-SETTINGS = {  # replica_net_timeout, SOURCE_CONNECT_RETRY, and what else
+SETTINGS = {  # replica_net_timeout, SOURCE_CONNECT_RETRY, and the variant
     "default": (60, 60, ""),
     "quick": (4, 1, ""),  # as Orchestrator's docs advise
     "lag-query": (60, 60, "lag"),
-    "raft": (4, 1, "raft"),  # an Orchestrator on each server's host; that of the source leads
+    "raft": (4, 1, "raft"),  # an Orchestrator on each server's host; the one on the source's host is the leader
     "writable": (4, 1, "writable"),  # RecoverNonWriteableMaster
     "tuned": (10, 60, "poll"),  # InstancePollSeconds 2
     "semi-sync": (4, 1, "semi-sync"),
@@ -35,13 +35,13 @@ SETTINGS = {  # replica_net_timeout, SOURCE_CONNECT_RETRY, and what else
     "raft-slow-hook": (4, 1, "raft"),  # PreFailoverProcesses takes 5 s
 }
 FAULTS = {
-    "killed": "SIGKILL to the source, which stays down until writes are back",
-    "host-silent": "nobody exchanges a packet with the source's host, until writes are back",
-    "hung": "SIGSTOP to the source; SIGCONT 5 s after writes are back",
-    "partition": "the source exchanges no packet with its replicas, for 30 s; Orchestrator and clients reach all",
-    "unwatched": "Orchestrator and clients exchange no packet with the source, for 30 s; its replicas do",
-    "killed-twice": "SIGKILL to the source, and 10 s after writes are back to the new one; 30 s are waited",
-    "with-replica": "nobody exchanges a packet with the hosts of the source and of one replica",
+    "killed": "SIGKILL to the source, which stays down until writes resume",
+    "host-silent": "the source's host is isolated until writes resume",
+    "hung": "SIGSTOP to the source; SIGCONT 5 s after writes resume",
+    "partition": "the source is partitioned from its replicas for 30 s; Orchestrator and clients reach all",
+    "unwatched": "Orchestrator and clients cannot reach the source for 30 s; its replicas can",
+    "killed-twice": "SIGKILL to the source, then to the new source 10 s after writes resume; observed for 30 s",
+    "with-replica": "the hosts of the source and of one replica are isolated",
     "read-only": "SET GLOBAL read_only = 1 at the source, as after its restart",
     "takeover": "graceful-master-takeover-auto",
     "killed-then-read-only": "SIGKILL to the source, and read_only = 1 at the new one; acknowledged after 30 s",
@@ -76,7 +76,7 @@ table_definition_cache=400
 performance_schema_digests_size=200
 plugin_load_add=semisync_source.so;semisync_replica.so
 """
-FIRST = """CREATE USER admin@'%' IDENTIFIED BY '';
+INIT_SQL = """CREATE USER admin@'%' IDENTIFIED BY '';
 GRANT ALL ON *.* TO admin@'%' WITH GRANT OPTION;
 CREATE DATABASE lab;
 CREATE USER lab@'%' IDENTIFIED BY '';
@@ -95,18 +95,18 @@ NAMES = {address: name for name, address in HOSTS.items()}
 
 
 class Cluster(Site):
-    look = 0.2
+    poll_interval_s = 0.2
     relays = True
-    waits = {"host-silent": 120, "hung": 130, "killed-twice": 90}
+    trial_durations_s = {"host-silent": 120, "hung": 130, "killed-twice": 90}
 
     # --- servers
 
     @staticmethod
     def prepare(args: argparse.Namespace) -> None:
-        """One empty data folder, from which all are copied."""
+        """Create the template data directory that every node copies."""
         template = args.work / "template"
         if not template.exists():
-            (args.work / "first.sql").write_text(FIRST)
+            (args.work / "first.sql").write_text(INIT_SQL)
             words = f"""unshare -n {args.mysql}/bin/mysqld --no-defaults --initialize-insecure --user=root
                 --datadir={template} --init-file={args.work}/first.sql --skip-log-bin --innodb-redo-log-capacity=32M
                 --log-error={args.work}/template.log"""
@@ -123,15 +123,15 @@ class Cluster(Site):
             sh(f"chown -R {self.user}: {self.work}")
             self.start(node)
             self.threads.append(self.thread(node, self.watch, node))
-        self.threads.append(self.thread("k", self.watch_machine))
+        self.threads.append(self.thread("k", self.monitor_timer_lag))
         self.start_proxy()
 
     def start(self, node: str) -> None:
         words = [f"{self.args.mysql}/bin/mysqld", f"--defaults-file={self.work}/{node}.cnf"]
         self.processes[node] = self.spawn(node, words, f"{node}.out")
 
-    def tell(self, node: str, *commands: str) -> list:
-        """As the administrator, whom read_only does not stop; clients have no such right."""
+    def run_sql(self, node: str, *commands: str) -> list:
+        """Run SQL as the administrator, who, unlike the clients, is exempt from read_only."""
         link = pymysql.connect(host=HOSTS[node], user="admin", ssl_disabled=True, read_timeout=90, autocommit=True)
         try:
             return [ask(link, command) for command in commands]
@@ -139,35 +139,35 @@ class Cluster(Site):
             link.close()
 
     def configure(self, setting: str) -> None:
-        """The source is a again, and Orchestrator remembers nothing."""
+        """Make host a the source again, and restart Orchestrator with an empty state."""
         timeout, retry, self.extra = SETTINGS[setting]
         self.hook_s = 5 if setting == "raft-slow-hook" else 0
         self.set_relaying(self.extra != "no-relay")
-        if not self.until(self.whole, 90):
+        if not self.wait_until(self.is_cluster_healthy, 90):
             raise TimeoutError("the servers did not start")
         semi_sync = int(self.extra == "semi-sync")
         for node in NODES:
-            self.tell(
+            self.run_sql(
                 node, "SET GLOBAL rpl_semi_sync_source_enabled = 0", "SET GLOBAL read_only = 1", "STOP REPLICA",
                 "RESET REPLICA ALL",
             )  # fmt: skip
         for node in NODES:
-            self.tell(
+            self.run_sql(
                 node, "RESET BINARY LOGS AND GTIDS", f"SET PERSIST replica_net_timeout = {timeout}",
                 f"SET GLOBAL rpl_semi_sync_source_enabled = {semi_sync}, rpl_semi_sync_replica_enabled = {semi_sync}",
             )  # fmt: skip
         for node in NODES[1:]:
             source = f"SOURCE_HOST='{HOSTS['a']}', SOURCE_USER='admin', SOURCE_AUTO_POSITION=1"
-            self.tell(node, f"CHANGE REPLICATION SOURCE TO {source}, SOURCE_CONNECT_RETRY={retry}", "START REPLICA")
-        # With semi-sync a replica waits 10 s at the first thing that it applies: that is to be over.
-        self.tell("a", "SET GLOBAL read_only = 0", "UPDATE lab.heartbeat SET ts = NOW(3)")
+            self.run_sql(node, f"CHANGE REPLICATION SOURCE TO {source}, SOURCE_CONNECT_RETRY={retry}", "START REPLICA")
+        # With semi-sync, a replica stalls for 10 s on its first transaction; trigger that before the trial.
+        self.run_sql("a", "SET GLOBAL read_only = 0", "UPDATE lab.heartbeat SET ts = NOW(3)")
         self.beating = self.extra == "lag"
         if self.beating:
-            self.thread("a", self.beat)
-        self.orchestrate()
+            self.thread("a", self.write_heartbeats)
+        self.start_orchestrator()
 
     def set_relaying(self, wanted: bool) -> None:
-        """Restart the servers with log_replica_updates, or without."""
+        """Restart the servers with log_replica_updates on or off."""
         if wanted != self.relays:
             self.relays = wanted
             self.kill(*NODES)
@@ -177,17 +177,17 @@ class Cluster(Site):
                 self.start(node)
             time.sleep(1)
 
-    def beat(self) -> None:
-        """As pt-heartbeat --update does, once a second."""
-        with contextlib.suppress(*BROKEN):
+    def write_heartbeats(self) -> None:
+        """Update the heartbeat row once a second, like pt-heartbeat --update."""
+        with contextlib.suppress(*CONNECTION_ERRORS):
             link = connect(HOSTS["a"])
-            while self.beating and not self.over:
+            while self.beating and not self.is_finished:
                 ask(link, "UPDATE lab.heartbeat SET ts = NOW(3)")
                 time.sleep(1)
 
     # --- Orchestrator
 
-    def orchestrate(self) -> None:
+    def start_orchestrator(self) -> None:
         hosts = NODES if self.extra == "raft" else "k"
         (self.work / "hooks").unlink(missing_ok=True)
         for host in hosts:
@@ -213,16 +213,16 @@ class Cluster(Site):
             words = [self.args.orchestrator, "-verbose", "-config", folder / "conf.json", "http"]
             self.watchers[host] = self.spawn(host, words, f"orchestrator-{host}/log")
         begun = time.time()
-        if self.extra == "raft" and not self.until(self.led_by_a, 60, steady=2):
-            raise TimeoutError("a did not lead")
-        if not self.until(lambda: all(len(self.api(host, "all-instances") or ()) == 3 for host in hosts), 60):
+        if self.extra == "raft" and not self.wait_until(self.ensure_a_leads, 60, steady=2):
+            raise TimeoutError("host a did not become the Raft leader")
+        if not self.wait_until(lambda: all(len(self.api(host, "all-instances") or ()) == 3 for host in hosts), 60):
             raise TimeoutError("Orchestrator did not find the servers")
-        time.sleep(max(0, begun + 16 - time.time()) + self.random.uniform(0, 6))  # it does nothing for three polls
+        time.sleep(max(0, begun + 16 - time.time()) + self.random.uniform(0, 6))  # Orchestrator is idle for three polls
 
-    def led_by_a(self) -> bool:
+    def ensure_a_leads(self) -> bool:
         if self.api("a", "raft-state") == "Leader":
             return True
-        for node in NODES[1:]:  # only the leader takes the order
+        for node in NODES[1:]:  # only the leader accepts this request
             self.api(node, f"raft-yield/{HOSTS['a']}:10008")
         time.sleep(2)
         return False
@@ -233,20 +233,20 @@ class Cluster(Site):
             return json.load(answer)
         return None
 
-    # --- what they say
+    # --- server status
 
     def view(self, link: object) -> str:
-        """For example "read-only a Yes": whether it takes writes, its source, and Replica_IO_Running."""
+        """Return a server's read-only state, its source and Replica_IO_Running, such as "read-only a Yes"."""
         role = "read-only" if ask(link, "SELECT @@read_only")[0][0] else "writable"
         return " ".join([role, *(f"{NAMES.get(row[1], row[1])} {row[10]}" for row in ask(link, "SHOW REPLICA STATUS"))])
 
-    def may_write(self, link: object) -> bool:
+    def is_writable(self, link: object) -> bool:
         return not ask(link, "SELECT @@read_only")[0][0]
 
-    def whole(self) -> bool:
+    def is_cluster_healthy(self) -> bool:
         return all(str(self.views.get(node)).startswith(("read-only", "writable")) for node in NODES)
 
-    def wanted(self) -> set[str]:
+    def get_expected_backends(self) -> set[str]:
         return {"a"}
 
     def clients(self, fault: str, record: dict) -> dict[str, tuple]:
@@ -254,21 +254,21 @@ class Cluster(Site):
 
     # --- faults
 
-    def strike(self, fault: str, record: dict) -> None:
-        """Do the fault. t0: the moment from which it was in force."""
+    def inject_fault(self, fault: str, record: dict) -> None:
+        """Inject the fault, and record the time at which it took effect as ``t0``."""
 
-        def moved() -> bool:
-            return self.writing("proxy") and (self.acks[-1][2] != "a" or fault == "read-only")
+        def has_failed_over() -> bool:
+            return self.are_writing("proxy") and (self.acks[-1][2] != "a" or fault == "read-only")
 
         if fault in ("killed-then-read-only", "read-only-then-killed", "leader-killed"):
-            return self.strike_twice(fault, record)
+            return self.inject_two_faults(fault, record)
         if fault.startswith("killed"):
             record["t0"] = self.kill("a")
         elif fault == "hung":
             self.processes["a"].send_signal(signal.SIGSTOP)
             record["t0"] = time.time()
         elif fault == "read-only":
-            self.tell("a", "SET GLOBAL read_only = 1")
+            self.run_sql("a", "SET GLOBAL read_only = 1")
             record["t0"] = time.time()
             time.sleep(1)
         elif fault == "takeover":
@@ -277,7 +277,7 @@ class Cluster(Site):
         else:
             sides = {"host-silent": "a bck", "partition": "a bc", "unwatched": "a k", "with-replica": "a b ck"}
             record["t0"] = self.cut(*sides[fault].split())
-        self.until(moved, 30 if fault in ("partition", "unwatched") else 120, steady=3)
+        self.wait_until(has_failed_over, 30 if fault in ("partition", "unwatched") else 120, steady=3)
         if fault == "hung":
             time.sleep(2)
             self.processes["a"].send_signal(signal.SIGCONT)
@@ -289,35 +289,35 @@ class Cluster(Site):
             time.sleep(30)
         record["left"] = dict(self.views)
 
-    def strike_twice(self, fault: str, record: dict) -> None:
-        """A second fault within the first recovery's active period. unblocked: when that was acknowledged."""
+    def inject_two_faults(self, fault: str, record: dict) -> None:
+        """Inject a second fault while the first recovery blocks others; ``unblocked`` records the acknowledgement."""
         record["t0"] = time.time()
         if fault == "read-only-then-killed":
-            self.tell("a", "SET GLOBAL read_only = 1")
+            self.run_sql("a", "SET GLOBAL read_only = 1")
         else:
             self.kill("a")
         time.sleep(1)
         if fault == "leader-killed":
             hooks = self.work / "hooks"
-            self.until(lambda: hooks.exists() and "PreFailover" in hooks.read_text(), 60)
+            self.wait_until(lambda: hooks.exists() and "PreFailover" in hooks.read_text(), 60)
             time.sleep(1)
             self.watchers["a"].kill()
-        elif not self.until(lambda: self.writing("proxy"), 60, steady=10):
-            raise TimeoutError("the first recovery did not come")
+        elif not self.wait_until(lambda: self.are_writing("proxy"), 60, steady=10):
+            raise TimeoutError("the first recovery did not happen")
         elif fault == "read-only-then-killed":
             self.kill("a")
         else:
-            self.tell(self.acks[-1][2], "SET GLOBAL read_only = 1")
+            self.run_sql(self.acks[-1][2], "SET GLOBAL read_only = 1")
         record["again"] = time.time()
         time.sleep(30)
         record["unblocked"] = time.time()
         for host in self.watchers:
             self.api(host, "ack-all-recoveries?comment=lab")
-        self.until(lambda: self.writing("proxy"), 40, steady=3)
+        self.wait_until(lambda: self.are_writing("proxy"), 40, steady=3)
         record["left"] = dict(self.views)
 
-    def mend(self, fault: str, record: dict) -> None:
-        """Count what the last server that was written to lacks, and bring back what the trial left broken."""
+    def repair(self, fault: str, record: dict) -> None:
+        """Count the writes missing from the last server written to, and restart the stopped servers."""
         self.beating = False
         hooks = self.work / "hooks"
         record["hooks"] = hooks.read_text().splitlines() if hooks.exists() else []
@@ -327,17 +327,17 @@ class Cluster(Site):
             process.kill()
             process.wait()
         if self.acks[-1][2] in self.processes:
-            kept = self.kept(self.acks[-1][2])
+            kept = self.read_stored_writes(self.acks[-1][2])
             record["missing"] = sum((ack[1], ack[3]) not in kept for ack in self.acks)
         for node in NODES:
             if node not in self.processes:
                 self.start(node)
 
 
-def options(parser: argparse.ArgumentParser) -> None:
-    parser.add_argument("--mysql", type=Path, required=True, help="the folder that has bin/mysqld")
-    parser.add_argument("--orchestrator", type=Path, required=True, help="the program")
+def add_options(parser: argparse.ArgumentParser) -> None:
+    parser.add_argument("--mysql", type=Path, required=True, help="the directory that contains bin/mysqld")
+    parser.add_argument("--orchestrator", type=Path, required=True, help="the orchestrator executable")
 
 
 if __name__ == "__main__":
-    main(__doc__, Cluster, PLAN, FAULTS, options)
+    main(__doc__, Cluster, PLAN, FAULTS, add_options)

@@ -1,5 +1,9 @@
 #!/usr/bin/env python3
-"""One row for each trial of lab.py:  table.py FOLDER > trials.csv;  table.py FOLDER --outcomes > outcomes.csv"""
+"""Convert the raw records of lab.py to CSV, with one row per trial. README.md defines the columns.
+
+    table.py FOLDER > trials.csv
+    table.py FOLDER --outcomes > outcomes.csv
+"""
 
 import csv
 import gzip
@@ -10,22 +14,22 @@ from pathlib import Path
 COLUMNS = "setting fault trial analysis recovers promoted gap new_source lost old_source again late".split()
 
 
-def row(record: dict) -> dict:
+def make_row(record: dict) -> dict:
     t0 = record["t0"]
     hooks = [line.split() for line in record["hooks"]]
 
-    def first(hook: str) -> list[str]:
+    def find_hook(hook: str) -> list[str]:
         return next((words for words in hooks if words[1] == hook and float(words[0]) > t0), [])
 
-    def after(hook: str) -> str:
-        return f"{float(first(hook)[0]) - t0:.2f}" if first(hook) else ""
+    def format_hook_time(hook: str) -> str:
+        return f"{float(find_hook(hook)[0]) - t0:.2f}" if find_hook(hook) else ""
 
     acks = [ack for ack in record["acks"] if ack[0] < record.get("again", record["ended"])]
     times = [ack[0] for ack in acks] + [record.get("again", record["ended"])]
     return {key: record[key] for key in COLUMNS[:3]} | {
-        "analysis": "".join(first("PreFailover")[2:]),
-        "recovers": after("PreFailover"),
-        "promoted": after("PostMasterFailover"),
+        "analysis": "".join(find_hook("PreFailover")[2:]),
+        "recovers": format_hook_time("PreFailover"),
+        "promoted": format_hook_time("PostMasterFailover"),
         "gap": f"{max(later - one for one, later in zip(times, times[1:]) if later > t0):.2f}",
         "new_source": acks[-1][2],
         "lost": record.get("missing", ""),
@@ -35,8 +39,8 @@ def row(record: dict) -> dict:
     }
 
 
-def outcome(record: dict) -> dict:
-    """Whether a second recovery came before the first was acknowledged, and who follows the new source."""
+def make_outcome_row(record: dict) -> dict:
+    """Return whether a second recovery ran before the first was acknowledged, and the new source's replica count."""
     recoveries = [float(line.split()[0]) for line in record["hooks"] if "PreFailover" in line]
     again, unblocked = record.get("again"), record.get("unblocked")
     return {key: record[key] for key in COLUMNS[:3]} | {
@@ -47,9 +51,9 @@ def outcome(record: dict) -> dict:
 
 
 def main() -> None:
-    make = outcome if "--outcomes" in sys.argv else row
+    make = make_outcome_row if "--outcomes" in sys.argv else make_row
     records = [json.loads(line) for file in Path(sys.argv[1]).glob("raw-*.jsonl.gz") for line in gzip.open(file)]
-    print(sum("failed" in one for one in records), "trials could not be made", file=sys.stderr)
+    print(sum("failed" in one for one in records), "trials failed", file=sys.stderr)
     rows = sorted((make(one) for one in records if "failed" not in one), key=lambda one: [*one.values()][:3])
     writer = csv.DictWriter(sys.stdout, [*rows[0]], lineterminator="\n")
     writer.writeheader()

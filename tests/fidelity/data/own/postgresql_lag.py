@@ -1,11 +1,11 @@
-"""How far a streaming standby is behind when its primary's host dies: real PostgreSQL servers.
+"""Measure how far a real PostgreSQL streaming replica lags when its primary's host dies.
 
     postgresql_lag.py --bin /usr/lib/postgresql/15/bin --work FOLDER --load steady bulk --trials 10
 
-As root. Two hosts are network namespaces of their own, joined by a cable that leads nowhere else. An application beside the
-standby writes 1,000 rows a second. Then the cable is pulled and the primary killed, the standby promoted, and the
-acknowledged rows that it lacks are counted. ``bulk``: meanwhile another client fills a table. Before that, ``write_lag`` of
-``pg_stat_replication`` is read ten times a second.
+Requires root. The two hosts are network namespaces, joined by an isolated veth pair. An application on the replica's
+host writes 1,000 rows a second; with ``bulk``, another client fills a table at the same time. ``write_lag`` in
+``pg_stat_replication`` is sampled ten times a second. Then the link is cut, the primary is killed, the replica is
+promoted, and the acknowledged rows that it lacks are counted.
 """
 import argparse, asyncio, contextlib, csv, os, random, shutil, signal, subprocess, sys, time
 from pathlib import Path
@@ -27,10 +27,10 @@ wal_receiver_timeout = 2s
 def sh(text):
     return subprocess.run(text, shell=True, check=True, capture_output=True, text=True).stdout
 
-def inside(host, text, user="postgres"):
+def run_on_host(host, text, user="postgres"):
     return sh(f"ip netns exec {host} setpriv --reuid {user} --regid {user} --clear-groups {text}")
 
-def cable():
+def create_network():
     for host in HOSTS:
         sh(f"ip netns add {host} && ip -n {host} link set lo up")
     sh("ip link add lag0 netns lag-primary type veth peer name lag1 netns lag-standby")
@@ -42,26 +42,26 @@ def prepare(args):
     args.work.mkdir(parents=True)
     shutil.chown(args.work, "postgres", "postgres")
     one, two = args.work / "one", args.work / "two"
-    inside("lag-primary", f"{args.bin}/initdb -D {one} -A trust -k")
+    run_on_host("lag-primary", f"{args.bin}/initdb -D {one} -A trust -k")
     (one / "postgresql.conf").open("a").write(CONF)
     (one / "pg_hba.conf").write_text("host all all 10.98.0.0/24 trust\nhost replication all 10.98.0.0/24 trust\n")
     start(args, "lag-primary", one)
     psql(args, "lag-primary", "CREATE TABLE t (n int primary key)")
     psql(args, "lag-primary", "CREATE TABLE big (n int, text text)")
-    inside("lag-standby", f"{args.bin}/pg_basebackup -h 10.98.0.1 -D {two} -R -c fast")
+    run_on_host("lag-standby", f"{args.bin}/pg_basebackup -h 10.98.0.1 -D {two} -R -c fast")
     stop(args, "lag-primary", one)
 
 def start(args, host, folder):
-    inside(host, f"{args.bin}/pg_ctl -w -D {folder} -l {folder}.log start")
+    run_on_host(host, f"{args.bin}/pg_ctl -w -D {folder} -l {folder}.log start")
 
 def stop(args, host, folder, mode="fast"):
-    inside(host, f"{args.bin}/pg_ctl -w -m {mode} -D {folder} stop")
+    run_on_host(host, f"{args.bin}/pg_ctl -w -m {mode} -D {folder} stop")
 
 def psql(args, host, text):
-    return inside(host, f'{args.bin}/psql -h {HOSTS[host]} -qAtc "{text}"').split()
+    return run_on_host(host, f'{args.bin}/psql -h {HOSTS[host]} -qAtc "{text}"').split()
 
 async def write(acks, numbers, until):
-    """One client, which writes from the standby's side of the cable."""
+    """Insert rows as one client on the replica's host."""
     connection = await Connection.open("10.98.0.1", 5432)
     while time.time() < until:
         await asyncio.sleep(random.expovariate(RATE / CLIENTS))
@@ -79,7 +79,7 @@ async def trial(args, load):
     while not psql(args, "lag-primary", "SELECT 1 FROM pg_stat_replication WHERE state = 'streaming'"):
         await asyncio.sleep(0.1)
     acks, numbers, lags = [], iter(range(1, 10**9)), []
-    asked = await Connection.open("10.98.0.1", 5432)
+    monitor = await Connection.open("10.98.0.1", 5432)
     tasks = [asyncio.create_task(write(acks, numbers, time.time() + 60)) for _ in range(CLIENTS)]
     if load == "bulk":
         filler = await Connection.open("10.98.0.1", 5432)
@@ -90,7 +90,7 @@ async def trial(args, load):
     while time.time() < until:
         await asyncio.sleep(0.1)
         text = "SELECT extract(epoch FROM write_lag) * 1000 FROM pg_stat_replication WHERE write_lag IS NOT NULL"
-        lags += map(float, await asked.query(text))
+        lags += map(float, await monitor.query(text))
     sh("ip -n lag-primary link set lag0 down")
     leader = int((one / "postmaster.pid").read_text().split()[0])
     for pid in [*sh(f"pgrep -P {leader}").split(), leader]:
@@ -99,10 +99,10 @@ async def trial(args, load):
     for task in tasks:
         task.cancel()
     await asyncio.gather(*tasks, return_exceptions=True)
-    inside("lag-standby", f"{args.bin}/pg_ctl -w -D {two} promote")
-    there = {*map(int, psql(args, "lag-standby", "SELECT n FROM t"))}
+    run_on_host("lag-standby", f"{args.bin}/pg_ctl -w -D {two} promote")
+    stored = {*map(int, psql(args, "lag-standby", "SELECT n FROM t"))}
     stop(args, "lag-standby", two, "immediate")
-    lost = [at for at, number in acks if number not in there]
+    lost = [at for at, number in acks if number not in stored]
     behind_ms = 1000 * (acks[-1][0] - min(lost)) if lost else 0.0
     return acks, lost, behind_ms, lags
 
@@ -115,9 +115,9 @@ def main():
     parser.add_argument("--out", type=Path, required=True)
     args = parser.parse_args()
     if os.environ.get("LAG_INSIDE") != "1":
-        cable()
+        create_network()
         try:
-            # The application is beside the standby.
+            # The application runs on the replica's host.
             os.environ["LAG_INSIDE"] = "1"
             subprocess.run(["ip", "netns", "exec", "lag-standby", sys.executable, *sys.argv], check=True)
         finally:

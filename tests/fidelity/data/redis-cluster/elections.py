@@ -1,6 +1,6 @@
-"""Kill some masters of a real Redis Cluster at one instant, again and again, and write down who is elected when.
+"""Repeatedly kill several masters of a real Redis Cluster at once, and record the resulting elections.
 
-All nodes are on loopback, in a network namespace that this program makes for itself.
+All nodes listen on loopback, in a network namespace that this script creates for itself.
 """
 
 import argparse
@@ -21,7 +21,7 @@ COLUMNS = ("version", "timeout", "masters", "killed", "trial", "shard", "fail_s"
 
 
 def nodes_conf(myself: int, masters: int, killed: int) -> str:
-    """What a node knows of all: masters first, then the replicas of those that will be killed."""
+    """Return a node's nodes.conf: all masters, then the replicas of the masters that will be killed."""
     lines = []
     for node in range(masters + killed):
         own = "myself," if node == myself else ""
@@ -32,8 +32,8 @@ def nodes_conf(myself: int, masters: int, killed: int) -> str:
     return "\n".join([*lines, f"vars currentEpoch {masters} lastVoteEpoch 0", ""])
 
 
-def started(server: str, folder: Path, node: int, conf: str, timeout: int) -> subprocess.Popen:
-    """Start a node that knows all others."""
+def start_node(server: str, folder: Path, node: int, conf: str, timeout: int) -> subprocess.Popen:
+    """Start a node that is preconfigured with all the others."""
     folder.mkdir(parents=True)
     (folder / "nodes.conf").write_text(conf)
     options = {
@@ -45,33 +45,33 @@ def started(server: str, folder: Path, node: int, conf: str, timeout: int) -> su
     return subprocess.Popen([server, *words], stdout=subprocess.DEVNULL)
 
 
-def within_own_network() -> None:
-    """Begin anew in a network namespace of its own, unless there is nothing but loopback."""
+def enter_own_network() -> None:
+    """Re-execute this script in a new network namespace, unless only loopback is present."""
     if [name for _, name in socket.if_nameindex()] != ["lo"]:
         words = ["unshare", "--net", "sh", "-c", 'ip link set lo up && exec "$@"', "sh", sys.executable, *sys.argv]
         os.execvp(words[0], words)
 
 
-def events(log: Path) -> list[tuple[float, str]]:
-    """What a node has logged, by time."""
+def read_events(log: Path) -> list[tuple[float, str]]:
+    """Return a node's log as (time, message) pairs."""
     found = (LINE.match(line) for line in log.read_text(errors="replace").splitlines())
     return [
         (time.mktime(time.strptime(one[1], "%d %b %Y %H:%M:%S")) + float(one[2]), one[3]) for one in found if one
     ]
 
 
-def until(happened, seconds: float) -> bool:
-    """Wait until something has happened; return whether it has in time."""
+def wait_until(condition, seconds: float) -> bool:
+    """Wait until a condition is true; return False on timeout."""
     end = time.monotonic() + seconds
     while time.monotonic() < end:
-        if happened():
+        if condition():
             return True
         time.sleep(0.1)
     return False
 
 
-def trial(args: argparse.Namespace, number: int) -> list[dict]:
-    """One cluster, new each time: start it, kill masters, wait until each has been replaced."""
+def run_trial(args: argparse.Namespace, number: int) -> list[dict]:
+    """Start a fresh cluster, kill some masters, and wait until each has been replaced."""
     timeout = args.timeout / 1000
     shutil.rmtree(args.work, ignore_errors=True)
     folders = [args.work / str(node) for node in range(args.masters + args.killed)]
@@ -80,23 +80,23 @@ def trial(args: argparse.Namespace, number: int) -> list[dict]:
     try:
         for node, folder in enumerate(folders):
             conf = nodes_conf(node, args.masters, args.killed)
-            processes.append(started(args.server, folder, node, conf, args.timeout))
-            time.sleep(0.013)  # their timers shall not run in step
+            processes.append(start_node(args.server, folder, node, conf, args.timeout))
+            time.sleep(0.013)  # keep the nodes' timers out of phase
 
-        def logged(words: str, which: list[Path]) -> bool:
+        def all_logged(words: str, which: list[Path]) -> bool:
             return all(words in log.read_text(errors="replace") for log in which if log.exists())
 
         replicas = logs[args.masters :]
-        if not until(lambda: logged("Cluster state changed: ok", logs) and logged("Finished with success", replicas), 20):
-            raise TimeoutError("the cluster did not become well")
+        if not wait_until(lambda: all_logged("Cluster state changed: ok", logs) and all_logged("Finished with success", replicas), 20):
+            raise TimeoutError("the cluster did not become healthy")
         time.sleep(1.5 * timeout)
-        if any("FAIL" in text or "failing" in text for log in logs for _, text in events(log)):
+        if any("FAIL" in text or "failing" in text for log in logs for _, text in read_events(log)):
             raise TimeoutError("a node was suspected before the fault")
         at = time.time()
         for process in processes[: args.killed]:
             process.send_signal(signal.SIGKILL)
-        until(lambda: logged("Failover election won", replicas), 8 * timeout + 4)
-        return [row | {"trial": number} for log in replicas for row in elections(log, at, replicas.index(log) + 1)]
+        wait_until(lambda: all_logged("Failover election won", replicas), 8 * timeout + 4)
+        return [row | {"trial": number} for log in replicas for row in parse_elections(log, at, replicas.index(log) + 1)]
     finally:
         for process in processes:
             process.kill()
@@ -104,11 +104,11 @@ def trial(args: argparse.Namespace, number: int) -> list[dict]:
             process.wait()
 
 
-def elections(log: Path, at: float, shard: int) -> list[dict]:
-    """Each election that a replica began, in s since the masters were killed."""
+def parse_elections(log: Path, at: float, shard: int) -> list[dict]:
+    """Return each election that a replica started, with times in seconds since the masters were killed."""
     rows: list[dict] = []
     fail, delay = "", ""
-    for when, text in events(log):
+    for when, text in read_events(log):
         since = round(when - at, 3)
         if f"{shard:040x}" in text and ("FAIL message" in text or "as failing" in text):
             fail = since
@@ -124,14 +124,14 @@ def elections(log: Path, at: float, shard: int) -> list[dict]:
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--server", default="redis-server")
-    parser.add_argument("--work", type=Path, required=True, help="a folder for data; it is emptied")
-    parser.add_argument("--out", type=Path, required=True, help="the table that gets the rows")
+    parser.add_argument("--work", type=Path, required=True, help="a scratch directory; its contents are deleted")
+    parser.add_argument("--out", type=Path, required=True, help="the CSV file to append to")
     parser.add_argument("--masters", type=int, default=30)
     parser.add_argument("--killed", type=int, default=10)
     parser.add_argument("--timeout", type=int, default=2000, help="cluster-node-timeout, ms")
-    parser.add_argument("--seconds", type=float, default=300, help="begin no trial after that")
+    parser.add_argument("--seconds", type=float, default=300, help="start no new trial after this many seconds")
     args = parser.parse_args()
-    within_own_network()
+    enter_own_network()
     text = subprocess.run([args.server, "--version"], capture_output=True, text=True, check=True).stdout
     about = {"version": re.search(r"v=([\d.]+)", text)[1]}
     about |= {key: getattr(args, key) for key in ("timeout", "masters", "killed")}
@@ -143,7 +143,7 @@ def main() -> None:
         while time.monotonic() < end:
             number += 1
             try:
-                rows = trial(args, number)
+                rows = run_trial(args, number)
             except TimeoutError as error:
                 print(number, error, flush=True)
                 continue

@@ -1,4 +1,4 @@
-"""What stands on the hosts on which a run-sheet is followed, who writes there, and what a person sees in an answer."""
+"""Test beds for executing runbooks: the clusters, their writers, and checks of command output."""
 
 import asyncio
 import contextlib
@@ -16,83 +16,83 @@ from hosts import Host, Switch
 from planned import NAMES, Lab, PatroniLab, RedisConnection, RedisLab, redis
 
 
-MOVES = "10.77.0.100"  # the address of keepalived
+VIRTUAL_IP = "10.77.0.100"  # the address of keepalived
 
 
-def number(pattern: str, told: str) -> int:
-    return len(re.findall(pattern, told))
+def count_matches(pattern: str, output: str) -> int:
+    return len(re.findall(pattern, output))
 
 
-def seen(says: str, told: str, before: str = "") -> bool:
-    """Whether an answer is what the sheet wants: `says`. `before` is what the same command told first."""
-    if down := re.fullmatch(r"(\S+) is DOWN", says):
-        return f",{down[1]},DOWN" in told
-    if says.startswith("it tells another address"):
-        return told != before
-    if says.startswith("it has "):
-        return f"{MOVES}/" in told
-    return SEES[says](told)
+def output_matches(expected: str, output: str, before: str = "") -> bool:
+    """Return whether a command's output meets the runbook's condition; `before` is its first output."""
+    if down := re.fullmatch(r"(\S+) is DOWN", expected):
+        return f",{down[1]},DOWN" in output
+    if expected.startswith("it tells another address"):
+        return output != before
+    if expected.startswith("it has "):
+        return f"{VIRTUAL_IP}/" in output
+    return OUTPUT_CHECKS[expected](output)
 
 
-SEES = {
-    "it answers running or degraded": lambda told: told.strip() in ("running", "degraded"),
-    "a Leader, and all others running or streaming": lambda told: (
-        number(r"\| Leader ", told) == 1 and number("running|streaming", told) == 3
+OUTPUT_CHECKS = {
+    "it answers running or degraded": lambda output: output.strip() in ("running", "degraded"),
+    "a Leader, and all others running or streaming": lambda output: (
+        count_matches(r"\| Leader ", output) == 1 and count_matches("running|streaming", output) == 3
     ),
-    "streaming, for each standby": lambda told: number("streaming", told) == 2,
-    "healthy, for each member": lambda told: number("is healthy", told) == 3,
-    "one master, and up for all others": lambda told: (
-        (number("role:master", told), number("link_status:up", told)) == (1, 2)
+    "streaming, for each standby": lambda output: count_matches("streaming", output) == 2,
+    "healthy, for each member": lambda output: count_matches("is healthy", output) == 3,
+    "one master, and up for all others": lambda output: (
+        (count_matches("role:master", output), count_matches("link_status:up", output)) == (1, 2)
     ),
-    "a master for each shard, and up for all replicas": lambda told: (
-        (number("role:master", told), number("link_status:up", told)) == (3, 3)
+    "a master for each shard, and up for all replicas": lambda output: (
+        (count_matches("role:master", output), count_matches("link_status:up", output)) == (3, 3)
     ),
-    "Yes, Yes and 0 for each slave": lambda told: (
-        (number("Running: Yes", told), number(r"Behind_(Source|Master): 0", told)) == (4, 2)
+    "Yes, Yes and 0 for each slave": lambda output: (
+        (count_matches("Running: Yes", output), count_matches(r"Behind_(Source|Master): 0", output)) == (4, 2)
     ),
-    "from each: slave, without s_down": lambda told: number("slave", told) == 6 and "s_down" not in told,
-    "it tells master": lambda told: told.strip() == "master",
-    "UP, for each section on each host": lambda told: 0 < number(",UP", told) == len(told.strip().splitlines()),
-    "the moving address, on one of them": lambda told: number(f"{MOVES}/", told) == 1,
-    "one Leader, all others Follower, and each has all others as peers": lambda told: (
-        (number("= Leader", told), number("= Follower", told), number("num_peers = 2", told)) == (1, 2, 3)
+    "from each: slave, without s_down": lambda output: count_matches("slave", output) == 6 and "s_down" not in output,
+    "it tells master": lambda output: output.strip() == "master",
+    "UP, for each section on each host": lambda output: 0 < count_matches(",UP", output) == len(output.strip().splitlines()),
+    "the moving address, on one of them": lambda output: count_matches(f"{VIRTUAL_IP}/", output) == 1,
+    "one Leader, all others Follower, and each has all others as peers": lambda output: (
+        (count_matches("= Leader", output), count_matches("= Follower", output), count_matches("num_peers = 2", output)) == (1, 2, 3)
     ),
 }
 
 
-class Stand:
-    """A lab of ../planned-real on which sheets are followed."""
+class TestBed:
+    """A lab from ../planned-real on which runbooks are executed."""
 
     clients = frozenset({"direct", "proxy", "pool"})
-    needs_all = False  # whether an application needs what all clients ask
-    programs = "/usr/bin"  # on the machine of the person who types
-    knows: dict[str, str] = {}  # passwords and the like, as in that person's environment
+    needs_all = False  # whether the application needs all clients to succeed
+    programs = "/usr/bin"  # PATH on the operator's machine
+    environment: dict[str, str] = {}  # the operator's environment variables, such as passwords
 
     def __init__(self, work: Path) -> None:
         self.group, self.last_n = 0, 0
         self.switch = Switch("sheet", work / "image", work)
-        self.forget()
+        self.reset_record()
 
     async def first(self, head: str, shell: object) -> None:
-        """Do what the sheet wants before its first step."""
+        """Carry out the runbook's preparations before its first step."""
 
-    async def filled(self, command: str, remark: str) -> str:
-        """Put in the words in capitals, as a person does."""
+    async def fill_placeholders(self, command: str, remark: str) -> str:
+        """Replace the uppercase placeholders in a command, as an operator would."""
         return command
 
 
-class Patroni(Stand, PatroniLab):
+class Patroni(TestBed, PatroniLab):
     kind = "patroni-3.0.2"
 
     async def prepare(self) -> None:
-        """The sheet begins with the master on the first host; whoever was first up may have it."""
+        """Move the leader to the first host, as the runbook assumes; any member may have won at startup."""
         while (leader := await self.leader()) is not self.hosts[0]:
             await leader.run(f"{self.patronictl} switchover shop --candidate {self.hosts[0].name} --force")
-            await self.healthy()
+            await self.wait_for_health()
         await super().prepare()
 
 
-class Redis(Stand, RedisLab):
+class Redis(TestBed, RedisLab):
     kind, scope = "redis-5s", "shop"
 
 
@@ -110,10 +110,10 @@ KEEPALIVED = """vrrp_instance shop {{
 
 
 class Balancers(Redis):
-    """Before the same Redis two hosts with HAProxy, of which one has the address of the clients."""
+    """The Redis cluster behind two HAProxy hosts that share a keepalived address."""
 
     clients = frozenset({"proxy"})
-    address = MOVES
+    address = VIRTUAL_IP
 
     def balancer(self, text: str, port: int, check: str) -> None:
         for number, name in enumerate(("lb1", "lb2")):
@@ -137,8 +137,8 @@ class Balancers(Redis):
         return [("proxy", save)]
 
 
-class RedisCluster(Stand, Lab):
-    """Three masters, each with a replica on the next host, in a second Redis there."""
+class RedisCluster(TestBed, Lab):
+    """Three masters, each with a replica in a second Redis process on the next host."""
 
     kind = "redis-cluster"
     clients = frozenset({"1", "2", "3"})  # one for each shard, as an application needs them all
@@ -169,10 +169,10 @@ class RedisCluster(Stand, Lab):
         return str(await redis(address, "INFO replication", port))
 
     async def is_healthy(self) -> bool:
-        told = [await self.info(ip, port) for ip in ADDRESSES for port in (6379, 6380)]
+        output = [await self.info(ip, port) for ip in ADDRESSES for port in (6379, 6380)]
         if not hasattr(self, "made"):
             return True
-        return sum("role:master" in one for one in told) == 3 == sum("link_status:up" in one for one in told)
+        return sum("role:master" in one for one in output) == 3 == sum("link_status:up" in one for one in output)
 
     async def prepare(self) -> None:
         first = self.hosts[0]
@@ -186,24 +186,24 @@ class RedisCluster(Stand, Lab):
                 f"redis-cli --cluster add-node {replica}:6380 {ip}:6379 --cluster-slave --cluster-master-id {master}"
             )
         self.made = True
-        await self.healthy()
+        await self.wait_for_health()
         await asyncio.sleep(5)
 
     async def connect(self, shard: str) -> RedisConnection:
-        """Ask any node that answers who has the slots of a shard, as clients do after MOVED."""
-        slot = int(await self.any_node(f"CLUSTER KEYSLOT {{{self.tags[shard]}}}"))
-        for first, last, (ip, port, *_), *_ in await self.any_node("CLUSTER SLOTS"):
+        """Connect to a shard's master, found through any responsive node, as clients do after MOVED."""
+        slot = int(await self.query_any_node(f"CLUSTER KEYSLOT {{{self.tags[shard]}}}"))
+        for first, last, (ip, port, *_), *_ in await self.query_any_node("CLUSTER SLOTS"):
             if int(first) <= slot <= int(last):
                 return await asyncio.wait_for(RedisConnection.open(ip, int(port)), 1)
         raise ServerError("no such slot")
 
-    async def filled(self, command: str, remark: str) -> str:
-        """PORT: that of a replica whose master is on the host that is next, as CLUSTER NODES tells."""
+    async def fill_placeholders(self, command: str, remark: str) -> str:
+        """Replace PORT with the port of a replica whose master is on the next host, from CLUSTER NODES."""
         if "PORT" not in command:
             return command
         if "ROLE" in command:
             return command.replace("PORT", self.port)
-        nodes = [line.split() for line in str(await self.any_node("CLUSTER NODES")).splitlines()]
+        nodes = [line.split() for line in str(await self.query_any_node("CLUSTER NODES")).splitlines()]
         place = {one[0]: one[1].partition("@")[0].split(":") for one in nodes}
         host = self.switch.hosts[command.split()[2]].address
         old = self.switch.hosts[re.search(r"master on (\w+)", remark)[1]].address
@@ -212,13 +212,13 @@ class RedisCluster(Stand, Lab):
         self.port = port
         return command.replace("PORT", port)
 
-    async def any_node(self, command: str) -> object:
+    async def query_any_node(self, command: str) -> object:
         for ip in random.sample(ADDRESSES, 3):
             with contextlib.suppress(OSError, EOFError, TimeoutError):
                 return await asyncio.wait_for(redis(ip, command), 0.3)
         raise TimeoutError("no node answers")
 
-    async def kept(self) -> set[int]:
+    async def read_stored_writes(self) -> set[int]:
         kept = set()
         for shard, tag in self.tags.items():
             link = await self.connect(shard)
@@ -247,8 +247,8 @@ class RedisCluster(Stand, Lab):
         return [writer(shard) for shard in self.tags]
 
 
-class Alone(Stand, Lab):
-    """A master and two stand-bys that nobody manages. Clients have all hosts."""
+class Unmanaged(TestBed, Lab):
+    """A master and two replicas without a failover manager. The clients list all hosts."""
 
     kind = "alone"
     clients = frozenset({"direct"})
@@ -264,7 +264,7 @@ class Alone(Stand, Lab):
         for number, host in enumerate(self.hosts, 1):
             host.install(list(self.units), self.files(number))
 
-    async def all_run(self, command: str, hosts: list[Host]) -> None:
+    async def run_on_all(self, command: str, hosts: list[Host]) -> None:
         await asyncio.gather(*(host.run(command) for host in hosts))
 
 
@@ -281,7 +281,7 @@ COPY = """rm -r /var/lib/postgresql/15/main
 runuser -u postgres -- pg_basebackup -h 10.77.0.1 -U postgres -R -c fast -D /var/lib/postgresql/15/main"""
 
 
-class PostgresqlAlone(Alone, PatroniLab):
+class UnmanagedPostgresql(Unmanaged, PatroniLab):
     units = ("postgresql",)
 
     async def leader(self) -> Host:
@@ -292,14 +292,14 @@ class PostgresqlAlone(Alone, PatroniLab):
         raise ValueError("no primary")
 
     async def is_healthy(self) -> bool:
-        return True  # the sheet's own commands tell
+        return True  # the runbook's own commands check this
 
     async def prepare(self) -> None:
         await self.hosts[0].run(CLUSTER.format(copy=""))
-        await self.all_run(CLUSTER.format(copy=COPY), self.hosts[1:])
+        await self.run_on_all(CLUSTER.format(copy=COPY), self.hosts[1:])
         await super().prepare()
 
-    async def filled(self, command: str, remark: str) -> str:
+    async def fill_placeholders(self, command: str, remark: str) -> str:
         return command.replace("user=USER password=PASSWORD", "user=postgres password=none")
 
 
@@ -325,12 +325,12 @@ ACCOUNTS = """CREATE USER admin@'%'; GRANT ALL ON *.* TO admin@'%' WITH GRANT OP
 CREATE USER copies@'%' IDENTIFIED BY 'its-password'; GRANT REPLICATION SLAVE ON *.* TO copies@'%';
 CREATE DATABASE lab; CREATE USER lab@'%'; GRANT SELECT, INSERT ON lab.* TO lab@'%';
 CREATE TABLE lab.written (n BIGINT PRIMARY KEY)"""
-FOLLOWS = """CHANGE REPLICATION SOURCE TO SOURCE_HOST='db1', SOURCE_USER='copies', SOURCE_PASSWORD='its-password',
+REPLICATE_SQL = """CHANGE REPLICATION SOURCE TO SOURCE_HOST='db1', SOURCE_USER='copies', SOURCE_PASSWORD='its-password',
 SOURCE_AUTO_POSITION=1, GET_SOURCE_PUBLIC_KEY=1; START REPLICA; SET PERSIST read_only = 1"""
 
 
 class MySqlConnection:
-    """As much of MySQL's protocol as an INSERT needs, for an account without a password."""
+    """A minimal MySQL client that can run an INSERT, for an account without a password."""
 
     @classmethod
     async def open(cls, host: str) -> "MySqlConnection":
@@ -360,7 +360,7 @@ class MySqlConnection:
         self.writer.transport.abort()
 
 
-class MySql(Alone):
+class MySql(Unmanaged):
     units = ("mysql",)
 
     def __init__(self, work: Path) -> None:
@@ -368,7 +368,7 @@ class MySql(Alone):
         home = self.switch.work / "home"
         home.mkdir(parents=True)
         (home / ".my.cnf").write_text("[client]\nuser=admin\n")
-        self.knows = {"HOME": str(home)}
+        self.environment = {"HOME": str(home)}
 
     def files(self, number: int) -> dict[str, str]:
         return {"/lib/systemd/system/mysql.service": MYSQL_UNIT, "/etc/my.cnf": MYSQL_CONF.format(number=number)}
@@ -389,13 +389,13 @@ class MySql(Alone):
     async def prepare(self) -> None:
         await self.sql(self.hosts[0], ACCOUNTS)
         for host in self.hosts[1:]:
-            await self.sql(host, FOLLOWS)
+            await self.sql(host, REPLICATE_SQL)
         await asyncio.sleep(2)
 
-    async def filled(self, command: str, remark: str) -> str:
+    async def fill_placeholders(self, command: str, remark: str) -> str:
         return command.replace("'USER'", "'copies'").replace("'PASSWORD'", "'its-password'")
 
-    async def kept(self) -> set[int]:
+    async def read_stored_writes(self) -> set[int]:
         for host in self.hosts:
             if "0" in await self.sql(host, "SELECT @@read_only"):
                 return {int(n) for n in (await self.sql(host, "SELECT n FROM lab.written")).split()}
@@ -409,7 +409,7 @@ class MySql(Alone):
                         state["link"] = await asyncio.wait_for(MySqlConnection.open(host.address), 1)
                     await asyncio.wait_for(state["link"].do(f"INSERT INTO lab.written VALUES ({n})"), 1)
                 except (OSError, EOFError, TimeoutError, ServerError) as error:
-                    if "link" in state and str(error) != "1290":  # --read-only: look again there
+                    if "link" in state and str(error) != "1290":  # read-only error: keep the connection
                         state.pop("link").close()
                     raise
 
@@ -419,19 +419,19 @@ class MySql(Alone):
 
 
 class MySqlAddress(MySql):
-    """The same, behind an address of keepalived that no script moves."""
+    """MySQL behind a keepalived address that has no tracking script."""
 
     units = ("mysql", "keepalived")
 
     def files(self, number: int) -> dict[str, str]:
-        keepalived = KEEPALIVED.format(priority=103 - number, address=MOVES)
+        keepalived = KEEPALIVED.format(priority=103 - number, address=VIRTUAL_IP)
         return super().files(number) | {"/etc/keepalived/keepalived.conf": keepalived}
 
     def writers(self) -> list[tuple[str, object]]:
         async def save(state: dict, n: int) -> None:
             try:
                 if "link" not in state:
-                    state["link"] = await asyncio.wait_for(MySqlConnection.open(MOVES), 1)
+                    state["link"] = await asyncio.wait_for(MySqlConnection.open(VIRTUAL_IP), 1)
                 await asyncio.wait_for(state["link"].do(f"INSERT INTO lab.written VALUES ({n})"), 1)
             except (OSError, EOFError, TimeoutError, ServerError) as error:
                 if "link" in state and str(error) != "1290":
@@ -441,12 +441,12 @@ class MySqlAddress(MySql):
         return [("direct", save)]
 
 
-class OwnNames(Stand, Lab):
-    """Redis without Sentinel behind HAProxy, as the files in own-names have it: other ports, names and a password."""
+class OwnNames(TestBed, Lab):
+    """Redis without Sentinel behind HAProxy, with the custom ports, names and password in own-names/."""
 
     kind = "own-names"
     clients = frozenset({"proxy"})
-    knows = {"REDIS_PASSWORD": "not-a-secret"}
+    environment = {"REDIS_PASSWORD": "not-a-secret"}
 
     def build(self) -> None:
         owner = (self.switch.image / "etc/redis/redis.conf").stat()
@@ -461,16 +461,16 @@ class OwnNames(Stand, Lab):
 
     async def connect(self) -> RedisConnection:
         link = await asyncio.wait_for(RedisConnection.open(BALANCER, 6379), 1)
-        await asyncio.wait_for(link.ask(f"AUTH {self.knows['REDIS_PASSWORD']}"), 1)
+        await asyncio.wait_for(link.ask(f"AUTH {self.environment['REDIS_PASSWORD']}"), 1)
         return link
 
     async def is_healthy(self) -> bool:
-        return True  # the sheet's own commands tell
+        return True  # the runbook's own commands check this
 
     async def prepare(self) -> None:
-        await asyncio.sleep(10)  # until HAProxy has asked them all
+        await asyncio.sleep(10)  # until HAProxy has checked all servers
 
-    async def kept(self) -> set[int]:
+    async def read_stored_writes(self) -> set[int]:
         return {int(key[2:]) for key in await (await self.connect()).ask("KEYS w:*")}
 
     def writers(self) -> list[tuple[str, object]]:
@@ -497,8 +497,8 @@ Restart=on-failure
 QUESTION = struct.pack(">6H", 1, 0x100, 1, 0, 0, 0) + b"\3api\7service\6consul\0" + struct.pack(">2H", 1, 1)
 
 
-class Consul(Stand, Lab):
-    """Three servers, and an agent that is asked for a name. It answers only while there is a leader."""
+class Consul(TestBed, Lab):
+    """Three Consul servers, and an agent that answers DNS queries only while there is a leader."""
 
     kind = "consul"
     clients = frozenset({"names"})
@@ -524,12 +524,12 @@ class Consul(Stand, Lab):
         await asyncio.sleep(10)
 
     async def first(self, head: str, shell: object) -> None:
-        """If the leader is on another host, the sheet for that has these two in each other's place."""
+        """If the real leader is not the one that the runbook assumes, swap the two hosts in its commands."""
         taken = re.search(r"leader is on (\w+)", head)[1]
         leads = [one for one in NAMES if "Leader" in await shell.type(f"ssh {one} consul info | grep 'state ='")][0]
         self.swapped = {taken: leads, leads: taken}
 
-    async def filled(self, command: str, remark: str) -> str:
+    async def fill_placeholders(self, command: str, remark: str) -> str:
         return re.sub(r"db\d", lambda host: self.swapped.get(host[0], host[0]), command)
 
     async def ask(self, state: dict, n: int) -> None:
@@ -542,15 +542,15 @@ class Consul(Stand, Lab):
         if not struct.unpack(">H", answer[6:8])[0]:
             raise ServerError("no address")
 
-    async def kept(self) -> set[int]:
+    async def read_stored_writes(self) -> set[int]:
         return {n for _, _, n in self.acks}  # nothing is written
 
     def writers(self) -> list[tuple[str, object]]:
         return [("names", self.ask)]
 
 
-STANDS = {
+TEST_BEDS = {
     "patroni": Patroni, "redis": Redis, "balancers": Balancers, "redis-cluster": RedisCluster,
-    "postgresql": PostgresqlAlone, "mysql": MySql, "mysql-address": MySqlAddress, "own-names": OwnNames,
+    "postgresql": UnmanagedPostgresql, "mysql": MySql, "mysql-address": MySqlAddress, "own-names": OwnNames,
     "consul": Consul,
 }  # fmt: skip

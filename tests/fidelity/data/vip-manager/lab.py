@@ -1,10 +1,10 @@
 #!/usr/bin/env python3
-"""Real PostgreSQL + Patroni + etcd clusters with vip-manager, and a client that writes through the address.
+"""Inject faults into real Patroni clusters with vip-manager, while a client writes through the virtual IP.
 
-The cluster is that of ../patroni-real/lab.py, without its HAProxy: each host also runs vip-manager, which asks the
-etcd member beside it. Each trial is a row of trials.csv; README.md tells what the columns mean.
+The cluster is that of ../patroni-real/lab.py, without HAProxy. Each host also runs vip-manager, which watches the local
+etcd member. Each trial prints a row of trials.csv; README.md defines the columns.
 
-    lab.py --group 0 --rounds 3 --work FOLDER --vip-manager PROGRAM >> trials.csv     # root, Debian 12
+    lab.py --group 0 --rounds 3 --work FOLDER --vip-manager PROGRAM >> trials.csv     # as root, on Debian 12
 """
 
 import argparse
@@ -28,7 +28,7 @@ FAULTS = ["power", "patroni-killed", "cut", "vip-killed", "vip-stopped", "etcd-k
 COLUMNS = ["version", "fault", "group", "trial", "etcd_leader_hit", "old_last_write", "key_gone", "key_taken",
            "first_write", "old_address_gone", "new_address", "vip_old_last_write", "vip_new_first_write", "gap_direct",
            "gap_vip", "lost_vip", "late_max"]  # fmt: skip
-# PostgreSQL must also answer at an address that comes later.
+# PostgreSQL must also listen on the virtual IP, which is added later.
 cluster.PATRONI = cluster.PATRONI.replace('listen: "{ip}:5432"', 'listen: "0.0.0.0:5432"').replace(
     "- local all all trust", "- local all all trust\n    - host all,replication all 127.0.0.1/32 trust"
 )
@@ -38,12 +38,12 @@ class VipLab(Lab):
     def __init__(self, group: int, work: Path, program: str, version: str) -> None:
         self.vip_program, self.vip_version = program, version
         self.vip: dict[str, subprocess.Popen] = {}
-        self.holds: list[tuple[float, str, bool]] = []  # when a host got the address, or lost it
+        self.address_changes: list[tuple[float, str, bool]] = []  # time, host, and whether it gained the address
         super().__init__("default", group, work, "patroni", 0)
 
-    def forget(self) -> None:
-        super().forget()
-        self.holds = []
+    def reset_record(self) -> None:
+        super().reset_record()
+        self.address_changes = []
 
     def spawn(self, name: str, *words: str, log: str, user: str = "postgres") -> subprocess.Popen | None:
         if words[0] == "haproxy":
@@ -57,17 +57,17 @@ class VipLab(Lab):
         )
         self.vip[name] = self.spawn(name, self.vip_program, *options.split(), log="vip.log", user="root")
 
-    # --- what is watched all the time
+    # --- continuous monitors
 
     async def watch_address(self, name: str) -> None:
         words = ["ip", "netns", "exec", self.host(name), "ip", "-o", "monitor", "address"]
         process = await asyncio.create_subprocess_exec(*words, stdout=asyncio.subprocess.PIPE)
         while line := (await process.stdout.readline()).decode():
             if f" {ADDRESS}/" in line:
-                self.holds.append((time.time(), name, not line.startswith("Deleted")))
+                self.address_changes.append((time.time(), name, not line.startswith("Deleted")))
 
     async def write_to(self, path: str, host: str) -> None:
-        """One row every 50 ms, one at a time. An answer is awaited 1 s; after any error it connects again."""
+        """Insert one row every 50 ms, sequentially, with a 1 s timeout; reconnect after any error."""
         connection = None
         while True:
             started = time.time()
@@ -89,7 +89,7 @@ class VipLab(Lab):
     # --- one trial
 
     def power_off(self, name: str) -> float:
-        """No packet leaves the host from now on; then its memory is lost."""
+        """Simulate a power failure: isolate the host, then kill its processes."""
         began = self.silence(name)
         pids = sh(f"ip netns pids {self.host(name)}").split()
         for pid in map(int, pids):
@@ -102,41 +102,41 @@ class VipLab(Lab):
 
     def power_on(self, name: str) -> None:
         (self.work / name / "pg" / "postmaster.pid").unlink(missing_ok=True)
-        self.unsilence(name)
+        self.reconnect(name)
         self.start_etcd(name)
         self.start_patroni(name)
         self.start_vip(name)
 
     async def trial(self, fault: str, number: int) -> dict:
-        leader = await self.healthy()
-        await self.until(lambda: any(path == "vip" for _, path, *_ in self.acks[-50:]), 30)
+        leader = await self.wait_for_health()
+        await self.wait_until(lambda: any(path == "vip" for _, path, *_ in self.acks[-50:]), 30)
         others = [name for name in NODES if name != leader]
         await self.move_etcd(leader if random.random() < 0.5 else random.choice(others))
-        self.forget()
+        self.reset_record()
         await asyncio.sleep(random.uniform(3, 3 + self.loop_wait))
         hit = (await self.etcd_members())[0] == leader
 
-        def moved() -> bool:
+        def has_failed_over() -> bool:
             return any(path == "vip" and node != leader and at < time.time() - 3 for at, path, node, _ in self.acks)
 
-        def old_quiet() -> bool:
+        def is_old_leader_idle() -> bool:
             return not any(node == leader and at > time.time() - 3 for at, _, node, _ in self.acks[-600:])
 
         if fault == "power":
             t0 = self.power_off(leader)
-            await self.until(moved, 90)
+            await self.wait_until(has_failed_over, 90)
             self.power_on(leader)
         elif fault == "patroni-killed":
             os.kill(self.patroni[leader].pid, 9)
             t0 = time.time()
-            await self.until(moved, 90)
+            await self.wait_until(has_failed_over, 90)
             await asyncio.sleep(random.uniform(0, self.loop_wait))
             self.start_patroni(leader)
         elif fault == "cut":
             t0 = self.cut(leader)
-            await self.until(lambda: moved() and old_quiet(), 90)
-            self.uncut()
-        elif fault == "etcd-killed":  # the only member that the leader's vip-manager asks; then the leader moves
+            await self.wait_until(lambda: has_failed_over() and is_old_leader_idle(), 90)
+            self.heal_partition()
+        elif fault == "etcd-killed":  # the only member that the leader's vip-manager watches; then the leader moves
             os.kill(self.etcd[leader].pid, 9)
             t0 = time.time()
             await asyncio.sleep(20)
@@ -153,14 +153,14 @@ class VipLab(Lab):
             await asyncio.sleep(30)
             self.start_vip(leader)
             await asyncio.sleep(5)
-        final = await self.healthy()
+        final = await self.wait_for_health()
         await asyncio.sleep(2)
         kept = {int(n) for n in await self.ask(final, f"SELECT n FROM written WHERE n >= {self.first_n}")}
         return {"version": self.vip_version, "fault": fault, "group": self.group, "trial": number,
-                "etcd_leader_hit": int(hit)} | self.seen_since(t0, leader, kept)  # fmt: skip
+                "etcd_leader_hit": int(hit)} | self.compute_times(t0, leader, kept)  # fmt: skip
 
-    def seen_since(self, t0: float, leader: str, kept: set[int]) -> dict:
-        """The times of a row, in seconds since the fault."""
+    def compute_times(self, t0: float, leader: str, kept: set[int]) -> dict:
+        """Return the time columns of a row, in seconds since the fault."""
 
         def first(times: list[float]) -> float | str:
             return round(min(times) - t0, 3) if times else ""
@@ -179,8 +179,8 @@ class VipLab(Lab):
             "key_gone": first([at for at, kind, _ in keys if kind == "DELETE"]),
             "key_taken": first([at for at, kind, value in keys if kind == "PUT" and value != leader]),
             "first_write": first([at for at, path, node, _ in after if path == "direct" and node != leader]),
-            "old_address_gone": first([at for at, node, has in self.holds if at > t0 and node == leader and not has]),
-            "new_address": first([at for at, node, has in self.holds if at > t0 and node != leader and has]),
+            "old_address_gone": first([at for at, node, has in self.address_changes if at > t0 and node == leader and not has]),
+            "new_address": first([at for at, node, has in self.address_changes if at > t0 and node != leader and has]),
             "vip_old_last_write": last([at for at, path, node, _ in after if path == "vip" and node == leader]),
             "vip_new_first_write": first([at for at, path, node, _ in after if path == "vip" and node != leader]),
             "gap_direct": gap("direct"),
@@ -190,9 +190,9 @@ class VipLab(Lab):
         }
 
     async def run(self, rounds: int, faults: list[str]) -> None:
-        leader = await self.healthy(120)
+        leader = await self.wait_for_health(120)
         await self.ask(leader, "CREATE TABLE written (n bigint PRIMARY KEY)")
-        tasks = [self.watch_machine(), self.write_to("vip", ADDRESS)]
+        tasks = [self.monitor_timer_lag(), self.write_to("vip", ADDRESS)]
         for name, address in NODES.items():
             tasks += [self.watch_address(name), self.watch_key(address), self.write_to("direct", address)]
         running = [asyncio.create_task(task) for task in tasks]
@@ -209,12 +209,12 @@ class VipLab(Lab):
 
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument("--group", type=int, default=0, help="clusters side by side need different numbers")
-    parser.add_argument("--rounds", type=int, default=1, help="in a round each fault happens once")
+    parser.add_argument("--group", type=int, default=0, help="a number that is unique among parallel clusters")
+    parser.add_argument("--rounds", type=int, default=1, help="number of rounds; each injects every fault once")
     parser.add_argument("--faults", nargs="+", choices=FAULTS, default=FAULTS)
     parser.add_argument("--vip-manager", default="vip-manager", help="the program to run")
-    parser.add_argument("--version", required=True, help="its version, for the first column")
-    parser.add_argument("--work", type=Path, required=True, help="a folder for data and logs")
+    parser.add_argument("--version", required=True, help="the version of vip-manager, for the first column")
+    parser.add_argument("--work", type=Path, required=True, help="a directory for data and logs")
     args = parser.parse_args()
     args.work.mkdir(parents=True, exist_ok=True)
     signal.signal(signal.SIGTERM, lambda *_: sys.exit(1))

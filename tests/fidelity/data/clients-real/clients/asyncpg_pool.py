@@ -11,10 +11,10 @@ threading.Thread(target=loop.run_forever, daemon=True).start()
 
 def pool(**options):
     def open_client(key):
-        async def opened():
+        async def create_pool():
             return await asyncpg.create_pool(f"postgresql://{key}@10.99.0.9/postgres", **options)
 
-        made = asyncio.run_coroutine_threadsafe(opened(), loop).result()
+        made = asyncio.run_coroutine_threadsafe(create_pool(), loop).result()
 
         async def insert():
             await made.execute("insert into writes default values")
@@ -28,3 +28,4 @@ CLIENTS = {
     "c_asyncpg": (NAME, "default", pool()),
     "c_asyncpg_timeout": (NAME, "command_timeout=10", pool(command_timeout=10)),
 }
+"""The asyncpg pool, with its defaults and with a command timeout."""

@@ -1,5 +1,5 @@
 # needs Django==5.2.20 psycopg[binary]==3.3.10 psycopg-pool==3.3.4
-"""Each write is a request: Django looks after its connections before and after it."""
+"""Django's ORM. Each write acts as a request: Django closes old connections before and after it."""
 
 import django
 import psycopg

@@ -23,3 +23,4 @@ CLIENTS = {
     "m_sqlalchemy": (NAME, "default", engine()),
     "m_sqlalchemy_timeout": (NAME, "read_timeout=10", engine(connect_args={"read_timeout": 10})),
 }
+"""SQLAlchemy with PyMySQL, with its defaults and with a read timeout."""

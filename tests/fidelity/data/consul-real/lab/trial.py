@@ -27,7 +27,7 @@ WEB = ("web1", "web2")
 FAULT = re.compile(r"(\w+) (\S+) at (\d+)s(?: (?:for|after) (\d+)s)?")
 
 
-def design_of(scenario):
+def load_design(scenario):
     design = yaml.safe_load((HERE.parent / "cache.yaml").read_text())
     for path, value in scenario.get("set", {}).items():
         *parents, key = path.split(".")
@@ -84,14 +84,14 @@ def consul_events(host):
             yield datetime.fromisoformat(stamp).timestamp(), event
 
 
-def probed(host):
+def read_probe_log(host):
     return [line.split() for line in (host.dir / "probe.log").read_text().splitlines()]
 
 
 def is_steady(hosts, sentinels):
     master = hosts["web1"].ip
     for name in WEB:
-        now = {series: value for _, series, value in probed(hosts[name])}
+        now = {series: value for _, series, value in read_probe_log(hosts[name])}
         if any(now.get(one) != master for one in ("dns", "hosts", "tag", "file", "sticky")):
             return False
     logs = [(hosts[where].dir / f"{name}.log").read_text() for name, where in sentinels.items()]
@@ -99,7 +99,7 @@ def is_steady(hosts, sentinels):
     return synced and all("+slave" in log and log.count("+sentinel") >= 2 for log in logs)
 
 
-def leader_of(servers):
+def find_leader(servers):
     won = [
         (at, host.name)
         for host in servers
@@ -109,19 +109,19 @@ def leader_of(servers):
     return max(won)[1] if won else None
 
 
-def steps_of(faults, hosts, sites):
-    """Return (seconds since the first fault, what to do) for each begin and end of a fault."""
+def schedule_steps(faults, hosts, sites):
+    """Return (seconds since the first fault, action) for each fault's start and end, and the first start."""
     steps = []
     parsed = [FAULT.fullmatch(text).groups() for text in faults]
     first = min(int(at) for _, _, at, _ in parsed)
 
-    def named(word):
+    def find_hosts(word):
         return [host for name, host in hosts.items() if word in (name, sites[name])]
 
     def add(verb, target, at, lasts):
         program, _, where = target.rpartition("@")
         if verb == "cut":
-            pairs = list(product(*map(named, target.split("-"))))
+            pairs = list(product(*map(find_hosts, target.split("-"))))
             begin, end = lambda: drop(pairs), lambda: drop([])
         elif not program:
             host = hosts[where]
@@ -149,7 +149,7 @@ def steps_of(faults, hosts, sites):
     return sorted(steps, key=lambda step: step[0]), first
 
 
-def series_of(hosts, servers, fault_at):
+def collect_series(hosts, servers, fault_at):
     """Collect the timeline from the probes' output and the servers' logs."""
     called = {host.name: name for name, host in hosts.items()}
     by_ip = {host.ip: name for name, host in hosts.items()}
@@ -159,7 +159,7 @@ def series_of(hosts, servers, fault_at):
         series.setdefault(name, []).append([round(float(at) - fault_at, 3), value])
 
     for name in WEB:
-        for at, kind, value in probed(hosts[name]):
+        for at, kind, value in read_probe_log(hosts[name]):
             note(f"{kind}@{name}", at, re.sub(r"\d+(\.\d+){3}", lambda ip: by_ip[ip[0]], value))
         series[f"renders@{name}"] = []
         for at in (hosts[name].dir / "renders.log").read_text().split():
@@ -182,8 +182,8 @@ def series_of(hosts, servers, fault_at):
     return series, note
 
 
-def lost_writes(hosts, series):
-    """Count acknowledged writes that the last server to become master does not have."""
+def count_lost_writes(hosts, series):
+    """Count the acknowledged writes that are missing from the last server to become master."""
     promoted = any(value == "master" for _, value in series["role@web2"])
     acked = {
         line
@@ -196,8 +196,8 @@ def lost_writes(hosts, series):
     return len(acked - set(master.run("timeout 5 redis-cli smembers writes").split()))
 
 
-def trial(scenario, root):
-    design = design_of(scenario)
+def run_trial(scenario, root):
+    design = load_design(scenario)
     nodes = ("web1", "web2", "n1", "n2", "n3")
     hosts = {name: Host(name, f"192.0.2.{11 + n}/24", root) for n, name in enumerate(nodes)}
     servers = [hosts[name] for name in nodes[2:]]
@@ -213,7 +213,7 @@ def trial(scenario, root):
         file = hosts[name].write("consul.json", config)
         hosts[name].start("consul", ["consul", "agent", "-config-file", file])
     redis.join()
-    wait_for(lambda: leader_of(servers), 60, "no leader")
+    wait_for(lambda: find_leader(servers), 60, "no leader")
     template = f"{HERE}/hosts.ctmpl:/etc/hosts:{HERE}/restart-dnsmasq.sh"
     for name in WEB:
         command = ["consul-template", "-consul-addr", "127.0.0.1:8500", "-template", template]
@@ -222,13 +222,13 @@ def trial(scenario, root):
     wait_for(lambda: is_steady(hosts, sentinel["processes"]), 90, "no steady state")
     time.sleep(random.uniform(2, 2 + scenario["rest"]))
 
-    # The servers get the design's names only now, so that a scenario can say which one leads.
-    leader, names = leader_of(servers), random.sample(design["consul"]["servers"], 3)
+    # The servers get the design's names only now, so that a scenario can choose the leader.
+    leader, names = find_leader(servers), random.sample(design["consul"]["servers"], 3)
     if "leader" in scenario:
         names.sort(key=lambda name: name != scenario["leader"])
     hosts = {name: hosts[name] for name in WEB}
     hosts |= zip(names, sorted(servers, key=lambda host: host.name != leader))
-    steps, first = steps_of(scenario["faults"], hosts, design["hosts"])
+    steps, first = schedule_steps(scenario["faults"], hosts, design["hosts"])
     end = scenario["until"] - first
     steady = is_steady(hosts, sentinel["processes"])
 
@@ -246,14 +246,14 @@ def trial(scenario, root):
                 ended[name] = time.time()
 
     time.sleep(1.2)  # The last DNS queries may take 1 s.
-    series, note = series_of(hosts, servers, fault_at)
+    series, note = collect_series(hosts, servers, fault_at)
     for name in watched:
         note(name, began, "up")
         if name in ended:
             note(name, ended[name], "ended")
     return {
         "series": {name: sorted(changes, key=lambda one: one[0]) for name, changes in series.items()},
-        "lost": lost_writes(hosts, series),
+        "lost": count_lost_writes(hosts, series),
         "end": end,
         "lag": round(lag, 3),
         "steady": steady,
@@ -270,7 +270,7 @@ def main():
     root.mkdir(parents=True)
     run(["mount", "-t", "tmpfs", "tmpfs", str(root)])
     try:
-        found = trial(scenario, root)
+        found = run_trial(scenario, root)
         (out / "timeline.json").write_text(json.dumps({"scenario": sys.argv[2]} | found))
     finally:
         for log in root.glob("*/*.log"):
