@@ -1,7 +1,7 @@
-"""``python -m tests.benchmarks.answers``: CPU time of common commands, now and at an earlier
-commit.
+"""Compare the CPU time of common commands with that at an earlier commit.
 
-Each command runs in one process, start-up included. The versions alternate; the fastest run counts.
+Run with ``python -m tests.benchmarks.answers``. Each command runs in one process, start-up
+included. The versions alternate; the fastest run counts.
 """
 
 from __future__ import annotations
@@ -13,9 +13,9 @@ from pathlib import Path
 from tempfile import TemporaryDirectory
 from typing import Final
 
-from tests.benchmarks.earlier import cpu_of, unpack
+from tests.benchmarks.earlier import measure_cpu, unpack
 
-EARLIER: Final = "61e18e16"
+BASELINE_COMMIT: Final = "61e18e16"
 ROUNDS: Final = 2
 
 DRAFT: Final = "draft.yaml"
@@ -37,20 +37,23 @@ COMMANDS: Final = {
 
 def main(arguments: Sequence[str] | None = None) -> int:
     """Run the benchmark and print the results. Always returns 0."""
-    parser = argparse.ArgumentParser(prog="answers", description="CPU of common questions.")
+    parser = argparse.ArgumentParser(prog="answers", description="CPU time of common commands.")
     parser.add_argument("--rounds", type=int, default=ROUNDS)
     rounds = parser.parse_args(arguments).rounds
     program = [sys.executable, "-m", "sengu"]
     with TemporaryDirectory(prefix="sengu-earlier-") as directory:
         earlier, current = Path(directory), Path()
-        unpack(EARLIER, earlier)
-        _, draft = cpu_of([*program, "design", "--template", "patroni"], earlier)
+        unpack(BASELINE_COMMIT, earlier)
+        _, draft = measure_cpu([*program, "design", "--template", "patroni"], earlier)
         (earlier / DRAFT).write_bytes(draft)
-        print(f"{'CPU s':<40}{EARLIER:>9}{'now':>7}{'ratio':>7}")
+        print(f"{'CPU s':<40}{BASELINE_COMMIT:>9}{'now':>7}{'ratio':>7}")
         for label, template in COMMANDS.items():
             command_line = [str(earlier / word) if word == DRAFT else word for word in template]
             pairs = [
-                [cpu_of([*program, *command_line], version)[0] for version in (earlier, current)]
+                [
+                    measure_cpu([*program, *command_line], version)[0]
+                    for version in (earlier, current)
+                ]
                 for _ in range(rounds)
             ]
             before_s, now_s = map(min, zip(*pairs, strict=True))

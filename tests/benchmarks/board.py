@@ -1,4 +1,4 @@
-"""CPU seconds from an edit on the board to its first finding, without the browser.
+"""Measure the CPU time from an edit on the board to its first finding, without the browser.
 
 ``python -m tests.benchmarks.board [DESIGN ...]`` moves each host in turn to another site.
 """

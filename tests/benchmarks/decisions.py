@@ -22,9 +22,9 @@ from sengu.experiments.results.parquet import read_columns
 from sengu.experiments.results.statistics.decision import distance
 from sengu.experiments.study.decision import DEFAULT_MARGIN
 from sengu.experiments.study.stopping import Stopping
-from tests.benchmarks.earlier import cpu_of, unpack
+from tests.benchmarks.earlier import measure_cpu, unpack
 
-RELEASED: Final = "814a7c9"
+FIRST_RELEASE_COMMIT: Final = "814a7c9"
 RELEASED_DEFAULT_YEARS: Final = 100
 PILOT_YEARS: Final = {"clean-lab": 100, "cloud-2015": 40}
 """The years of the baseline's pilot run, by profile."""
@@ -55,7 +55,7 @@ def main() -> int:
     rows = []
     print(f"{'CPU s to a decision':<68}{'released':>9}{'now':>7}{'ratio':>8}")
     with TemporaryDirectory(prefix="sengu-released-") as directory:
-        unpack(RELEASED, Path(directory))
+        unpack(FIRST_RELEASE_COMMIT, Path(directory))
         for pair, profile in product(PAIRS, PILOT_YEARS):
             per_year_s, years = _time_released(Path(directory), pair, profile)
             for metric in METRICS:
@@ -80,7 +80,9 @@ def _time_released(
     out, years = directory / f"{'-'.join(pair)}-{profile}", PILOT_YEARS[profile]
     arguments = ["compare", *pair, "--profile", profile, "--years", str(years), "--out", str(out)]
     program = "import sys; sys.path.insert(0, '.'); from experiments.cli import main; main()"
-    spent_s, _ = cpu_of([sys.executable, "-c", program, *arguments, "--workers", "1"], directory)
+    spent_s, _ = measure_cpu(
+        [sys.executable, "-c", program, *arguments, "--workers", "1"], directory
+    )
     columns = [metric_of(metric).column for metric in METRICS]
     runs = read_columns(out, "runs", ["design", *columns])
     needed = {}
@@ -99,7 +101,7 @@ def _time_current(pair: Sequence[str], profile: str, metric: str) -> tuple[float
     """
     arguments = ["compare", *pair, "--profile", profile, "--decide", metric, "--max-time", MAX_TIME]
     program = [sys.executable, "-m", "sengu", *arguments, "--workers", "1", "--json"]
-    spent_s, printed = cpu_of(program, Path())
+    spent_s, printed = measure_cpu(program, Path())
     document = json.loads(printed)
     look = Stopping.from_json(document["stopping"]).looks[-1]
     return spent_s * max(1.0, look.worst().share) ** 2, str(document["decisions"][-1])

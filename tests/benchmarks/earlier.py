@@ -17,7 +17,7 @@ def unpack(commit: str, directory: Path) -> None:
         files.extractall(directory, filter="data")
 
 
-def cpu_of(command: Sequence[str], directory: Path) -> tuple[float, bytes]:
+def measure_cpu(command: Sequence[str], directory: Path) -> tuple[float, bytes]:
     """Run a command and return its CPU seconds and stdout, whatever its exit code."""
     before = resource.getrusage(resource.RUSAGE_CHILDREN)
     output = subprocess.run(command, cwd=directory, capture_output=True, check=False).stdout

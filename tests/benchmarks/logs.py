@@ -12,7 +12,7 @@ from tempfile import TemporaryDirectory
 from typing import Final
 
 from sengu.experiments.commands.explain.log_merge import read_logs
-from tests.benchmarks.memory import peak_mb
+from tests.benchmarks.memory import read_peak_mb
 
 SIZE_BYTES: Final = 150_000_000
 START: Final = datetime(2026, 1, 1, tzinfo=UTC)
@@ -38,18 +38,18 @@ LINES: Final = {
 def main() -> int:
     """Run the benchmark and print the results. Always returns 0."""
     with TemporaryDirectory(prefix="sengu-logs-") as directory:
-        before_mb = peak_mb()
+        before_mb = read_peak_mb()
         for name, line in LINES.items():
-            file = write(Path(directory, f"{name}.log"), line)
+            file = write_log(Path(directory, f"{name}.log"), line)
             started_s = time.process_time()
             logs = read_logs([file])
             elapsed_s = time.process_time() - started_s
             speed = logs.size_bytes / 1e6 / elapsed_s
-            print(f"{name:12} {speed:4.0f} MB/s, {peak_mb() - before_mb:3.0f} MB more memory")
+            print(f"{name:12} {speed:4.0f} MB/s, {read_peak_mb() - before_mb:3.0f} MB more memory")
     return 0
 
 
-def write(file: Path, line: str) -> Path:
+def write_log(file: Path, line: str) -> Path:
     """Write a log with 500 lines per second."""
     with file.open("w", encoding="utf-8") as out:
         number = 0

@@ -57,15 +57,15 @@ def main(arguments: Sequence[str] | None = None) -> int:
 
 
 def measure(runs: int) -> dict[str, float]:
-    """Return `peak_mb`, `idle_mb` (after imports), `cpu_s` and `incidents` for a study."""
+    """Return `read_peak_mb`, `idle_mb` (after imports), `cpu_s` and `incidents` for a study."""
     with TemporaryDirectory(prefix="sengu-memory-") as temporary:
-        build(Path(temporary), runs)
+        build_study(Path(temporary), runs)
         command = [sys.executable, "-m", "tests.benchmarks.memory", "--finish", temporary]
         output = subprocess.run(command, check=True, capture_output=True, text=True).stdout
     return dict(json.loads(output))
 
 
-def build(directory: Path, runs: int) -> None:
+def build_study(directory: Path, runs: int) -> None:
     """Write a study whose chunks are complete but not yet merged."""
     point = StudyPoint(DESIGN, design_of(DESIGN), PROFILE, profile_of(PROFILE))
     study = Study((point,), runs)
@@ -100,15 +100,15 @@ def finish_study(directory: Path) -> dict[str, float]:
     """Merge and summarise the chunks, and return this process's resource usage."""
     from pyarrow import parquet
 
-    idle_mb = peak_mb()
+    idle_mb = read_peak_mb()
     result = resume_study(directory, Execution())
     result.summaries()
     rows = parquet.ParquetFile(directory / "incidents.parquet").metadata.num_rows
     cpu_s = time.process_time()
-    return {"peak_mb": peak_mb(), "idle_mb": idle_mb, "cpu_s": cpu_s, "incidents": float(rows)}
+    return {"peak_mb": read_peak_mb(), "idle_mb": idle_mb, "cpu_s": cpu_s, "incidents": float(rows)}
 
 
-def peak_mb() -> float:
+def read_peak_mb() -> float:
     """Return the peak resident memory of this process, in MB."""
     status = Path("/proc/self/status")
     if status.exists():

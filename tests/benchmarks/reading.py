@@ -14,7 +14,7 @@ from typing import Final
 
 from sengu.experiments.study.execution import Execution, resume_study
 from sengu.experiments.study.workers import process_pool
-from tests.benchmarks.memory import DESIGN, PROFILE, build
+from tests.benchmarks.memory import DESIGN, PROFILE, build_study
 
 YEARS: Final = 10_000
 PLOTS: Final = ("nines", "ccdf", "waterfall", "convergence", "names", "timeline")
@@ -38,7 +38,7 @@ def main() -> int:
 
 def write_study(directory: Path) -> None:
     """Write a complete study."""
-    build(directory, YEARS)
+    build_study(directory, YEARS)
     resume_study(directory, Execution())
 
 

@@ -59,7 +59,9 @@ class Timing(NamedTuple):
 
 def main(arguments: Sequence[str] | None = None) -> int:
     """Run the benchmark and print the results. Always returns 0."""
-    parser = argparse.ArgumentParser(prog="scaling", description="Two processes, and Dask.")
+    parser = argparse.ArgumentParser(
+        prog="scaling", description="Parallel speed-up, and Dask's overhead."
+    )
     parser.add_argument("--runs", type=int, default=RUNS, help="simulated years of each study")
     parser.add_argument("--rounds", type=int, default=ROUNDS)
     options = parser.parse_args(arguments)
@@ -71,7 +73,7 @@ def main(arguments: Sequence[str] | None = None) -> int:
         f"{options.runs} years of {DESIGN} under {PROFILE}, {options.rounds} rounds, medians "
         f"(ranges):"
     )
-    print("\n".join(f"  {line}" for line in report_lines(rounds)))
+    print("\n".join(f"  {line}" for line in format_report(rounds)))
     print(f"  load average at the start: {load:.2f}")
     return 0
 
@@ -87,7 +89,7 @@ def measure_round(runs: int, *, backwards: bool) -> dict[str, list[Timing]]:
     return timings
 
 
-def report_lines(rounds: Sequence[Mapping[str, Sequence[Timing]]]) -> Iterator[str]:
+def format_report(rounds: Sequence[Mapping[str, Sequence[Timing]]]) -> Iterator[str]:
     """Yield the lines of the report."""
     one_s, two_s, dask_s = (
         [_wall_s(by_backend[name]) for by_backend in rounds] for name in ("one", "two", "dask")
@@ -149,19 +151,19 @@ def time_study(backend: Backend, runs: int) -> Timing:
     study = Study((point,), runs)
     with TemporaryDirectory(prefix="sengu-scaling-") as directory:
         files = begin(Path(directory), study)
-        before_s, started_s = cpu_by_thread_s(), time.perf_counter()
+        before_s, started_s = read_cpu_by_thread_s(), time.perf_counter()
         execute(
             *(study, files, backend.executor),
             in_flight=backend.in_flight,
             saved={},
             execution=Execution(),
         )
-        wall_s, after_s = time.perf_counter() - started_s, cpu_by_thread_s()
+        wall_s, after_s = time.perf_counter() - started_s, read_cpu_by_thread_s()
     cpu_s = sorted((s - before_s.get(thread, 0.0) for thread, s in after_s.items()), reverse=True)
     return Timing(wall_s, sum(cpu_s[: backend.threads]), sum(cpu_s[backend.threads :]))
 
 
-def cpu_by_thread_s() -> dict[tuple[int, int], float]:
+def read_cpu_by_thread_s() -> dict[tuple[int, int], float]:
     """Return the CPU seconds so far of each thread of this process and its children."""
     # psutil is a dependency of Dask.
     psutil: Any = import_module("psutil")

@@ -76,7 +76,7 @@ class Cost(NamedTuple):
         return f"{bound}{self.trials / hits:6.0f} {self.cpu_s / hits:6.1f} {self.hits:5}"
 
 
-def blind(experiment: Experiment, space: FaultSpace) -> Cost:
+def run_blind_search(experiment: Experiment, space: FaultSpace) -> Cost:
     """Try random chains until there are enough hits or the budget is spent."""
     random, began_s = Streams(0, 0).stream("blind"), time.process_time()
     trials = hits = 0
@@ -91,7 +91,7 @@ def blind(experiment: Experiment, space: FaultSpace) -> Cost:
     return Cost(trials, time.process_time() - began_s, hits)
 
 
-def guided(experiment: Experiment, space: FaultSpace) -> Cost:
+def run_guided_search(experiment: Experiment, space: FaultSpace) -> Cost:
     """Search with several seeds, each time until the first chain is found and shrunk."""
     trials, hits, began_s = 0, 0, time.process_time()
     for seed in range(0, GUIDED_SEEDS * WORLDS, WORLDS):
@@ -112,7 +112,7 @@ def main() -> int:
         design = Design.of(name).spec
         goal = GOALS[harm] if threshold is None else GOALS[harm].with_threshold(threshold)
         problem = Experiment(design, goal), FaultSpace(design, KINDS)
-        baseline, result = blind(*problem), guided(*problem)
+        baseline, result = run_blind_search(*problem), run_guided_search(*problem)
         ratio = baseline.cpu_s / max(baseline.hits, 1) / (result.cpu_s / max(result.hits, 1))
         ratios += [ratio] if baseline.hits or result.hits else []
         label = f"{name.rpartition('/')[2]} {harm} > {goal.limit:g}"

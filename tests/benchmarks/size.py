@@ -41,7 +41,7 @@ def main(arguments: Sequence[str] | None = None) -> int:
     if options.one:
         print(json.dumps(measured(options.one, options.hosts[0])))
         return 0
-    print(f"{'hosts':>6}  {'':6}  {'build, s':>8}  {'memory, MB':>10}  {'events a fault':>14}")
+    print(f"{'hosts':>6}  {'':6}  {'build, s':>8}  {'memory, MB':>10}  {'events/fault':>14}")
     for kind in KINDS:
         for hosts in options.hosts:
             command = [sys.executable, "-m", "tests.benchmarks.size", "--one", kind, "--hosts"]
@@ -55,7 +55,7 @@ def main(arguments: Sequence[str] | None = None) -> int:
 
 def measured(kind: str, hosts: int) -> tuple[float, float, int]:
     """Return the CPU seconds to build the world, the peak memory in MB, and a fault's events."""
-    design = parse_spec(design_text(kind, hosts), "size.yaml", DesignSpec)
+    design = parse_spec(make_design_text(kind, hosts), "size.yaml", DesignSpec)
     started_s = time.process_time()
     names = names_of(design)
     build_s = time.process_time() - started_s
@@ -67,7 +67,7 @@ def measured(kind: str, hosts: int) -> tuple[float, float, int]:
     return build_s, memory_mb, events[0] - events[1]
 
 
-def design_text(kind: str, hosts: int) -> str:
+def make_design_text(kind: str, hosts: int) -> str:
     """Return a design with ``hosts`` hosts; a small ``twenty`` layout has fewer than 20 systems."""
     size = max(SMALL, hosts // 20) if kind == "twenty" else SMALL
     number_of_systems = 1 if kind == "idle" else hosts // size

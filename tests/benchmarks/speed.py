@@ -89,17 +89,17 @@ def main(arguments: list[str] | None = None) -> int:
     # Use the garbage collection settings of a study's workers.
     freeze_modules()
     collect_between_runs()
-    figures = speed_figures(options.rounds) + memory_figures(options.memory_runs)
+    figures = measure_speed(options.rounds) + measure_memory(options.memory_runs)
     for variant in VARIANTS:
-        figures += variant_figures(variant, options.rounds)
+        figures += measure_variant(variant, options.rounds)
     if options.json:
         print(json.dumps({figure.name: figure.ratio for figure in figures}, indent=2))
     else:
-        Console().print(_table(figures))
+        Console().print(_make_table(figures))
     return 0
 
 
-def _table(figures: list[Figure]) -> Table:
+def _make_table(figures: list[Figure]) -> Table:
     table = Table(title=f"{DESIGN} under {PROFILE}, CPU time", box=None, title_justify="left")
     table.add_column("")
     for name in ("measured", "goal", ""):
@@ -126,9 +126,9 @@ class Round:
     events: int
 
 
-def speed_figures(rounds: int) -> list[Figure]:
+def measure_speed(rounds: int) -> list[Figure]:
     """Return the speed ratios, as medians over the rounds."""
-    measured = [_round(_order(number)) for number in range(rounds)]
+    measured = [_time_round(_make_order(number)) for number in range(rounds)]
     speed_up = median(timing.naive_year_s / timing.fast_year_s for timing in measured)
     events = median(timing.events / timing.faults for timing in measured)
     cost = median(timing.fast_year_s / timing.faults / timing.timeout_s for timing in measured)
@@ -139,16 +139,18 @@ def speed_figures(rounds: int) -> list[Figure]:
         Figure("cost of a fault, in bare SimPy timeouts", cost, "<= 500", cost <= 500),
         Figure("of which drawing the fault", drawing),
         Figure("bare SimPy timeout, us", 1e6 * median(timing.timeout_s for timing in measured)),
-        Figure("a year, CPU s", median(timing.fast_year_s for timing in measured)),
-        Figure("the slowest year, CPU s", max(timing.fast_year_s for timing in measured)),
-        Figure("faults in a year", median(timing.faults for timing in measured)),
+        Figure("CPU s per year", median(timing.fast_year_s for timing in measured)),
+        Figure("CPU s of the slowest year", max(timing.fast_year_s for timing in measured)),
+        Figure("faults per year", median(timing.faults for timing in measured)),
     ]
 
 
-def variant_figures(variant: Variant, rounds: int) -> list[Figure]:
+def measure_variant(variant: Variant, rounds: int) -> list[Figure]:
     """Return the ratios of another design; each round also times a year of the Redis design."""
     design, max_cost, min_speed_up = variant
-    measured = [(_round(_order(n, design)), _round(_order(n))) for n in range(rounds)]
+    measured = [
+        (_time_round(_make_order(n, design)), _time_round(_make_order(n))) for n in range(rounds)
+    ]
     speed_up = median(timing.naive_year_s / timing.fast_year_s for timing, _ in measured)
     events = median(timing.events / timing.faults for timing, _ in measured)
     relative_cost = median(
@@ -165,16 +167,16 @@ def variant_figures(variant: Variant, rounds: int) -> list[Figure]:
             f"<= {max_cost}",
             relative_cost <= max_cost,
         ),
-        Figure(f"{design}: a year, CPU s", median(timing.fast_year_s for timing, _ in measured)),
+        Figure(f"{design}: CPU s per year", median(timing.fast_year_s for timing, _ in measured)),
     ]
 
 
-def _order(replication: int, design: str = DESIGN) -> RunOrder:
+def _make_order(replication: int, design: str = DESIGN) -> RunOrder:
     spec, profile = design_of(design), profile_of(PROFILE)
     return RunOrder(design, spec, PROFILE, profile, replication=replication)
 
 
-def _round(order: RunOrder) -> Round:
+def _time_round(order: RunOrder) -> Round:
     timeout_s = time_timeouts()
     naive = replace(order, engine="naive", horizon_ns=from_seconds(NAIVE_S))
     naive_s, _, _ = time_run(naive)
@@ -243,7 +245,7 @@ def time_drawing(order: RunOrder) -> tuple[float, int]:
 # ------------------------------------------------------------------ memory
 
 
-def memory_figures(runs: int) -> list[Figure]:
+def measure_memory(runs: int) -> list[Figure]:
     """Return the growth of a worker's peak memory over at most ``runs`` years.
 
     Each chunk is retained as in a study. The figure for 10,000 years is extrapolated.
@@ -252,16 +254,16 @@ def memory_figures(runs: int) -> list[Figure]:
     rows = 0
     for number in range(WARM_UP_RUNS):
         _run_and_retain(number, chunks)
-    before_mb = _peak_mb()
+    before_mb = _read_peak_mb()
     end_s = time.process_time() + MEMORY_CPU_S
     years = 0
     while years < runs and time.process_time() < end_s:
         rows += _run_and_retain(WARM_UP_RUNS + years, chunks)
         years += 1
     retained_mb_per_year = sum(map(len, chain(*chunks))) / len(chunks) / 1e6
-    per_1000_years_mb = (_peak_mb() - before_mb) / years * 1000
+    per_1000_years_mb = (_read_peak_mb() - before_mb) / years * 1000
     return [
-        Figure("rows kept per year", rows / years),
+        Figure("rows stored per year", rows / years),
         Figure("of which memory, MB per 1,000 years", 1000 * retained_mb_per_year),
         Figure(f"growth of the peak, MB per 1,000 years (from {years})", per_1000_years_mb),
         Figure("10,000 years, MB (extrapolated)", before_mb + 10 * per_1000_years_mb),
@@ -270,12 +272,12 @@ def memory_figures(runs: int) -> list[Figure]:
 
 def _run_and_retain(replication: int, chunks: list[tuple[bytes, ...]]) -> int:
     """Simulate a year, retain its tables as a study does, and return the number of rows."""
-    tables = chunk_tables(run_chunk((_order(replication),)))
+    tables = chunk_tables(run_chunk((_make_order(replication),)))
     chunks.append(pack_tables(tables))
     return sum(map(len, tables))
 
 
-def _peak_mb() -> float:
+def _read_peak_mb() -> float:
     # Linux counts in kB, macOS in bytes.
     unit = 1 if sys.platform == "darwin" else 1024
     return resource.getrusage(resource.RUSAGE_SELF).ru_maxrss * unit / 1e6

@@ -20,10 +20,10 @@ from tests.support.parameters import slow_unless
 from tests.validation.chains.outcomes import (
     DATA,
     Chain,
-    differences,
-    outcome_of,
+    find_contradictions,
     read_trials,
     simulate,
+    summarise_trial,
 )
 
 MEASURED = read_trials(DATA / "random.csv")
@@ -39,14 +39,14 @@ def simulate_lost_writes(chain: Chain, trials: int = 3) -> list[float]:
 def test_a_chain_has_the_measured_impact(name: str) -> None:
     """If this fails, a model invents or misses an effect of overlapping faults."""
     chain, measured = MEASURED[name]
-    assert not differences(measured, simulate(chain, 20))
+    assert not find_contradictions(measured, simulate(chain, 20))
 
 
 @pytest.mark.parametrize("name", slow_unless({"redis-s05"}.__contains__, FROM_SEARCH))
 def test_a_chain_from_the_search_happens_as_predicted(name: str) -> None:
     """If this fails, a model departs from a confirmed prediction, or now explains redis-s03."""
     chain, measured = FROM_SEARCH[name]
-    assert bool(differences(measured, simulate(chain, 20))) == (name == "redis-s03")
+    assert bool(find_contradictions(measured, simulate(chain, 20))) == (name == "redis-s03")
 
 
 @pytest.mark.parametrize("name", ["redis-x01", "redis-x02", "redis-h04", "redis-h12", "patroni-x4"])
@@ -79,7 +79,7 @@ def test_a_replica_that_resumes_as_its_primary_is_replaced_loses_nothing() -> No
     chain, measured = MEASURED["patroni-x2"]
     simulated = simulate(chain, 3)
     assert {(trial.lost, trial.final_master) for trial in simulated} == {(0, "db2")}
-    assert not differences(measured, simulated)
+    assert not find_contradictions(measured, simulated)
 
 
 def test_a_crashed_primary_restarts_ahead_of_its_replicas() -> None:
@@ -158,5 +158,7 @@ def _move_etcd_leader_to_db1(trial: Trial) -> None:
 def test_the_engines_agree_on_a_chain(name: str) -> None:
     """If this fails, a guard of one of these mechanisms reads state that is not tracked."""
     chain = MEASURED[name][0]
-    fast, *others = (outcome_of(run_trial(chain.order(1, engine))) for engine in get_args(Engine))
+    fast, *others = (
+        summarise_trial(run_trial(chain.order(1, engine))) for engine in get_args(Engine)
+    )
     assert others == [fast, fast]

@@ -10,12 +10,12 @@ from tests.validation.real_programs.client_advice import (
     CASES,
     ONE_ADDRESS,
     Advice,
-    advice_for,
-    outcome,
+    check_recovery,
+    get_advice,
 )
 
 URLS = ("postgresql://", "mysql://", "redis://")
-ADVICE_BY_CASE = {key: advice_for(case.text, case.client, case.file) for key, case in CASES.items()}
+ADVICE_BY_CASE = {key: get_advice(case.text, case.client, case.file) for key, case in CASES.items()}
 
 
 def find_untested_advice(advice: Advice, *, tried: tuple[str, ...]) -> list[str]:
@@ -36,7 +36,7 @@ def test_each_recommendation_was_tested_verbatim(key: str) -> None:
 @pytest.mark.parametrize("key", CASES)
 def test_the_advice_improves_recovery(key: str) -> None:
     """If this fails, the advice breaks a client, or does not help when its server falls silent."""
-    fact = outcome(key)
+    fact = check_recovery(key)
     assert fact.holds, fact.text
 
 
@@ -53,7 +53,7 @@ def test_each_client_has_its_own_trial(url: str, client: str) -> None:
     """If this fails, ``--client`` prints the advice for another client."""
     # Ruby refuses a URL with several hosts.
     for hosts in ("db1", "db1,db2") if client != "activerecord" else ("db1",):
-        advice = advice_for(f"URL={url}app@{hosts}/shop", client)
+        advice = get_advice(f"URL={url}app@{hosts}/shop", client)
         same = {
             key
             for key, other in ADVICE_BY_CASE.items()

@@ -4,14 +4,20 @@ from __future__ import annotations
 
 import pytest
 
-from tests.validation.real_programs.clients import SETTINGS, Case, compare, key_of, measured
+from tests.validation.real_programs.clients import (
+    SETTINGS,
+    Case,
+    compare,
+    find_settings_key,
+    measured,
+)
 
 CASES = measured()
 
 
 def test_every_measured_setting_is_simulated() -> None:
     """If this fails, a measured client setting is not compared with the model."""
-    assert {key_of(case.client, case.setting) for case in CASES} == set(SETTINGS)
+    assert {find_settings_key(case.client, case.setting) for case in CASES} == set(SETTINGS)
 
 
 @pytest.mark.parametrize(

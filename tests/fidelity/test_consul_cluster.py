@@ -14,7 +14,7 @@ from sengu.experiments.simulation.trials.name_events import trace_names
 from sengu.experiments.simulation.trials.trial import run_trial
 from sengu.sim.engine import Engine
 from tests.validation.chains.outcomes import Chain, simulate
-from tests.validation.chains.years import METRICS, read_chains, read_samples, total
+from tests.validation.chains.years import METRICS, read_chains, read_samples, sum_means
 from tests.validation.real_programs.consul import KNOWN_MISSES, SCENARIOS, compare
 
 
@@ -114,4 +114,4 @@ def test_the_compressed_years_match_the_measurement() -> None:
     measured = read_samples("years-measured")
     for metric in METRICS:
         simulated = sum(fmean(getattr(outcome, metric) for outcome in year) for year in years)
-        assert total(measured, metric) == pytest.approx(simulated, rel=0.15)
+        assert sum_means(measured, metric) == pytest.approx(simulated, rel=0.15)

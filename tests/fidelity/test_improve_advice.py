@@ -13,11 +13,11 @@ from sengu.models.application.system import (
     propose_client_timeout,
     propose_master_discovery,
 )
-from tests.validation.real_programs.client_advice import CASES, advice_for
+from tests.validation.real_programs.client_advice import CASES, get_advice
 from tests.validation.real_programs.run_sheets import ADVICE, ADVICE_TABLE
 
 DRIVER = {
-    key: advice_for(case.text, case.client, case.file).driver.lower() for key, case in CASES.items()
+    key: get_advice(case.text, case.client, case.file).driver.lower() for key, case in CASES.items()
 }
 DESIGN = """
 hosts: {{dc: [a, b, web]}}
@@ -33,7 +33,7 @@ applications: {{app: {{instances: [web], stores: {{shop: {{resolver: fixed, clie
 def test_each_client_is_advised_a_tested_setting(store: str, client: str) -> None:
     """If this fails, the client has no such option, or expects another unit."""
     design = sengu.parse_design(DESIGN.format(store=store, client=client)).spec
-    driver = advice_for(f"URL={store}://app@db1/shop", client).driver.lower()
+    driver = get_advice(f"URL={store}://app@db1/shop", client).driver.lower()
     tried = [text for key, case in CASES.items() if DRIVER[key] == driver for text in case.takes]
     words = {word for text in tried for word in (text, text.replace(": ", "="), *text.split("&"))}
     for change in (

@@ -8,7 +8,7 @@ import pytest
 
 from tests.validation.chains import __main__ as lab
 from tests.validation.chains.name_metrics import name_metrics
-from tests.validation.chains.outcomes import Chain, Outcome, differences
+from tests.validation.chains.outcomes import Chain, Outcome, find_contradictions
 from tests.validation.chains.resolver import parse_answer
 from tests.validation.chains.trial import LabTrial, main
 from tests.validation.chains.truth import Ack, Observations
@@ -23,11 +23,15 @@ def test_no_server_starts_outside_the_labs_namespaces(tmp_path: Path) -> None:
 @pytest.mark.parametrize(
     ("design", "fault", "message"),
     [
-        ("redis-durable", "slow a at 5s by 10", "cannot do this: slow a"),
-        ("redis-durable", "cut a-b at 5s refuse", "cannot do this: cut a-b"),
+        ("redis-durable", "slow a at 5s by 10", "does not support this fault: slow a"),
+        ("redis-durable", "cut a-b at 5s refuse", "does not support this fault: cut a-b"),
         ("redis-durable", "down w at 5s", "cannot stop the writer"),
-        ("patroni-sync", "down postgresql@db1 at 5s", "cannot do this: down postgresql@db1"),
-        ("consul-5s", "kill dnsmasq@app1 at 5s", "cannot do this: kill dnsmasq@app1"),
+        (
+            "patroni-sync",
+            "down postgresql@db1 at 5s",
+            "does not support this fault: down postgresql@db1",
+        ),
+        ("consul-5s", "kill dnsmasq@app1 at 5s", "does not support this fault: kill dnsmasq@app1"),
         ("galera-haproxy", "down a at 5s", "Redis or PostgreSQL"),
     ],
 )
@@ -69,10 +73,12 @@ def test_a_contradiction_is_reported() -> None:
     """If this fails, every chain counts as predicted."""
     quiet = Outcome(0, 0, 10, "b", back_at_end=True)
     lossy = quiet._replace(lost=300)
-    assert differences([quiet], [lossy] * 5) == ["lost-writes did not happen"]
-    assert differences([lossy], [quiet] * 5) == ["lost-writes was not predicted"]
-    assert differences([quiet._replace(down_s=30)], [quiet]) == ["down for 30 s, not 10 to 10 s"]
-    assert not differences([quiet, lossy], [lossy] * 5)
+    assert find_contradictions([quiet], [lossy] * 5) == ["lost-writes did not happen"]
+    assert find_contradictions([lossy], [quiet] * 5) == ["lost-writes was not predicted"]
+    assert find_contradictions([quiet._replace(down_s=30)], [quiet]) == [
+        "down for 30 s, not 10 to 10 s"
+    ]
+    assert not find_contradictions([quiet, lossy], [lossy] * 5)
 
 
 def test_missing_programs_are_named(

@@ -14,7 +14,11 @@ import pytest
 
 from sengu.experiments.cli import main
 from tests.validation.real_programs.mysqlfailover import ROWS, Row, compare, validate_mysqlfailover
-from tests.validation.real_programs.mysqlfailover_bench import Trouble, stratified, trial
+from tests.validation.real_programs.mysqlfailover_bench import (
+    FaultKind,
+    run_bench_trial,
+    run_stratified_trials,
+)
 from tests.validation.report import Report
 
 PHASES = 200
@@ -49,14 +53,14 @@ def test_every_row_is_compared(reports: list[Report]) -> None:
     ],
 )
 def test_real_masters_are_declared_down_when_the_model_predicts(
-    fault: str, trouble: Trouble, shares: tuple[float, ...], within_s: float
+    fault: str, trouble: FaultKind, shares: tuple[float, ...], within_s: float
 ) -> None:
     """If this fails, the model agrees with the loop on stubs, but not with real servers."""
     file = Path(__file__).parent / "data/mysqlfailover-real/trials.csv"
     with file.open(encoding="utf-8", newline="") as lines:
         rows = [row for row in csv.DictReader(lines) if row["fault"] == fault]
     measured_s = [float(row["confirmed"] or "inf") for row in rows]
-    outcomes = stratified(replace(ROWS[1].bench, trouble=trouble, real=True), PHASES)
+    outcomes = run_stratified_trials(replace(ROWS[1].bench, trouble=trouble, real=True), PHASES)
     simulated_s = [outcome.detected_s for outcome in outcomes if outcome.detected_s is not None]
     assert np.quantile(simulated_s, shares, method="lower") == pytest.approx(
         np.quantile(measured_s, shares, method="lower"), abs=within_s
@@ -74,13 +78,13 @@ def test_real_masters_are_declared_down_when_the_model_predicts(
 )
 def test_the_comparison_rejects_a_wrong_model(worse: Row) -> None:
     """If this fails, the comparison also accepts a model of a different loop."""
-    assert compare(worse, stratified(worse.bench, PHASES)).missed
+    assert compare(worse, run_stratified_trials(worse.bench, PHASES)).missed
 
 
 @pytest.mark.parametrize(("fraction", "exits"), [(0.17, True), (0.5, False)])
 def test_a_trial_starts_at_the_given_phase_of_the_loop(fraction: float, exits: bool) -> None:
     """If this fails, a trial's phase differs from its phase in the loop."""
-    outcome = trial(ROWS[0].bench, fraction)
+    outcome = run_bench_trial(ROWS[0].bench, fraction)
     assert outcome.exited == exits
     assert (outcome.detected_s is None) == exits
 

@@ -14,7 +14,11 @@ from sengu.experiments.spec.catalogue import load_design
 from sengu.sim.clock import from_seconds
 from tests.support.parameters import slow_unless
 from tests.validation.real_programs.patroni import compare
-from tests.validation.real_programs.patroni_trials import Setting, measured, simulated
+from tests.validation.real_programs.patroni_trials import (
+    Setting,
+    read_measurements,
+    simulate_trials,
+)
 from tests.validation.real_programs.redis_measurements import read_measured
 
 TRIALS = 60
@@ -33,10 +37,10 @@ QUICK_CASES = (
 CPU_BOUND_CASES = {(DEFAULT_4_1, "switchover"), (Setting("3.0.2", "fast-sync"), "switchover")}
 
 
-@pytest.mark.parametrize("case", slow_unless(QUICK_CASES.__contains__, measured()))
+@pytest.mark.parametrize("case", slow_unless(QUICK_CASES.__contains__, read_measurements()))
 def test_failovers_match_the_measurement(case: tuple[Setting, str]) -> None:
     """If this fails, a failover step takes longer or shorter than with real Patroni."""
-    report = compare(*case, measured()[case], simulated(*case, range(TRIALS)))
+    report = compare(*case, read_measurements()[case], simulate_trials(*case, range(TRIALS)))
     if case not in CPU_BOUND_CASES:
         assert not report.missed
 
@@ -44,8 +48,8 @@ def test_failovers_match_the_measurement(case: tuple[Setting, str]) -> None:
 @pytest.mark.slow
 def test_a_new_etcd_leader_restarts_the_lease() -> None:
     """If this fails, losing etcd's leader together with the primary adds no delay."""
-    rows = measured()[DEFAULT_3_0, "host-silent"]
-    trials = simulated(DEFAULT_3_0, "host-silent", range(TRIALS))
+    rows = read_measurements()[DEFAULT_3_0, "host-silent"]
+    trials = simulate_trials(DEFAULT_3_0, "host-silent", range(TRIALS))
 
     def key_expiry_s(hit: str) -> list[float]:
         times_s = [
@@ -61,9 +65,9 @@ def test_a_new_etcd_leader_restarts_the_lease() -> None:
 
 def test_a_short_partition_causes_a_longer_outage() -> None:
     """If this fails, a demoted primary returns at once."""
-    rows = measured()[DEFAULT_3_0, "blip"]
+    rows = read_measurements()[DEFAULT_3_0, "blip"]
     longest = max(float(row["silence"]) for row in rows)
-    trials = simulated(DEFAULT_3_0, "blip", range(TRIALS))
+    trials = simulate_trials(DEFAULT_3_0, "blip", range(TRIALS))
     assert max(float(row["gap_direct"]) for row in trials) > longest + 5
 
 
@@ -114,7 +118,7 @@ def test_without_etcd_a_primary_continues_for_retry_timeout(version: str, down_s
 def test_a_switchover_takes_as_long_as_on_a_quiet_machine() -> None:
     """If this fails, a planned switchover costs more or less than with real Patroni."""
     real = [float(row["gap_direct"]) for row in read_measured(OWN, "patroni_switchovers")]
-    trials = simulated(DEFAULT_4_1, "switchover", range(TRIALS // 2))
+    trials = simulate_trials(DEFAULT_4_1, "switchover", range(TRIALS // 2))
     assert np.median([row["gap_direct"] for row in trials]) == pytest.approx(
         np.median(real), abs=0.2
     )

@@ -10,7 +10,7 @@ from tests.support.parameters import slow_unless
 from tests.validation.real_programs.redis_configurations import (
     CONFIGURATIONS_OF_2015,
     MEASURED,
-    simulated,
+    simulate_trials,
 )
 from tests.validation.real_programs.redis_measurements import read_measured
 from tests.validation.real_programs.redis_sentinel import compare
@@ -50,7 +50,7 @@ def make_report(name: str) -> Report:
     case = CASES_BY_NAME[name]
     measured = read_measured(MEASURED[case], case.table)
     trials = MORE_TRIALS if name in RARELY_FIRST else TRIALS
-    return compare(case, measured, simulated(case, measured, range(trials)))
+    return compare(case, measured, simulate_trials(case, measured, range(trials)))
 
 
 @pytest.mark.parametrize("name", NAMES)

@@ -1,4 +1,4 @@
-"""A new system must be registered where the rest of sengu looks for it."""
+"""Test that every system, command and versioned option is registered where sengu looks for it."""
 
 import re
 from importlib import import_module
@@ -25,12 +25,12 @@ def test_every_system_is_registered() -> None:
 
 
 def test_every_model_states_its_evidence() -> None:
-    """A new model would be missing from the validation page, and its answers would not warn."""
+    """A new model would be missing from the validation page, and its results would not warn."""
     stated = {system.name for system in SYSTEMS if system.evidence}
     assert stated == {system.name for system in SYSTEMS} - {"script"}
 
 
-def test_every_system_gets_into_a_world() -> None:
+def test_every_system_is_built_into_the_simulation() -> None:
     """A new system's block would be parsed, but nothing would be simulated."""
     built = {*(kind.block for kind in (*STORES, *MANAGERS)), *CLUSTERS, *FRONTS}
     built_with_others = {"application", "consul_template", "dnsmasq", "script"}

@@ -33,7 +33,7 @@ from tests.support.paths import ROOT
 DOCS = ROOT / "docs"
 CARDS = DOCS / "models"
 REFERENCE = DOCS / "reference"
-OWN_SYSTEM = DOCS / "designs.md"
+DESIGNS_PAGE = DOCS / "designs.md"
 PAGES = sorted(
     [
         *ROOT.glob("*.md"),
@@ -56,7 +56,7 @@ class Example(NamedTuple):
     output: str
 
 
-def examples() -> Iterator[Example]:
+def find_examples() -> Iterator[Example]:
     for page in PAGES:
         text = page.read_text(encoding="utf-8")
         blocks = list(BLOCK.finditer(text))
@@ -68,14 +68,16 @@ def examples() -> Iterator[Example]:
             yield Example(page, text.count("\n", 0, block.start()) + 1, block["text"], output)
 
 
-EXAMPLES = list(examples())
+EXAMPLES = list(find_examples())
 
 
-def name_of(page: Path) -> str:
+def format_path(page: Path) -> str:
     return str(page.relative_to(ROOT))
 
 
-@pytest.mark.parametrize("example", EXAMPLES, ids=[f"{name_of(e.page)}:{e.line}" for e in EXAMPLES])
+@pytest.mark.parametrize(
+    "example", EXAMPLES, ids=[f"{format_path(e.page)}:{e.line}" for e in EXAMPLES]
+)
 def test_a_runnable_example_prints_what_the_page_shows(example: Example) -> None:
     """A reader would copy an example that behaves differently from what the page says."""
     printed = io.StringIO()
@@ -86,19 +88,19 @@ def test_a_runnable_example_prints_what_the_page_shows(example: Example) -> None
     assert printed.getvalue() == example.output
 
 
-def test_there_are_examples() -> None:
+def test_the_docs_contain_runnable_examples() -> None:
     """The test above would pass without finding any example."""
     assert {example.page for example in EXAMPLES} >= {DOCS / "kernel.md"}
 
 
-def anchor(heading: str) -> str:
+def make_anchor(heading: str) -> str:
     words = re.sub(r"[^\w\s-]", "", heading.strip().lower())
     return re.sub(r"\s", "-", words)
 
 
-def anchors(page: Path) -> set[str]:
+def find_anchors(page: Path) -> set[str]:
     text = BLOCK.sub("", page.read_text(encoding="utf-8"))
-    return {anchor(heading) for heading in re.findall(r"^#+ (.+)$", text, re.MULTILINE)}
+    return {make_anchor(heading) for heading in re.findall(r"^#+ (.+)$", text, re.MULTILINE)}
 
 
 def test_links_resolve() -> None:
@@ -110,8 +112,8 @@ def test_links_resolve() -> None:
                 continue
             path, _, heading = link["target"].partition("#")
             target = page.parent / path if path else page
-            if not target.exists() or (heading and heading not in anchors(target)):
-                broken.append(f"{name_of(page)}: {link['target']}")
+            if not target.exists() or (heading and heading not in find_anchors(target)):
+                broken.append(f"{format_path(page)}: {link['target']}")
     assert broken == []
 
 
@@ -145,7 +147,7 @@ def test_the_index_lists_every_page() -> None:
     assert {*DOCS.glob("*.md"), *REFERENCE.glob("*.md")} - linked == {index}
 
 
-def commands(page: Path) -> Iterator[list[str]]:
+def find_commands(page: Path) -> Iterator[list[str]]:
     """Yield the arguments of each `sengu` command in the shell blocks of a page."""
     for block in BLOCK.finditer(page.read_text(encoding="utf-8")):
         if block["info"] in ("sh", "sh skip"):
@@ -155,11 +157,11 @@ def commands(page: Path) -> Iterator[list[str]]:
 def test_commands_in_the_docs_parse() -> None:
     """A command copied from the docs would fail with a usage error."""
     known = getattr(typer.main.get_command(application()), "commands", {})
-    shown = [(page, words) for page in PAGES for words in commands(page)]
+    shown = [(page, words) for page in PAGES for words in find_commands(page)]
     assert len(shown) >= 50
     for page, words in shown:
         name, *options = ["FILE...", *words] if "." in words[0] else words
-        assert name in known, f"{name_of(page)}: sengu {name}"
+        assert name in known, f"{format_path(page)}: sengu {name}"
         known[name].make_context(name, options)
 
 
@@ -168,7 +170,7 @@ def test_the_reference_is_current() -> None:
     current = reference.pages()
     assert set(reference.SYSTEM_PAGES.iterdir()) <= set(current), "run: make docs"
     for page, text in current.items():
-        assert page.read_text(encoding="utf-8") == text, f"{name_of(page)}: run make docs"
+        assert page.read_text(encoding="utf-8") == text, f"{format_path(page)}: run make docs"
 
 
 @pytest.mark.slow
@@ -203,13 +205,13 @@ def test_every_service_class_is_documented() -> None:
         assert re.search(rf"^\| {name} \| .* \| `{column}` \|$", text, re.MULTILINE), name
 
 
-def models() -> list[Path]:
+def find_model_files() -> list[Path]:
     """Return the files that define entities."""
     files = sorted((ROOT / "models").rglob("*.py"))
     return [file for file in files if "(Entity)" in file.read_text(encoding="utf-8")]
 
 
-@pytest.mark.parametrize("model", models(), ids=lambda model: model.stem)
+@pytest.mark.parametrize("model", find_model_files(), ids=lambda model: model.stem)
 def test_every_model_has_a_card(model: Path) -> None:
     """A model's sources and omissions would be undocumented."""
     index = (CARDS / "README.md").read_text(encoding="utf-8")
@@ -224,10 +226,10 @@ def test_every_model_has_a_card(model: Path) -> None:
     assert re.search(r"^## Left out$", text, re.MULTILINE)
 
 
-def test_files_that_the_docs_name_exist() -> None:
+def test_files_mentioned_in_the_docs_exist() -> None:
     """A reader would look for a file that has been moved."""
     missing = [
-        f"{name_of(page)}: {code['text']}"
+        f"{format_path(page)}: {code['text']}"
         for page in (*DOCS.rglob("*.md"), ROOT / "CONTRIBUTING.md")
         for code in CODE.finditer(page.read_text(encoding="utf-8"))
         if re.fullmatch(r"(sim|models|experiments|tests|docs)/[\w./-]+", code["text"])
@@ -236,7 +238,7 @@ def test_files_that_the_docs_name_exist() -> None:
     assert missing == []
 
 
-def yaml_of(page: Path, kind: str) -> str:
+def extract_yaml(page: Path, kind: str) -> str:
     """Return the file that a page shows, by joining the YAML blocks with this tag."""
     blocks = BLOCK.finditer(page.read_text(encoding="utf-8"))
     return "".join(block["text"] for block in blocks if block["info"].split() == ["yaml", kind])
@@ -245,13 +247,13 @@ def yaml_of(page: Path, kind: str) -> str:
 SHOP = (REFERENCE / "shop.yaml").read_text(encoding="utf-8")
 DESIGNS = {
     "shop.yaml": SHOP,
-    "my-design.yaml": yaml_of(OWN_SYSTEM, "my-design.yaml"),
-    "first.yaml": yaml_of(README, "my-design.yaml"),
-    "smallest.yaml": yaml_of(REFERENCE / "design.md", "design"),
+    "my-design.yaml": extract_yaml(DESIGNS_PAGE, "my-design.yaml"),
+    "first.yaml": extract_yaml(README, "my-design.yaml"),
+    "smallest.yaml": extract_yaml(REFERENCE / "design.md", "design"),
 }
 PROFILES = {
-    "my-profile.yaml": yaml_of(DOCS / "profiles.md", "my-profile.yaml"),
-    "flaps.yaml": yaml_of(REFERENCE / "profile.md", "profile"),
+    "my-profile.yaml": extract_yaml(DOCS / "profiles.md", "my-profile.yaml"),
+    "flaps.yaml": extract_yaml(REFERENCE / "profile.md", "profile"),
 }
 
 
@@ -280,9 +282,9 @@ def test_the_example_of_the_reference_has_every_block() -> None:
     assert design.model_fields_set == set(DesignSpec.model_fields) - left_out
 
 
-def sessions() -> Iterator[tuple[str, str]]:
+def find_error_examples() -> Iterator[tuple[str, str]]:
     """Yield each command that the docs show with an error, and that error."""
-    for page in (OWN_SYSTEM, REFERENCE / "design.md"):
+    for page in (DESIGNS_PAGE, REFERENCE / "design.md"):
         for text in (b["text"] for b in BLOCK.finditer(page.read_text(encoding="utf-8"))):
             if text.startswith("$ sengu "):
                 for part in text.removeprefix("$ sengu ").split("\n$ sengu "):
@@ -301,7 +303,7 @@ def files(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
 
 
 @pytest.mark.usefixtures("files")
-@pytest.mark.parametrize(("command", "answer"), [*sessions()])
+@pytest.mark.parametrize(("command", "answer"), [*find_error_examples()])
 def test_errors_are_as_the_docs_show_them(
     command: str, answer: str, capsys: pytest.CaptureFixture[str]
 ) -> None:
@@ -310,9 +312,9 @@ def test_errors_are_as_the_docs_show_them(
     assert capsys.readouterr().err.strip() == answer
 
 
-def test_there_are_errors_in_the_docs() -> None:
+def test_the_docs_contain_error_examples() -> None:
     """The test above would pass without finding any error."""
-    assert len([*sessions()]) >= 6
+    assert len([*find_error_examples()]) >= 6
 
 
 @pytest.mark.usefixtures("few_trials")

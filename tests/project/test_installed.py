@@ -1,6 +1,6 @@
 """Install sengu as a package, and run its main commands outside the checkout.
 
-The wheel test is quick-tier if `pyproject.toml` has changed, and slow otherwise. The slow tests
+The wheel test is marked slow unless `pyproject.toml` has changed. The slow tests
 install dependencies from the package registry: the newest versions on each Python on the path, and
 the lowest versions that `pyproject.toml` allows.
 """
@@ -49,7 +49,7 @@ def repository(tmp_path_factory: pytest.TempPathFactory) -> Path:
     return git_dir
 
 
-def contents(wheel: Path) -> dict[str, int]:
+def read_checksums(wheel: Path) -> dict[str, int]:
     """Return the names and checksums of a wheel's files, except RECORD, which repeats them."""
     with zipfile.ZipFile(wheel) as files:
         return {
@@ -78,13 +78,15 @@ def test_an_sdist_makes_the_same_wheel(wheel: Path, tmp_path: Path) -> None:
     builder.install("hatchling")
     run(builder.python, "-m", "hatchling", "build", "-t", "sdist", "-d", tmp_path, folder=ROOT)
     (sdist,) = tmp_path.glob("*.tar.gz")
-    assert contents(build_wheel(sdist, tmp_path)) == contents(wheel)
+    assert read_checksums(build_wheel(sdist, tmp_path)) == read_checksums(wheel)
 
 
 @pytest.mark.slow
 def test_a_git_url_makes_the_same_wheel(wheel: Path, repository: Path, tmp_path: Path) -> None:
     """`pip install git+https://...` would install different files from a checkout."""
-    assert contents(build_wheel(f"git+file://{repository}", tmp_path)) == contents(wheel)
+    assert read_checksums(build_wheel(f"git+file://{repository}", tmp_path)) == read_checksums(
+        wheel
+    )
 
 
 @pytest.mark.slow
@@ -93,7 +95,7 @@ def test_a_checkout_needs_no_symbolic_links(wheel: Path, repository: Path, tmp_p
     clone = tmp_path / "clone"
     run("git", "clone", "--quiet", "--config", "core.symlinks=false", repository, clone)
     assert (clone / "sengu" / "sim").is_file()
-    assert contents(build_wheel(clone, tmp_path)) == contents(wheel)
+    assert read_checksums(build_wheel(clone, tmp_path)) == read_checksums(wheel)
     environment = Environment(tmp_path / "environment")
     environment.link_dependencies()
     environment.install("--no-deps", "--editable", clone)
@@ -115,7 +117,7 @@ def can_run(python: str) -> bool:
 def test_the_newest_versions_work(python: str, wheel: Path, tmp_path: Path) -> None:
     """Commands would fail with dependencies released after the pins were written."""
     if not can_run(python):
-        pytest.skip(f"there is no {python}")
+        pytest.skip(f"{python} is not installed")
     environment = Environment(tmp_path / "environment", python)
     environment.install(wheel)
     run_smoke_test(environment, tmp_path / "user")

@@ -1,4 +1,4 @@
-"""Test selection of `make check`."""
+"""Test how `make check` selects the tests for changed files."""
 
 from __future__ import annotations
 

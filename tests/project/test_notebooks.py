@@ -1,4 +1,4 @@
-"""The notebooks run, reproduce their saved output, and use only the public interface."""
+"""Test that the notebooks run, reproduce their saved output, and use only the public API."""
 
 from __future__ import annotations
 
@@ -34,11 +34,11 @@ pytestmark = [
 ]
 
 
-def cell_outputs(notebook: Any) -> list[list[dict[str, str]]]:
+def get_cell_outputs(notebook: Any) -> list[list[dict[str, str]]]:
     """Return each code cell's output, except images, which depend on the installed fonts."""
     return [
         [
-            {kind: text for kind, text in output_data(output).items() if kind != "image/png"}
+            {kind: text for kind, text in get_output_data(output).items() if kind != "image/png"}
             for output in cell["outputs"]
         ]
         for cell in notebook.cells
@@ -46,7 +46,7 @@ def cell_outputs(notebook: Any) -> list[list[dict[str, str]]]:
     ]
 
 
-def output_data(output: Any) -> dict[str, str]:
+def get_output_data(output: Any) -> dict[str, str]:
     if output["output_type"] == "stream":
         return {output["name"]: output["text"]}
     return dict(output.get("data", {}))
@@ -62,12 +62,12 @@ def test_no_notebook_is_missing() -> None:
 def test_a_notebook_reproduces_its_output(path: Path) -> None:
     """The saved output would be out of date, or a cell would fail."""
     saved = nbformat.read(path, as_version=4)
-    assert cell_outputs(execute_notebook(path)) == cell_outputs(saved)
-    assert any(part for part in cell_outputs(saved))
+    assert get_cell_outputs(execute_notebook(path)) == get_cell_outputs(saved)
+    assert any(part for part in get_cell_outputs(saved))
 
 
 @pytest.mark.parametrize("path", NOTEBOOKS, ids=NAMES)
-def test_a_notebook_is_small_and_names_no_machine(path: Path) -> None:
+def test_a_notebook_is_small_and_has_no_local_paths(path: Path) -> None:
     """Each run would bloat the repository, or leak paths of the author's machine."""
     text = path.read_text(encoding="utf-8")
     assert len(text) < MAX_BYTES
@@ -76,7 +76,7 @@ def test_a_notebook_is_small_and_names_no_machine(path: Path) -> None:
 
 
 @pytest.mark.parametrize("path", NOTEBOOKS, ids=NAMES)
-def test_each_picture_has_an_alternative_text(path: Path) -> None:
+def test_each_image_has_alt_text(path: Path) -> None:
     """Screen readers would announce an image without describing it."""
     for cell in nbformat.read(path, as_version=4).cells:
         for output in cell.get("outputs", []):

@@ -1,4 +1,4 @@
-"""Run the design, code and commands of the page on custom scripts, as a reader would."""
+"""Run the design, code and commands in ``docs/scripts.md`` and its reference, as a reader would."""
 
 from __future__ import annotations
 
@@ -17,22 +17,22 @@ PAGE = "".join(
     for name in ("scripts.md", "reference/scripts.md")
 )
 BLOCKS = re.findall(r"^```([^\n`]*)\n(.*?)^```$", PAGE, re.MULTILINE | re.DOTALL)
-NAMED = {info.split()[-1]: text for info, text in BLOCKS}
-PROMOTER = NAMED["promoter.py"]
+BLOCKS_BY_NAME = {info.split()[-1]: text for info, text in BLOCKS}
+PROMOTER = BLOCKS_BY_NAME["promoter.py"]
 
 
-def fixed_promoter() -> str:
+def make_fixed_promoter() -> str:
     """Return the promoter script with the page's fix applied."""
     (line,) = (line for line in PROMOTER.splitlines(keepends=True) if '"PING"' in line)
-    return PROMOTER.replace(line, NAMED["cure"]) + "\n" + NAMED["helper"]
+    return PROMOTER.replace(line, BLOCKS_BY_NAME["cure"]) + "\n" + BLOCKS_BY_NAME["helper"]
 
 
 @pytest.fixture(autouse=True)
 def files(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.chdir(tmp_path)
     for name in ("watched.yaml", "promoter.py"):
-        Path(name).write_text(NAMED[name], encoding="utf-8")
-    Path("cured.py").write_text(fixed_promoter(), encoding="utf-8")
+        Path(name).write_text(BLOCKS_BY_NAME[name], encoding="utf-8")
+    Path("cured.py").write_text(make_fixed_promoter(), encoding="utf-8")
 
 
 def test_the_failure_is_as_shown(
@@ -128,7 +128,7 @@ def test_the_other_scripts_work(
     name: str, on: str | list[str], stores: dict[str, object], fault: str, follows: str
 ) -> None:
     """A script copied from the page would have no effect."""
-    Path("own.py").write_text(NAMED[name], encoding="utf-8")
+    Path("own.py").write_text(BLOCKS_BY_NAME[name], encoding="utf-8")
     design = {
         "hosts": {"a": "east", "b": "west", "c": "middle"},
         "applications": {"web": ["b"]},

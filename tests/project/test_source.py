@@ -41,15 +41,15 @@ WITHOUT_UNIT = {
     "log_sd": "the deviation of a logarithm is a pure number",
     "weight": "a share before it is normalised",
     "events": "a count",
-    "confidence": "a probability under the name that statistics gives it",
-    "availability": "a share under the name that the field gives it",
+    "confidence": "a probability, by its standard name in statistics",
+    "availability": "a fraction, by its standard name",
     "estimate": "an interval has the unit of its metric, which it names",
     "low": "as estimate",
     "standard_error": "as estimate",
     "unseen": "as estimate",
     "year_variance": "the square of an estimate's unit",
     "z": "a number of standard errors",
-    "effective": "a count of incidents, as statistics calls it",
+    "effective": "the effective sample size, in incidents",
     "high": "as estimate",
     "writes_lost": "a count of writes; the name says so",
     "writes_lost_before": "as writes_lost",
@@ -63,7 +63,7 @@ UPSTREAM = re.compile(
 )
 ISSUE = re.compile(r"\bissue\s*#?\d+", re.IGNORECASE)
 TEST_MODULE = re.compile(r"tests(\.\w+)*\.test_\w+")
-LEFT_OVER = re.compile(r"\b(TODO|FIXME|XXX)\b")
+LEFTOVER_MARKER = re.compile(r"\b(TODO|FIXME|XXX)\b")
 
 Function = ast.FunctionDef | ast.AsyncFunctionDef
 FUNCTION = (ast.FunctionDef, ast.AsyncFunctionDef)
@@ -103,7 +103,7 @@ def _walk(text: str) -> Sequence[ast.AST]:
     return [*ast.walk(_parse(text))]
 
 
-def _text_of(file: Path) -> str:
+def _read_text(file: Path) -> str:
     text = file.read_text(encoding="utf-8")
     if file.suffix != ".ipynb":
         return text
@@ -111,7 +111,7 @@ def _text_of(file: Path) -> str:
 
 
 @cache
-def repository(*, text: bool = False) -> tuple[Source, ...]:
+def read_repository(*, text: bool = False) -> tuple[Source, ...]:
     """Return all modules except tests or, with ``text``, all text files except this one."""
     directories = TEXT_DIRECTORIES if text else (*PACKAGES, *TOOLS)
     suffixes = TEXT_SUFFIXES if text else {".py"}
@@ -124,7 +124,7 @@ def repository(*, text: bool = False) -> tuple[Source, ...]:
         and file != Path(__file__)
         and ".ipynb_checkpoints" not in file.parts
     )
-    return tuple(Source(file.relative_to(ROOT).as_posix(), _text_of(file)) for file in selected)
+    return tuple(Source(file.relative_to(ROOT).as_posix(), _read_text(file)) for file in selected)
 
 
 # ------------------------------------------------------------------ reading classes
@@ -147,7 +147,7 @@ def _classes(sources: Sequence[Source]) -> Iterator[tuple[Source, ast.ClassDef]]
                 yield source, node
 
 
-def _ancestors(sources: Sequence[Source]) -> dict[str, set[str]]:
+def _find_ancestors(sources: Sequence[Source]) -> dict[str, set[str]]:
     """Return the names of each class's direct and indirect bases, within our own source.
 
     Classes of the same name are treated as one.
@@ -183,7 +183,7 @@ def _fields(cls: ast.ClassDef) -> Iterator[tuple[str, ast.AnnAssign]]:
 # ------------------------------------------------------------------ the rules
 
 
-def long_functions(sources: Sequence[Source]) -> Iterator[str]:
+def find_long_functions(sources: Sequence[Source]) -> Iterator[str]:
     for source in sources:
         for node in source.nodes:
             if isinstance(node, FUNCTION):
@@ -192,14 +192,14 @@ def long_functions(sources: Sequence[Source]) -> Iterator[str]:
                     yield source.at(node, f"{node.name} has {lines} lines")
 
 
-def long_modules(sources: Sequence[Source]) -> Iterator[str]:
+def find_long_modules(sources: Sequence[Source]) -> Iterator[str]:
     for source in sources:
         lines = len(source.text.splitlines())
         if lines > MAX_MODULE_LINES:
             yield f"{source.path}:{lines} the module has {lines} lines"
 
 
-def _imported(node: ast.AST) -> set[str]:
+def _find_imports(node: ast.AST) -> set[str]:
     """Return the dotted names that a node imports; `from a import b` gives `a` and `a.b`."""
     match node:
         case ast.Import(names=names):
@@ -211,7 +211,7 @@ def _imported(node: ast.AST) -> set[str]:
     return set()
 
 
-def stray_randomness(sources: Sequence[Source]) -> Iterator[str]:
+def find_stray_randomness(sources: Sequence[Source]) -> Iterator[str]:
     banned = re.compile(r"(random|(np|numpy)\.random)(\..*)?$")
     for source in sources:
         if source.path == RANDOM_MODULE:
@@ -221,12 +221,12 @@ def stray_randomness(sources: Sequence[Source]) -> Iterator[str]:
                 uses = {ast.unparse(node)} if node.attr == "random" else set()
                 uses &= {"np.random", "numpy.random"}
             else:
-                uses = {name for name in _imported(node) if banned.match(name)}
+                uses = {name for name in _find_imports(node) if banned.match(name)}
             if uses:
                 yield source.at(node, f"{min(uses)} outside {RANDOM_MODULE}")
 
 
-def wall_clock(sources: Sequence[Source]) -> Iterator[str]:
+def find_wall_clock_calls(sources: Sequence[Source]) -> Iterator[str]:
     banned = re.compile(
         r"(time\.(time|time_ns|monotonic|monotonic_ns|perf_counter|perf_counter_ns|sleep)"
         r"|(datetime\.)?(datetime\.(now|utcnow|today)|date\.today))$"
@@ -235,70 +235,70 @@ def wall_clock(sources: Sequence[Source]) -> Iterator[str]:
         if not source.path.startswith(SIMULATED_TIME_PACKAGES):
             continue
         for node in source.nodes:
-            for name in sorted(_imported(node)):
+            for name in sorted(_find_imports(node)):
                 if banned.match(name):
                     yield source.at(node, f"{name} in a package that has simulated time only")
 
 
-def _documented(node: ast.Module | ast.ClassDef | Function) -> bool:
+def _is_documented(node: ast.Module | ast.ClassDef | Function) -> bool:
     return bool((ast.get_docstring(node) or "").strip())
 
 
-def missing_docstrings(sources: Sequence[Source]) -> Iterator[str]:
+def find_missing_docstrings(sources: Sequence[Source]) -> Iterator[str]:
     for source in sources:
         if len((ast.get_docstring(source.tree) or "").split()) < MIN_DOCSTRING_WORDS:
             yield source.at(source.tree, "the module does not say why it exists")
         for node in source.tree.body:
             if not isinstance(node, (*FUNCTION, ast.ClassDef)) or node.name.startswith("_"):
                 continue
-            if not _documented(node) and "overload" not in _decorators(node):
+            if not _is_documented(node) and "overload" not in _decorators(node):
                 yield source.at(node, f"{node.name} has no docstring")
-    yield from _missing_in_methods(sources)
+    yield from _find_undocumented_methods(sources)
 
 
-def _missing_in_methods(sources: Sequence[Source]) -> Iterator[str]:
+def _find_undocumented_methods(sources: Sequence[Source]) -> Iterator[str]:
     """Yield public methods without a docstring, except overrides of documented methods."""
-    ancestors = _ancestors(sources)
+    ancestors = _find_ancestors(sources)
     documented: dict[str, set[str]] = {}
     for _, cls in _classes(sources):
         methods = (node for node in cls.body if isinstance(node, FUNCTION))
-        documented.setdefault(cls.name, set()).update(m.name for m in methods if _documented(m))
+        documented.setdefault(cls.name, set()).update(m.name for m in methods if _is_documented(m))
     for source, cls in _classes(sources):
         inherited = set().union(*(documented.get(base, set()) for base in ancestors[cls.name]))
         for node in cls.body if not cls.name.startswith("_") else ():
-            if not isinstance(node, FUNCTION) or node.name.startswith("_") or _documented(node):
+            if not isinstance(node, FUNCTION) or node.name.startswith("_") or _is_documented(node):
                 continue
             excused = _decorators(node) & {"overload", "override", "setter", "deleter"}
             if not excused and node.name not in inherited:
                 yield source.at(node, f"{cls.name}.{node.name} has no docstring")
 
 
-def unexplained_tests(sources: Sequence[Source]) -> Iterator[str]:
+def find_undocumented_tests(sources: Sequence[Source]) -> Iterator[str]:
     for source in sources:
         if not source.path.startswith("tests/") or not source.path.endswith(".py"):
             continue
         for node in source.nodes:
             if not isinstance(node, FUNCTION) or not node.name.startswith("test_"):
                 continue
-            if not _documented(node):
+            if not _is_documented(node):
                 yield source.at(node, f"{node.name} does not say what would be broken")
 
 
-def imported_tests(sources: Sequence[Source]) -> Iterator[str]:
+def find_imported_tests(sources: Sequence[Source]) -> Iterator[str]:
     for source in sources:
         for node in source.nodes if source.path.endswith(".py") else ():
             if isinstance(node, (ast.Import, ast.ImportFrom)):
-                for name in sorted(filter(TEST_MODULE.fullmatch, _imported(node))):
+                for name in sorted(filter(TEST_MODULE.fullmatch, _find_imports(node))):
                     yield source.at(node, f"imports {name}: move what is shared to tests/support")
 
 
-def _real_programs() -> re.Pattern[str]:
+def _make_program_pattern() -> re.Pattern[str]:
     """Return a pattern for the names of simulated programs, which are exempt from the rule."""
     return re.compile("|".join(path.parent.name for path in ROOT.glob("models/*/system.py")))
 
 
-def banned_names(sources: Sequence[Source]) -> Iterator[str]:
-    programs = _real_programs()
+def find_banned_names(sources: Sequence[Source]) -> Iterator[str]:
+    programs = _make_program_pattern()
     for source in sources:
         own_name = programs.sub("", source.path.removesuffix(".py"))
         for word in sorted({*re.split("[/_]", own_name)} & BANNED_NAMES):
@@ -318,8 +318,8 @@ def _is_float(annotation: ast.expr) -> bool:
     return False
 
 
-def floats_without_unit(sources: Sequence[Source]) -> Iterator[str]:
-    ancestors = _ancestors(sources)
+def find_floats_without_unit(sources: Sequence[Source]) -> Iterator[str]:
+    ancestors = _find_ancestors(sources)
     for source, cls in _classes(sources):
         specified = bool(ancestors[cls.name] & {"BaseModel", "StrictModel"})
         if cls.name.startswith("_") or not (specified or "dataclass" in _decorators(cls)):
@@ -337,7 +337,7 @@ def _is_tag(node: ast.AnnAssign) -> bool:
     return False
 
 
-def _names_read(node: ast.AST) -> Iterator[str]:
+def _find_names_read(node: ast.AST) -> Iterator[str]:
     """Yield the attribute names read under `node`; validation does not count as use."""
     if isinstance(node, FUNCTION) and _decorators(node) & {"field_validator", "model_validator"}:
         return
@@ -346,16 +346,16 @@ def _names_read(node: ast.AST) -> Iterator[str]:
     elif isinstance(node, ast.MatchClass):
         yield from node.kwd_attrs
     for child in ast.iter_child_nodes(node):
-        yield from _names_read(child)
+        yield from _find_names_read(child)
 
 
-def unread_options(sources: Sequence[Source]) -> Iterator[str]:
+def find_unread_options(sources: Sequence[Source]) -> Iterator[str]:
     """Yield options that nothing reads; only modules with access to the spec are searched."""
-    ancestors = _ancestors(sources)
+    ancestors = _find_ancestors(sources)
     specs = [
         (source, cls) for source, cls in _classes(sources) if "StrictModel" in ancestors[cls.name]
     ]
-    read = {source.path: {*_names_read(source.tree)} for source in sources}
+    read = {source.path: {*_find_names_read(source.tree)} for source in sources}
     words = {source.path: {*re.findall(r"\w+", source.text)} for source in sources}
     aliases = {
         target.id: ast.unparse(node.value)
@@ -387,13 +387,13 @@ def unread_options(sources: Sequence[Source]) -> Iterator[str]:
                 yield source.at(node, f"nothing reads the option {cls.name}.{name}")
 
 
-def left_overs(sources: Sequence[Source]) -> Iterator[str]:
+def find_leftover_markers(sources: Sequence[Source]) -> Iterator[str]:
     for source in sources:
-        for line, match in source.matches(LEFT_OVER):
+        for line, match in source.matches(LEFTOVER_MARKER):
             yield f"{source.path}:{line} {match[0]}: finish it, or document the limitation"
 
 
-def issue_numbers(sources: Sequence[Source]) -> Iterator[str]:
+def find_issue_numbers(sources: Sequence[Source]) -> Iterator[str]:
     for source in sources:
         for line, match in source.matches(ISSUE):
             before = re.split(r"[\s(/`\[]+", source.text[: match.start()].rstrip())[-1].lower()
@@ -412,117 +412,133 @@ def assert_clean(rule: Rule, sources: Sequence[Source]) -> None:
 @pytest.mark.parametrize("directory", [*PACKAGES, *TOOLS])
 def test_every_directory_is_read(directory: str) -> None:
     """If this fails, the rules below check no files and pass vacuously."""
-    assert any(source.path.startswith(f"{directory}/") for source in repository())
+    assert any(source.path.startswith(f"{directory}/") for source in read_repository())
 
 
 def test_functions_fit_on_a_screen() -> None:
     """If this fails, a function is too long to read and test as one unit."""
-    assert_clean(long_functions, repository())
+    assert_clean(find_long_functions, read_repository())
 
 
-def test_modules_hold_one_idea() -> None:
+def test_modules_stay_below_the_line_limit() -> None:
     """If this fails, a file has grown beyond one idea and should be split."""
-    assert_clean(long_modules, repository())
+    assert_clean(find_long_modules, read_repository())
 
 
 def test_randomness_comes_from_keyed_streams_only() -> None:
     """If this fails, results depend on the order of draws: pairing and resuming are broken."""
-    assert_clean(stray_randomness, repository())
+    assert_clean(find_stray_randomness, read_repository())
 
 
 def test_simulation_packages_never_read_the_wall_clock() -> None:
     """If this fails, a run may differ from machine to machine and cannot be replayed."""
-    assert_clean(wall_clock, repository())
+    assert_clean(find_wall_clock_calls, read_repository())
 
 
-def test_public_things_are_documented() -> None:
+def test_public_names_have_docstrings() -> None:
     """If this fails, a reader has to open other files to learn what something is for."""
-    assert_clean(missing_docstrings, repository())
+    assert_clean(find_missing_docstrings, read_repository())
 
 
-def test_tests_say_what_they_guard() -> None:
+def test_every_test_has_a_docstring() -> None:
     """If this fails, a test does not say which behaviour it protects."""
-    assert_clean(unexplained_tests, repository(text=True))
+    assert_clean(find_undocumented_tests, read_repository(text=True))
 
 
 def test_no_test_module_is_imported() -> None:
     """If this fails, a test file cannot be changed or deleted without breaking another."""
-    assert_clean(imported_tests, repository(text=True))
+    assert_clean(find_imported_tests, read_repository(text=True))
 
 
-def test_modules_are_named_after_what_is_in_them() -> None:
+def test_modules_have_no_catch_all_names() -> None:
     """If this fails, a module has a catch-all name and will collect unrelated code."""
-    assert_clean(banned_names, repository())
+    assert_clean(find_banned_names, read_repository())
 
 
 def test_float_names_have_a_unit() -> None:
     """If this fails, seconds can be mistaken for milliseconds, or a rate for a probability."""
-    assert_clean(floats_without_unit, repository())
+    assert_clean(find_floats_without_unit, read_repository())
 
 
 def test_every_option_is_read() -> None:
     """If this fails, a design can set an option that changes nothing, and nobody would know."""
-    assert_clean(unread_options, repository())
+    assert_clean(find_unread_options, read_repository())
 
 
-def test_nothing_is_left_over() -> None:
+def test_no_markers_of_unfinished_work_remain() -> None:
     """If this fails, unfinished work is about to be shipped as if it were finished."""
-    assert_clean(left_overs, repository(text=True))
+    assert_clean(find_leftover_markers, read_repository(text=True))
 
 
-def test_text_stands_without_an_issue_tracker() -> None:
+def test_text_cites_no_internal_issue_numbers() -> None:
     """If this fails, a sentence can only be understood with a tracker that readers do not have."""
-    assert_clean(issue_numbers, repository(text=True))
+    assert_clean(find_issue_numbers, read_repository(text=True))
 
 
-# ------------------------------------------------------------------ the rules on seeded source
+# ------------------------------------------------------------------ the rules on snippets
 
 DOC = '"""Why this module is here."""\n'
 SPEC = "class A(StrictModel):\n    quorum: int\n"
 
 BAD: list[tuple[Rule, str, str]] = [
-    (long_functions, "sim/a.py", "def f():\n" + "    x = 1\n" * MAX_FUNCTION_LINES),
-    (long_functions, "sim/a.py", "class A:\n  async def f():\n" + "    1\n" * MAX_FUNCTION_LINES),
-    (long_modules, "sim/a.py", "x = 1\n" * (MAX_MODULE_LINES + 1)),
-    (stray_randomness, "sim/a.py", "import random"),
-    (stray_randomness, "models/a.py", "from random import choice"),
-    (stray_randomness, "models/a.py", "def f():\n    import numpy.random as r"),
-    (stray_randomness, "experiments/a.py", "from numpy import random"),
-    (stray_randomness, "experiments/a.py", "from numpy.random import default_rng"),
-    (stray_randomness, "experiments/a.py", "rng = np.random.default_rng()"),
-    (stray_randomness, "experiments/a.py", "def f(rng: numpy.random.Generator): ..."),
-    (wall_clock, "sim/a.py", "now = time.time()"),
-    (wall_clock, "sim/a.py", "from time import time_ns"),
-    (wall_clock, "models/a.py", "now = datetime.now()"),
-    (wall_clock, "models/a.py", "now = datetime.datetime.now(tz)"),
-    (missing_docstrings, "sim/a.py", "x = 1"),
-    (missing_docstrings, "sim/a.py", '"""Laws."""'),
-    (missing_docstrings, "sim/a.py", DOC + "def f(): ..."),
-    (missing_docstrings, "sim/a.py", DOC + "class A: ..."),
-    (missing_docstrings, "sim/a.py", DOC + 'class A:\n    "A."\n    def f(self): ...'),
-    (missing_docstrings, "sim/a.py", DOC + 'class A(B):\n    "A."\n    def f(self): ...'),
-    (unexplained_tests, "tests/sim/test_a.py", "def test_a(): ..."),
-    (unexplained_tests, "tests/sim/test_a.py", "class TestA:\n    def test_a(self): ..."),
-    (imported_tests, "tests/sim/test_a.py", "from tests.sim.test_b import build"),
-    (imported_tests, "tests/sim/test_a.py", "from tests.sim import test_b"),
-    (banned_names, "sim/utils.py", ""),
-    (banned_names, "models/redis/redis_helpers.py", ""),
-    (banned_names, "experiments/common/tables.py", ""),
-    (floats_without_unit, "sim/a.py", "@dataclass\nclass A:\n    delay: float"),
-    (floats_without_unit, "sim/a.py", "@dataclass(frozen=True)\nclass A:\n    rate: float | None"),
-    (floats_without_unit, "models/a.py", "class A(StrictModel):\n    x: Annotated[float, Ge(0)]"),
-    (floats_without_unit, "models/a.py", "class A(BaseModel): ...\nclass B(A):\n    y: float"),
-    (unread_options, "models/a.py", SPEC),
-    (unread_options, "models/a.py", SPEC + "class B(A):\n    prio: int\nA().quorum"),
-    (unread_options, "models/a.py", SPEC + "def f(a):\n    a.quorum = 1"),
-    (unread_options, "models/a.py", SPEC + "    @field_validator('q')\n    def f(a): a.quorum"),
-    (left_overs, "docs/a.md", "a\nTODO: b"),
-    (left_overs, "sim/a.py", "x = 1  # FIXME later"),
-    (left_overs, "sim/a.py", "x = 'XXX'"),
-    (issue_numbers, "docs/a.md", "as said in issue 12"),
-    (issue_numbers, "docs/a.md", "Issue #12 asks for it"),
-    (issue_numbers, "sim/a.py", "# see the issue12 of ours"),
-    (issue_numbers, "docs/a.md", "unlike redis, issue 12 says"),
+    (find_long_functions, "sim/a.py", "def f():\n" + "    x = 1\n" * MAX_FUNCTION_LINES),
+    (
+        find_long_functions,
+        "sim/a.py",
+        "class A:\n  async def f():\n" + "    1\n" * MAX_FUNCTION_LINES,
+    ),
+    (find_long_modules, "sim/a.py", "x = 1\n" * (MAX_MODULE_LINES + 1)),
+    (find_stray_randomness, "sim/a.py", "import random"),
+    (find_stray_randomness, "models/a.py", "from random import choice"),
+    (find_stray_randomness, "models/a.py", "def f():\n    import numpy.random as r"),
+    (find_stray_randomness, "experiments/a.py", "from numpy import random"),
+    (find_stray_randomness, "experiments/a.py", "from numpy.random import default_rng"),
+    (find_stray_randomness, "experiments/a.py", "rng = np.random.default_rng()"),
+    (find_stray_randomness, "experiments/a.py", "def f(rng: numpy.random.Generator): ..."),
+    (find_wall_clock_calls, "sim/a.py", "now = time.time()"),
+    (find_wall_clock_calls, "sim/a.py", "from time import time_ns"),
+    (find_wall_clock_calls, "models/a.py", "now = datetime.now()"),
+    (find_wall_clock_calls, "models/a.py", "now = datetime.datetime.now(tz)"),
+    (find_missing_docstrings, "sim/a.py", "x = 1"),
+    (find_missing_docstrings, "sim/a.py", '"""Laws."""'),
+    (find_missing_docstrings, "sim/a.py", DOC + "def f(): ..."),
+    (find_missing_docstrings, "sim/a.py", DOC + "class A: ..."),
+    (find_missing_docstrings, "sim/a.py", DOC + 'class A:\n    "A."\n    def f(self): ...'),
+    (find_missing_docstrings, "sim/a.py", DOC + 'class A(B):\n    "A."\n    def f(self): ...'),
+    (find_undocumented_tests, "tests/sim/test_a.py", "def test_a(): ..."),
+    (find_undocumented_tests, "tests/sim/test_a.py", "class TestA:\n    def test_a(self): ..."),
+    (find_imported_tests, "tests/sim/test_a.py", "from tests.sim.test_b import build"),
+    (find_imported_tests, "tests/sim/test_a.py", "from tests.sim import test_b"),
+    (find_banned_names, "sim/utils.py", ""),
+    (find_banned_names, "models/redis/redis_helpers.py", ""),
+    (find_banned_names, "experiments/common/tables.py", ""),
+    (find_floats_without_unit, "sim/a.py", "@dataclass\nclass A:\n    delay: float"),
+    (
+        find_floats_without_unit,
+        "sim/a.py",
+        "@dataclass(frozen=True)\nclass A:\n    rate: float | None",
+    ),
+    (
+        find_floats_without_unit,
+        "models/a.py",
+        "class A(StrictModel):\n    x: Annotated[float, Ge(0)]",
+    ),
+    (find_floats_without_unit, "models/a.py", "class A(BaseModel): ...\nclass B(A):\n    y: float"),
+    (find_unread_options, "models/a.py", SPEC),
+    (find_unread_options, "models/a.py", SPEC + "class B(A):\n    prio: int\nA().quorum"),
+    (find_unread_options, "models/a.py", SPEC + "def f(a):\n    a.quorum = 1"),
+    (
+        find_unread_options,
+        "models/a.py",
+        SPEC + "    @field_validator('q')\n    def f(a): a.quorum",
+    ),
+    (find_leftover_markers, "docs/a.md", "a\nTODO: b"),
+    (find_leftover_markers, "sim/a.py", "x = 1  # FIXME later"),
+    (find_leftover_markers, "sim/a.py", "x = 'XXX'"),
+    (find_issue_numbers, "docs/a.md", "as said in issue 12"),
+    (find_issue_numbers, "docs/a.md", "Issue #12 asks for it"),
+    (find_issue_numbers, "sim/a.py", "# see the issue12 of ours"),
+    (find_issue_numbers, "docs/a.md", "unlike redis, issue 12 says"),
 ]
 
 OVERRIDE = (
@@ -531,28 +547,44 @@ OVERRIDE = (
 )
 
 GOOD: list[tuple[Rule, str, str]] = [
-    (long_functions, "sim/a.py", "def f():\n" + "    x = 1\n" * (MAX_FUNCTION_LINES - 1)),
-    (long_modules, "sim/a.py", "x = 1\n" * MAX_MODULE_LINES),
-    (stray_randomness, RANDOM_MODULE, "import random\nx = np.random.Philox(1)"),
-    (stray_randomness, "models/a.py", "from sengu.sim import x\nx = self.random.draw()"),
-    (wall_clock, "experiments/a.py", "now = time.time()"),
-    (wall_clock, "sim/a.py", "now = kernel.time.now()"),
-    (missing_docstrings, "sim/a.py", DOC + "def _f(): ...\nclass _A:\n    def f(self): ..."),
-    (missing_docstrings, "sim/a.py", DOC + OVERRIDE),
-    (unexplained_tests, "tests/a.py", "def build(): ...\ndef test_a(): 'If this fails, no A.'"),
-    (imported_tests, "tests/sim/test_a.py", "from tests.support.paths import TESTS"),
-    (banned_names, "models/commonality.py", ""),
-    (floats_without_unit, "sim/a.py", "@dataclass\nclass A:\n    delay_s: float\n    n: int"),
-    (floats_without_unit, "sim/a.py", "@dataclass\nclass A:\n    p_loss: float\n    shape: float"),
-    (floats_without_unit, "sim/a.py", "@dataclass\nclass A:\n    crashes_per_year: float | None"),
-    (floats_without_unit, "sim/a.py", "class A:\n    x: float\n"),
-    (unread_options, "models/a.py", SPEC + "def f(a):\n    return a.quorum"),
-    (unread_options, "models/a.py", SPEC + "match x:\n    case A(quorum=q): ..."),
-    (unread_options, "models/a.py", "class A(StrictModel):\n    kind: Literal['a']\n    _x: int"),
-    (unread_options, "models/a.py", "class A(StrictModel):\n    kind: ClassVar[str] = ''"),
-    (left_overs, "docs/a.md", "methodology, todos"),
-    (issue_numbers, "docs/a.md", "a tissue 3 cm wide; the issue of 12 hosts"),
-    (issue_numbers, "docs/a.md", "as in redis issue 12865 and (hashicorp/consul issue #1)"),
+    (find_long_functions, "sim/a.py", "def f():\n" + "    x = 1\n" * (MAX_FUNCTION_LINES - 1)),
+    (find_long_modules, "sim/a.py", "x = 1\n" * MAX_MODULE_LINES),
+    (find_stray_randomness, RANDOM_MODULE, "import random\nx = np.random.Philox(1)"),
+    (find_stray_randomness, "models/a.py", "from sengu.sim import x\nx = self.random.draw()"),
+    (find_wall_clock_calls, "experiments/a.py", "now = time.time()"),
+    (find_wall_clock_calls, "sim/a.py", "now = kernel.time.now()"),
+    (find_missing_docstrings, "sim/a.py", DOC + "def _f(): ...\nclass _A:\n    def f(self): ..."),
+    (find_missing_docstrings, "sim/a.py", DOC + OVERRIDE),
+    (
+        find_undocumented_tests,
+        "tests/a.py",
+        "def build(): ...\ndef test_a(): 'If this fails, no A.'",
+    ),
+    (find_imported_tests, "tests/sim/test_a.py", "from tests.support.paths import TESTS"),
+    (find_banned_names, "models/commonality.py", ""),
+    (find_floats_without_unit, "sim/a.py", "@dataclass\nclass A:\n    delay_s: float\n    n: int"),
+    (
+        find_floats_without_unit,
+        "sim/a.py",
+        "@dataclass\nclass A:\n    p_loss: float\n    shape: float",
+    ),
+    (
+        find_floats_without_unit,
+        "sim/a.py",
+        "@dataclass\nclass A:\n    crashes_per_year: float | None",
+    ),
+    (find_floats_without_unit, "sim/a.py", "class A:\n    x: float\n"),
+    (find_unread_options, "models/a.py", SPEC + "def f(a):\n    return a.quorum"),
+    (find_unread_options, "models/a.py", SPEC + "match x:\n    case A(quorum=q): ..."),
+    (
+        find_unread_options,
+        "models/a.py",
+        "class A(StrictModel):\n    kind: Literal['a']\n    _x: int",
+    ),
+    (find_unread_options, "models/a.py", "class A(StrictModel):\n    kind: ClassVar[str] = ''"),
+    (find_leftover_markers, "docs/a.md", "methodology, todos"),
+    (find_issue_numbers, "docs/a.md", "a tissue 3 cm wide; the issue of 12 hosts"),
+    (find_issue_numbers, "docs/a.md", "as in redis issue 12865 and (hashicorp/consul issue #1)"),
 ]
 
 
@@ -568,12 +600,12 @@ def test_a_rule_accepts_good_source(rule: Rule, path: str, text: str) -> None:
     assert not list(rule([Source(path, text)]))
 
 
-def test_an_option_is_not_read_by_its_namesake() -> None:
+def test_an_option_of_the_same_name_elsewhere_does_not_count_as_read() -> None:
     """If this fails, an unread `interval` passes because another system has the same option."""
     spec, other = Source("models/a/spec.py", SPEC), Source("models/b/b.py", "b.quorum")
-    assert list(unread_options([spec, other]))
+    assert list(find_unread_options([spec, other]))
     user = Source("experiments/simulation/world/a.py", "def f(a: A): return a.quorum")
-    assert not list(unread_options([spec, other, user]))
+    assert not list(find_unread_options([spec, other, user]))
 
 
 def test_every_rule_is_tested() -> None:

@@ -142,7 +142,7 @@ class Comparison(NamedTuple):
     def sampling_error(self) -> str:
         """Describe in one line how the simulated quantiles relate to the measured intervals."""
         if not self.simulated:
-            return f"{self.column}: {len(self.real)} times in measurements, never in the simulation"
+            return f"{self.column}: measured in {len(self.real)} trials, but never simulated"
         predicted, texts = quantiles(self.simulated), []
         for name, p, value in (("median", 0.5, predicted.median), ("p90", 0.9, predicted.p90)):
             low, high = self.measured_interval(p)
@@ -191,7 +191,7 @@ class Figure(NamedTuple):
         )
 
 
-def figure_table(figures: Sequence[Figure]) -> Table:
+def make_figure_table(figures: Sequence[Figure]) -> Table:
     """Return the figures as a table."""
     table = Table(box=None, pad_edge=False, padding=(0, 1), header_style="")
     table.add_column("figure", no_wrap=True)

@@ -74,7 +74,7 @@ VALIDATIONS: Final[dict[str, Validation]] = {
         reads=("trials", "seed", "data"),
     ),
     "mysqlfailover": Validation(
-        "mysqlfailover 1.5 and 1.6 against its executed loop",
+        "mysqlfailover 1.5 and 1.6 against runs of the real tool's loop",
         lambda settings: validate_mysqlfailover(
             settings.trials or MYSQLFAILOVER_TRIALS, workers=settings.workers
         ),

@@ -16,7 +16,7 @@ from tests.validation.comparison import (
     P90_WITHIN_S,
     Comparison,
     Figure,
-    figure_table,
+    make_figure_table,
     quantiles,
 )
 
@@ -27,7 +27,7 @@ WIDTH = 140
 class Fact(NamedTuple):
     """A pass/fail check and its description.
 
-    A known difference does not hold, but is documented, so it does not fail the validation.
+    A check that is marked as a known difference is documented, and does not fail the validation.
     """
 
     text: str
@@ -66,9 +66,9 @@ class Report:
         """Return the report as tables and lines."""
         parts: list[RenderableType] = [f"[bold]{self.title}[/bold]"]
         if self.comparisons:
-            parts.append(_table(self.comparisons))
+            parts.append(_make_table(self.comparisons))
         if self.figures:
-            parts.append(figure_table(self.figures))
+            parts.append(make_figure_table(self.figures))
         parts += [f"  {fact.verdict:5} {escape(fact.text)}" for fact in self.facts]
         deviating = [
             comparison
@@ -84,18 +84,18 @@ class Report:
         return Group(*parts, "")
 
 
-def _table(comparisons: Sequence[Comparison]) -> Table:
+def _make_table(comparisons: Sequence[Comparison]) -> Table:
     table = Table(box=None, pad_edge=False, padding=(0, 1), header_style="")
     for name in ("milestone", "n", "p10", "median", "p90", "n sim", "p10", "median", "p90"):
         table.add_column(name, justify="left" if name == "milestone" else "right", no_wrap=True)
     for name in ("d median", "d p90", "KS", ""):
         table.add_column(name, justify="right", no_wrap=True)
     for comparison in comparisons:
-        table.add_row(*_cells(comparison))
+        table.add_row(*_format_cells(comparison))
     return table
 
 
-def _cells(comparison: Comparison) -> list[str]:
+def _format_cells(comparison: Comparison) -> list[str]:
     def format_quantiles(values: Sequence[float]) -> list[str]:
         if not values:
             return ["-"] * 3
@@ -126,7 +126,7 @@ def print_reports(reports: Sequence[Report], console: Console) -> None:
     """Print all reports, a summary, and the failures."""
     for report in reports:
         console.print(report.render(), soft_wrap=True, highlight=False)
-    console.print(_summary(reports), soft_wrap=True, highlight=False)
+    console.print(_format_summary(reports), soft_wrap=True, highlight=False)
     for report in reports:
         for text in report.missed:
             console.print(
@@ -134,7 +134,7 @@ def print_reports(reports: Sequence[Report], console: Console) -> None:
             )
 
 
-def _summary(reports: Sequence[Report]) -> str:
+def _format_summary(reports: Sequence[Report]) -> str:
     """Return the number of verdicts of each kind, and the tolerance applied."""
     parts = []
     rows = [

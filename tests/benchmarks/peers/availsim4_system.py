@@ -1,4 +1,4 @@
-"""The problem in AvailSim4, which reads two spreadsheets and writes its results to a third."""
+"""The benchmark of ``question.py`` in AvailSim4, which reads and writes spreadsheets."""
 
 from __future__ import annotations
 
@@ -39,8 +39,8 @@ def ask(replications: int, seed: int) -> Estimate:
 
     with TemporaryDirectory(prefix="availsim4-") as temporary:
         directory = Path(temporary)
-        _write(directory / "system.xlsx", _system())
-        _write(directory / "simulation.xlsx", _simulation(replications, seed))
+        _write(directory / "system.xlsx", _make_system_sheets())
+        _write(directory / "simulation.xlsx", _make_simulation_sheet(replications, seed))
         with contextlib.redirect_stdout(io.StringIO()):
             start(
                 str(directory / "simulation.xlsx"), str(directory / "system.xlsx"), str(directory)
@@ -48,7 +48,7 @@ def ask(replications: int, seed: int) -> Estimate:
         return _read(directory)
 
 
-def _system() -> dict[str, list[Sequence[object]]]:
+def _make_system_sheets() -> dict[str, list[Sequence[object]]]:
     nodes = [f"N{number}" for number in range(NODES)]
     logic = f"{NEEDED}OO{NODES}"
     tree: list[Sequence[object]] = [_ARCHITECTURE]
@@ -75,7 +75,7 @@ def _system() -> dict[str, list[Sequence[object]]]:
     }
 
 
-def _simulation(replications: int, seed: int) -> dict[str, list[Sequence[object]]]:
+def _make_simulation_sheet(replications: int, seed: int) -> dict[str, list[Sequence[object]]]:
     headers = (
         *("SIMULATION_TYPE", "MIN_NUMBER_OF_SIMULATION", "MAX_NUMBER_OF_SIMULATION"),
         *("CONVERGENCE_MARGIN", "MAX_EXECUTION_TIME", "SEED", "DIAGNOSTICS"),

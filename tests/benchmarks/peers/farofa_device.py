@@ -1,4 +1,4 @@
-"""The problem in farofa, which has no k-out-of-n: it simulates three separate devices instead."""
+"""The benchmark of ``question.py`` in farofa, as three separate devices (it has no k-out-of-n)."""
 
 from __future__ import annotations
 

@@ -1,7 +1,7 @@
-"""The problem in RePyability, as a simulated repairable block diagram.
+"""The benchmark of ``question.py`` in RePyability, as a simulated repairable block diagram.
 
 RePyability computes the mean exactly for independent components, as here. The benchmark times the
-simulation on which its other results rest.
+simulation that its other results rely on.
 """
 
 from __future__ import annotations

@@ -1,4 +1,4 @@
-"""The problem on sengu's kernel, by importance sampling of single incidents.
+"""The benchmark of ``question.py`` on sengu's kernel, by importance sampling of incidents.
 
 Nearly all faults are repaired before another node fails, and so carry no information. Here a second
 node is forced to fail during the first repair, and the incident is weighted by the probability of

@@ -1,4 +1,4 @@
-"""The problem on sengu's kernel, with fault sources, a fault board and a meter for each year."""
+"""The benchmark of ``question.py`` on sengu's kernel, simulating whole years."""
 
 from __future__ import annotations
 
@@ -19,11 +19,11 @@ from tests.validation.exact.parts import Outages, Unit, board_of, exponential_h,
 
 def ask(replications: int, seed: int) -> Estimate:
     """Simulate ``replications`` years."""
-    shares = [_down_h(seed, number) / YEAR_H for number in range(replications)]
+    shares = [_simulate_downtime_h(seed, number) / YEAR_H for number in range(replications)]
     return estimate_from(np.array(shares))
 
 
-def _down_h(seed: int, replication: int) -> float:
+def _simulate_downtime_h(seed: int, replication: int) -> float:
     kernel = Kernel(seed=seed, replication=replication)
     board = board_of(kernel)
     for node in range(NODES):

@@ -1,4 +1,4 @@
-"""The problem in twenty lines of plain SimPy, with one process per node."""
+"""The benchmark of ``question.py`` in twenty lines of plain SimPy, with one process per node."""
 
 from __future__ import annotations
 
@@ -40,11 +40,13 @@ class _System:
 
 def ask(replications: int, seed: int) -> Estimate:
     """Simulate ``replications`` years."""
-    shares = [_down_h(Streams(seed, number)) / YEAR_H for number in range(replications)]
+    shares = [
+        _simulate_downtime_h(Streams(seed, number)) / YEAR_H for number in range(replications)
+    ]
     return estimate_from(np.array(shares))
 
 
-def _down_h(streams: Streams) -> float:
+def _simulate_downtime_h(streams: Streams) -> float:
     env = simpy.Environment()
     system = _System(env)
     for number in range(NODES):

@@ -1,4 +1,4 @@
-"""The problem in SimulSI, with one process per node and its own streams and distributions."""
+"""The benchmark of ``question.py`` in SimulSI, with one process per node."""
 
 from __future__ import annotations
 
@@ -20,11 +20,11 @@ from tests.benchmarks.peers.question import (
 
 def ask(replications: int, seed: int) -> Estimate:
     """Simulate ``replications`` years."""
-    shares = [_down_h(seed + number) / YEAR_H for number in range(replications)]
+    shares = [_simulate_downtime_h(seed + number) / YEAR_H for number in range(replications)]
     return estimate_from(np.array(shares))
 
 
-def _down_h(seed: int) -> float:
+def _simulate_downtime_h(seed: int) -> float:
     from simulsi import Simulation
     from simulsi.randomness import Exponential
 

@@ -1,4 +1,4 @@
-"""The exact stationary solution by the Storm model checker, from a four-state Markov chain."""
+"""Solve the benchmark of ``question.py`` exactly, as a Markov chain in the Storm model checker."""
 
 from __future__ import annotations
 

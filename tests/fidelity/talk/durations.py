@@ -48,4 +48,4 @@ class Durations(Generic[T]):
     def shares(self) -> dict[T, float]:
         """Return the fraction of the time spent at each value."""
         total = sum(self.seconds.values())
-        return {value: held_s / total for value, held_s in self.seconds.items()}
+        return {value: duration_s / total for value, duration_s in self.seconds.items()}

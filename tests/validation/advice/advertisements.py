@@ -1,6 +1,7 @@
-"""Change keepalived's ``advert_int`` on a running pair, with and without the order of ``tune``.
+"""Change keepalived's ``advert_int`` on a running pair, in the advised order and in a naive one.
 
-Each of the two hosts is a network namespace nested in that of the trials.
+The order is the one that ``sengu tune`` prints. Each of the two hosts is a network namespace nested
+in that of the trials.
 """
 
 from __future__ import annotations
@@ -14,7 +15,7 @@ from pathlib import Path
 from typing import Final
 
 from tests.validation.advice.keepalived_trials import address_file
-from tests.validation.advice.running import RefusedError, run, until
+from tests.validation.advice.running import RefusedError, run, wait_until
 
 _OBSERVE_S: Final = 10.0
 """Longer than three advertisements, after which the backup takes over."""
@@ -59,20 +60,28 @@ class _Host:
         return "192.0.2.100/" in run(*self.nsenter, "ip", "address", "show", "dev", "eth0")
 
 
-def keeps_one_address(directory: Path) -> None:
-    """Check that the advised order keeps one holder, while reloading one host gives two."""
+def check_single_address_holder(directory: Path) -> None:
+    """Check that one host holds the address in the advised order, and both after a naive reload."""
     with _two_hosts(directory) as (first, other):
         for host in (first, other):
             host.write(3)
             host.start()
-        until(lambda: first.has_address and not other.has_address, "one host has the address", 30)
+        wait_until(
+            lambda: first.has_address and not other.has_address, "one host has the address", 30
+        )
         first.write(1)
         first.reload()
         if (True, True) not in _sample_holders(first, other):
-            raise RefusedError("hosts that differ in advert_int did not both take the address")
+            raise RefusedError(
+                "hosts with different advert_int values did not both take the address"
+            )
         other.write(1)
         other.reload()
-        until(lambda: first.has_address and not other.has_address, "one host has it again", 30)
+        wait_until(
+            lambda: first.has_address and not other.has_address,
+            "one host has the address again",
+            30,
+        )
         other.stop()
         first.write(2)
         other.write(2)
@@ -80,7 +89,7 @@ def keeps_one_address(directory: Path) -> None:
         holders = _sample_holders(first, other)
         other.start()
         if (holders := holders | _sample_holders(first, other)) != {(True, False)}:
-            raise RefusedError(f"who had the address: {holders}")
+            raise RefusedError(f"expected only the first host to hold the address, saw {holders}")
 
 
 def _sample_holders(first: _Host, other: _Host) -> set[tuple[bool, bool]]:
@@ -101,7 +110,7 @@ def _two_hosts(directory: Path) -> Iterator[tuple[_Host, _Host]]:
             stack.callback(namespace.wait)
             stack.callback(namespace.terminate)
             pids.append(namespace.pid)
-        time.sleep(0.5)  # until both have left the network of the trials
+        time.sleep(0.5)  # wait until both have entered their own namespaces
         run("ip", "link", "add", "end1", "type", "veth", "peer", "name", "end2")
         hosts = []
         for number, pid in enumerate(pids, 1):

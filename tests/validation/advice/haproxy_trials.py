@@ -6,13 +6,13 @@ from collections.abc import Mapping
 from typing import Final
 
 from tests.validation.advice.patroni_trials import SECOND, patroni_file
-from tests.validation.advice.redis_trials import REDIS, WATCH
+from tests.validation.advice.redis_trials import REDIS, SENTINEL_CONF
 from tests.validation.advice.trial import A, B, C, Change, Trial
 
-_CHECKED: Final = "option httpchk OPTIONS /primary"
+_PRIMARY_CHECK: Final = "option httpchk OPTIONS /primary"
 
 _OPTIONS: Final = "port 8008 on-marked-down shutdown-sessions"
-_MARKED: Final = "default-server on-marked-down shutdown-sessions"
+_CLOSE_SESSIONS: Final = "default-server on-marked-down shutdown-sessions"
 
 
 def proxy_file(
@@ -34,7 +34,7 @@ backend db
 """
 
 
-LEADER: Final = proxy_file(f"{_CHECKED}\n  {_MARKED}")
+LEADER: Final = proxy_file(f"{_PRIMARY_CHECK}\n  {_CLOSE_SESSIONS}")
 
 _ROLE: Final = r"""option tcp-check
   tcp-check send info\ replication\r\n
@@ -64,8 +64,8 @@ TRIALS: Final[Mapping[str, Trial]] = {
         ),
     ),
     "sessions-stay": Trial(
-        {"patroni.yml": patroni_file(), "haproxy.cfg": proxy_file(_CHECKED)},
-        (Change("haproxy.cfg", "server db1", f"{_MARKED}\n  server db1"),),
+        {"patroni.yml": patroni_file(), "haproxy.cfg": proxy_file(_PRIMARY_CHECK)},
+        (Change("haproxy.cfg", "server db1", f"{_CLOSE_SESSIONS}\n  server db1"),),
     ),
     "writes-go-to-replicas": Trial(
         {
@@ -73,17 +73,17 @@ TRIALS: Final[Mapping[str, Trial]] = {
             "haproxy.cfg": proxy_file("option pgsql-check", "check"),
         },
         (
-            Change("haproxy.cfg", "option pgsql-check", _CHECKED),
+            Change("haproxy.cfg", "option pgsql-check", _PRIMARY_CHECK),
             Change("haproxy.cfg", f"{A}:5432 check", f"{A}:5432 check {_OPTIONS}"),
             Change("haproxy.cfg", f"{B}:5432 check", f"{B}:5432 check {_OPTIONS}"),
         ),
     ),
     "writes-go-to-replicas, of Redis": Trial(
         {
-            "sentinel.conf": WATCH.replace(f"replica shop {C}", f"replica shop {B}")
+            "sentinel.conf": SENTINEL_CONF.replace(f"replica shop {C}", f"replica shop {B}")
             + "sentinel auth-pass shop PASSWORD\n",
             "redis.conf": f"{REDIS}requirepass PASSWORD\nmasterauth PASSWORD\n",
-            "haproxy.cfg": proxy_file(f"option redis-check\n  {_MARKED}", "check", 6379),
+            "haproxy.cfg": proxy_file(f"option redis-check\n  {_CLOSE_SESSIONS}", "check", 6379),
         },
         (
             Change(
@@ -94,7 +94,7 @@ TRIALS: Final[Mapping[str, Trial]] = {
     "check-misses-patroni": Trial(
         {
             "patroni.yml": patroni_file(),
-            "haproxy.cfg": proxy_file(f"{_CHECKED}\n  {_MARKED}", "check port 5432"),
+            "haproxy.cfg": proxy_file(f"{_PRIMARY_CHECK}\n  {_CLOSE_SESSIONS}", "check port 5432"),
         },
         (
             Change("haproxy.cfg", "check port 5432", "check port 8008"),
@@ -104,18 +104,18 @@ TRIALS: Final[Mapping[str, Trial]] = {
     "check-misses-patroni, by its page": Trial(
         {
             "patroni.yml": patroni_file(),
-            "haproxy.cfg": proxy_file(f"option httpchk GET /up\n  {_MARKED}"),
+            "haproxy.cfg": proxy_file(f"option httpchk GET /up\n  {_CLOSE_SESSIONS}"),
         },
-        (Change("haproxy.cfg", "option httpchk GET /up", _CHECKED),),
+        (Change("haproxy.cfg", "option httpchk GET /up", _PRIMARY_CHECK),),
     ),
     "servers-not-checked": Trial(
-        {"patroni.yml": patroni_file(), "haproxy.cfg": proxy_file(_CHECKED, "")},
+        {"patroni.yml": patroni_file(), "haproxy.cfg": proxy_file(_PRIMARY_CHECK, "")},
         (Change("haproxy.cfg", "server db1", f"default-server check {_OPTIONS}\n  server db1"),),
     ),
     "database-behind-http": Trial(
         {
             "patroni.yml": patroni_file(),
-            "haproxy.cfg": proxy_file(f"{_CHECKED}\n  {_MARKED}", mode="http"),
+            "haproxy.cfg": proxy_file(f"{_PRIMARY_CHECK}\n  {_CLOSE_SESSIONS}", mode="http"),
         },
         (
             Change(

@@ -15,14 +15,14 @@ from tests.validation.advice.running import RefusedError, require_own_network
 from tests.validation.advice.trials import TRIALS
 from tests.validation.advice.tuned import REFUSED, TUNED
 
-TAKEN: Final = "taken"
-HELPS: Final = "does what it says"
-REFUSES: Final = "refused, as it must be"
-APART: Final = "tried apart: "
+ACCEPTED: Final = "taken"
+WORKS: Final = "does what it says"
+REJECTED: Final = "refused, as it must be"
+TESTED_ELSEWHERE: Final = "tried apart: "
 MISSING: Final = "not tried: the program is missing"
 
 
-def rows(root: Path) -> Iterator[dict[str, str]]:
+def run_trials(root: Path) -> Iterator[dict[str, str]]:
     """Yield the result of each trial."""
     for name, trial in TRIALS.items():
         remedy = trial.breaches(trial.files)[name.partition(",")[0]].instead
@@ -36,11 +36,11 @@ def rows(root: Path) -> Iterator[dict[str, str]]:
     for number, (name, proof) in enumerate(PROOFS.items()):
         directory = root / f"beside{number}"  # HAProxy needs a path without spaces
         directory.mkdir()
-        by, result = _attempt(partial(proof, directory))
-        yield {"trial": "beside", "remedy": name, "by": by, "result": result or HELPS}
+        programs, result = _attempt(partial(proof, directory))
+        yield {"trial": "beside", "remedy": name, "by": programs, "result": result or WORKS}
     for name, text in REFUSED.items():
         _, result = _attempt(partial(submit_files, root / "refused", {}, {name: text}))
-        verdict = REFUSES if result.startswith("refused") else "taken, though it is wrong"
+        verdict = REJECTED if result.startswith("refused") else "taken, though it is wrong"
         yield {"trial": "refused", "remedy": name, "by": "", "result": verdict}
 
 
@@ -48,9 +48,9 @@ def _submit(
     directory: Path, before: Mapping[str, str], after: Mapping[str, str], tried: str
 ) -> dict[str, str]:
     if tried:
-        return {"by": "", "result": f"{APART}{tried}"}
-    by, result = _attempt(partial(submit_files, directory, before, after))
-    return {"by": by, "result": result or (TAKEN if by else MISSING)}
+        return {"by": "", "result": f"{TESTED_ELSEWHERE}{tried}"}
+    programs, result = _attempt(partial(submit_files, directory, before, after))
+    return {"by": programs, "result": result or (ACCEPTED if programs else MISSING)}
 
 
 def _attempt(action: Callable[[], str | None]) -> tuple[str, str]:
@@ -66,5 +66,5 @@ def _attempt(action: Callable[[], str | None]) -> tuple[str, str]:
 if __name__ == "__main__":
     require_own_network()
     with tempfile.TemporaryDirectory() as work:
-        for row in rows(Path(work)):
+        for row in run_trials(Path(work)):
             print(json.dumps(row), flush=True)

@@ -26,11 +26,13 @@ def address_file(priority: int = 100, more: str = "", script: str = "", tracks: 
 """
 
 
-ALIVE: Final = 'vrrp_script haproxy { script "/usr/bin/pgrep -x haproxy" }\n'
+HAPROXY_SCRIPT: Final = 'vrrp_script haproxy { script "/usr/bin/pgrep -x haproxy" }\n'
 
-TRACKS: Final = "track_script { haproxy }"
+TRACK_SCRIPT: Final = "track_script { haproxy }"
 
-WEIGHED: Final = 'vrrp_script haproxy {\n  script "/usr/bin/pgrep -x haproxy"\n  weight -20\n}\n'
+WEIGHTED_SCRIPT: Final = (
+    'vrrp_script haproxy {\n  script "/usr/bin/pgrep -x haproxy"\n  weight -20\n}\n'
+)
 
 _SECURE: Final = "global_defs {\n  enable_script_security\n  script_user root\n}\n"
 
@@ -64,8 +66,8 @@ TRIALS: Final[Mapping[str, Trial]] = {
     ),
     "weight-moves-nothing": Trial(
         {
-            "one.conf": address_file(150, script=WEIGHED, tracks=TRACKS),
-            "two.conf": address_file(100, script=WEIGHED, tracks=TRACKS),
+            "one.conf": address_file(150, script=WEIGHTED_SCRIPT, tracks=TRACK_SCRIPT),
+            "two.conf": address_file(100, script=WEIGHTED_SCRIPT, tracks=TRACK_SCRIPT),
         },
         (
             Change("one.conf", "  weight -20\n", "", in_words=True),
@@ -73,25 +75,27 @@ TRIALS: Final[Mapping[str, Trial]] = {
         ),
     ),
     "weight-moves-nothing, nopreempt": Trial(
-        {"one.conf": address_file(150, "state BACKUP\n  nopreempt", WEIGHED, TRACKS)},
+        {"one.conf": address_file(150, "state BACKUP\n  nopreempt", WEIGHTED_SCRIPT, TRACK_SCRIPT)},
         (Change("one.conf", "  weight -20\n", "", in_words=True),),
     ),
     "nothing-tracked": Trial(
         {"haproxy.cfg": LEADER, "keepalived.conf": BARE},
         (
-            Change("keepalived.conf", "vrrp_instance", f"{ALIVE}vrrp_instance"),
-            Change("keepalived.conf", "# here", TRACKS),
+            Change("keepalived.conf", "vrrp_instance", f"{HAPROXY_SCRIPT}vrrp_instance"),
+            Change("keepalived.conf", "# here", TRACK_SCRIPT),
             *_SECURED,
         ),
     ),
     "nothing-tracked, a script that nobody tracks": Trial(
-        {"keepalived.conf": BARE.replace("vrrp_inst", f"{ALIVE}vrrp_inst")},
-        (Change("keepalived.conf", "# here", TRACKS), *_SECURED),
+        {"keepalived.conf": BARE.replace("vrrp_inst", f"{HAPROXY_SCRIPT}vrrp_inst")},
+        (Change("keepalived.conf", "# here", TRACK_SCRIPT), *_SECURED),
     ),
     "nothing-tracked, a script that is not there": Trial(
-        {"keepalived.conf": BARE.replace("# here", TRACKS)},
+        {"keepalived.conf": BARE.replace("# here", TRACK_SCRIPT)},
         (
-            Change("keepalived.conf", "vrrp_instance", f"{ALIVE}vrrp_instance", in_words=True),
+            Change(
+                "keepalived.conf", "vrrp_instance", f"{HAPROXY_SCRIPT}vrrp_instance", in_words=True
+            ),
             *_SECURED,
         ),
     ),

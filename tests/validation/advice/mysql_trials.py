@@ -8,9 +8,9 @@ from typing import Final
 
 from tests.validation.advice.trial import Change, Trial
 
-MONITORED: Final = "mysqlfailover-real"
+MYSQLFAILOVER_DATA: Final = "mysqlfailover-real"
 
-GROUPED: Final = "mysql-group"
+GROUP_DATA: Final = "mysql-group"
 
 NO_PROGRAM: Final = "only in sengu"
 
@@ -27,7 +27,7 @@ GALERA: Final = (
     "[mysqld]\nwsrep_on = ON\nwsrep_cluster_address = gcomm://192.0.2.11,192.0.2.12,192.0.2.13\n"
 )
 
-_BEFORE_GALERA: Final = """defaults
+_GALERA_PROXY: Final = """defaults
   mode tcp
   timeout connect 4s
   timeout client 30m
@@ -50,9 +50,9 @@ _GTIDS: Final = (
 
 _SEMI_SYNC: Final = "plugin_load_add = semisync_master.so\nrpl_semi_sync_master_enabled = ON\n"
 
-ORCHESTRATED: Final = "orchestrator"
+ORCHESTRATOR_DATA: Final = "orchestrator"
 
-WATCHED: Final = {
+ORCHESTRATOR_FILES: Final = {
     "my.cnf": f"{_MYSQL}gtid_mode = ON\nread_only = ON\nslave_net_timeout = 4\n",
     "orchestrator.conf.json": '{\n  "RecoverMasterClusterFilters": ["*"],\n  "Debug": false\n}\n',
 }
@@ -60,8 +60,8 @@ WATCHED: Final = {
 
 def _orchestrator_trial(file: str, good: str, bad: str, *, in_words: bool = False) -> Trial:
     """Return a trial with the files of the measured Orchestrator clusters, and one bad setting."""
-    files = {**WATCHED, file: WATCHED[file].replace(good, bad)}
-    return Trial(files, (Change(file, bad, good, in_words),), tried=ORCHESTRATED)
+    files = {**ORCHESTRATOR_FILES, file: ORCHESTRATOR_FILES[file].replace(good, bad)}
+    return Trial(files, (Change(file, bad, good, in_words),), tried=ORCHESTRATOR_DATA)
 
 
 _RAFT: Final = '"RaftEnabled": true, "RaftNodes": ["192.0.2.11", "192.0.2.13"]'
@@ -77,13 +77,16 @@ TRIALS: Final[Mapping[str, Trial]] = {
     "stays-out-after-restart": Trial(
         {"my.cnf": f"{GROUP}group_replication_start_on_boot = OFF\n"},
         (Change("my.cnf", "start_on_boot = OFF", "start_on_boot = ON"),),
-        tried=GROUPED,
+        tried=GROUP_DATA,
     ),
     "failover-needs-gtids": _orchestrator_trial("my.cnf", "gtid_mode = ON", "gtid_mode = OFF"),
     "replica-cannot-be-a-source": Trial(
-        {**WATCHED, "my.cnf": f"{WATCHED['my.cnf']}log_slave_updates = OFF\n"},
+        {
+            **ORCHESTRATOR_FILES,
+            "my.cnf": f"{ORCHESTRATOR_FILES['my.cnf']}log_slave_updates = OFF\n",
+        },
         (Change("my.cnf", "log_slave_updates = OFF", "log_slave_updates = ON"),),
-        tried=ORCHESTRATED,
+        tried=ORCHESTRATOR_DATA,
     ),
     "old-source-starts-writable": _orchestrator_trial(
         "my.cnf", "read_only = ON", "read_only = OFF"
@@ -92,12 +95,12 @@ TRIALS: Final[Mapping[str, Trial]] = {
     "even-number-of-orchestrators": Trial(
         {"orchestrator.conf.json": f'{{"RecoverMasterClusterFilters": ["*"], {_RAFT}}}'},
         (Change("orchestrator.conf.json", '13"', '13", "192.0.2.14"', in_words=True),),
-        tried=ORCHESTRATED,
+        tried=ORCHESTRATOR_DATA,
     ),
     "plugin-has-other-words": Trial(
         {"my.cnf": f"{_MYSQL}plugin_load_add = semisync_slave.so\nrpl_semi_sync_replica_enabled\n"},
         (Change("my.cnf", "semisync_slave.so", "semisync_replica.so"),),
-        tried=ORCHESTRATED,
+        tried=ORCHESTRATOR_DATA,
     ),
     "begins-a-new-cluster": Trial(
         {"one.cnf": re.sub("//.*", "//", GALERA), "two.cnf": GALERA},
@@ -127,7 +130,7 @@ TRIALS: Final[Mapping[str, Trial]] = {
         (Change("my.cnf", "ignore_sb=true", "ignore_sb=false"),),
     ),
     "login-tells-nothing": Trial(
-        {"my.cnf": GALERA, "haproxy.cfg": _BEFORE_GALERA},
+        {"my.cnf": GALERA, "haproxy.cfg": _GALERA_PROXY},
         (
             Change("haproxy.cfg", "option mysql-check", "option httpchk"),
             Change("haproxy.cfg", "11:3306 check", "11:3306 check port 9200"),
@@ -135,7 +138,7 @@ TRIALS: Final[Mapping[str, Trial]] = {
         ),
     ),
     "several-nodes-written": Trial(
-        {"my.cnf": GALERA, "haproxy.cfg": _BEFORE_GALERA},
+        {"my.cnf": GALERA, "haproxy.cfg": _GALERA_PROXY},
         (Change("haproxy.cfg", "12:3306 check", "12:3306 check backup"),),
     ),
     "monitor-needs-gtids": Trial(
@@ -160,17 +163,17 @@ TRIALS: Final[Mapping[str, Trial]] = {
         {"my.cnf": _MYSQL, "monitor.sh": MONITOR},
         (Change("monitor.sh", MONITOR, "", in_words=True),),
         {"mysql": "8.0"},
-        tried=MONITORED,
+        tried=MYSQLFAILOVER_DATA,
     ),
     "monitor-needs-gtids, MariaDB": Trial(
         {"my.cnf": "[mariadb]\nserver_id = 1\nsync_binlog = 1\n", "monitor.sh": MONITOR},
         (Change("monitor.sh", MONITOR, "", in_words=True),),
-        tried=MONITORED,
+        tried=MYSQLFAILOVER_DATA,
     ),
     "promoted-slave-stays-read-only": Trial(
         {"my.cnf": f"{_MYSQL}{_GTIDS}read_only = ON\n", "monitor.sh": MONITOR},
         (Change("monitor.sh", "--master", "--exec-after=/bin/true --master", in_words=True),),
-        tried=MONITORED,
+        tried=MYSQLFAILOVER_DATA,
     ),
     "log-not-synced": Trial(
         {"my.cnf": f"{_MYSQL}sync_binlog = 0\ninnodb_flush_log_at_trx_commit = 2\n"},
@@ -202,33 +205,33 @@ TRIALS: Final[Mapping[str, Trial]] = {
     "begins-a-second-group": Trial(
         {"my.cnf": f"{GROUP}group_replication_bootstrap_group = ON\n"},
         (Change("my.cnf", "bootstrap_group = ON", "bootstrap_group = OFF"),),
-        tried=GROUPED,
+        tried=GROUP_DATA,
     ),
     "never-comes-back": Trial(
         {"my.cnf": f"{GROUP}group_replication_autorejoin_tries = 0\n"},
         (Change("my.cnf", "autorejoin_tries = 0", "autorejoin_tries = 3"),),
-        tried=GROUPED,
+        tried=GROUP_DATA,
     ),
     "never-comes-back, by default": Trial(
         {"my.cnf": GROUP},
         (Change("my.cnf", "plugin", "group_replication_autorejoin_tries = 3\nplugin"),),
         {"mysql": "8.0.20"},
-        tried=GROUPED,
+        tried=GROUP_DATA,
     ),
     "even-number-in-group": Trial(
         {"my.cnf": GROUP.replace(",db3:33061", "")},
         (Change("my.cnf", "db2:33061", "db2:33061,db3:33061", in_words=True),),
-        tried=GROUPED,
+        tried=GROUP_DATA,
     ),
     "expels-too-late": Trial(
         {"my.cnf": f"{GROUP}group_replication_member_expel_timeout = 60\n"},
         (Change("my.cnf", "expel_timeout = 60", "expel_timeout = 30"),),
-        tried=GROUPED,
+        tried=GROUP_DATA,
     ),
     "writes-without-a-group": Trial(
         {"my.cnf": GROUP.replace("super_read_only = ON\n", "")},
         (Change("my.cnf", "plugin", "super_read_only = ON\nplugin"),),
-        tried=GROUPED,
+        tried=GROUP_DATA,
     ),
     "router-knows-no-primary": Trial(
         {"my.cnf": GROUP, "mysqlrouter.conf": FIXED_ROUTE},

@@ -32,7 +32,7 @@ restapi: {{listen: '{host}:8008', connect_address: '{host}:8008'}}
 SECOND: Final = patroni_file(name="db2", host=B)
 
 
-def _members(key: str, *hosts: str) -> str:
+def _format_members(key: str, *hosts: str) -> str:
     return f"{key}: {{hosts: '{','.join(f'{host}:2379' for host in hosts)}'}}\n"
 
 
@@ -109,12 +109,12 @@ TRIALS: Final[Mapping[str, Trial]] = {
         (Change("one.yml", "synchronous_mode_strict: true", "synchronous_mode_strict: false"),),
     ),
     "even-number-of-members": Trial(
-        {"patroni.yml": patroni_file(_members("etcd3", A, B))},
+        {"patroni.yml": patroni_file(_format_members("etcd3", A, B))},
         (Change("patroni.yml", f"{B}:2379", f"{B}:2379,{C}:2379", in_words=True),),
     ),
     "single-member": Trial(
         {
-            "one.yml": patroni_file(_members("etcd3", C)),
+            "one.yml": patroni_file(_format_members("etcd3", C)),
             "two.yml": f"{SECOND}".replace("11:2379", "13:2379"),
         },
         (
@@ -123,11 +123,11 @@ TRIALS: Final[Mapping[str, Trial]] = {
         ),
     ),
     "member-named-twice": Trial(
-        {"patroni.yml": patroni_file(_members("etcd3", A, B, B))},
+        {"patroni.yml": patroni_file(_format_members("etcd3", A, B, B))},
         (Change("patroni.yml", f"{B}:2379,{B}", f"{B}:2379,{C}", in_words=True),),
     ),
     "majority-at-one-site": Trial(
-        {"patroni.yml": patroni_file(_members("etcd3", A, B, C))},
+        {"patroni.yml": patroni_file(_format_members("etcd3", A, B, C))},
         (Change("patroni.yml", f"{B}:2379", f"{D}:2379", in_words=True),),
     ),
     "nobody-restarts-it": Trial(

@@ -1,4 +1,4 @@
-"""Validators that ask each real program whether it accepts a configuration file."""
+"""Validators that check whether each real program accepts a configuration file."""
 
 from __future__ import annotations
 
@@ -20,14 +20,14 @@ from sengu.models.patroni.config import PATRONI_FILES
 from sengu.models.redis.config import REDIS_FILES
 from sengu.models.redis_cluster.config import CLUSTER_NODES
 from sengu.models.sentinel.config import SENTINEL_FILES
-from tests.validation.advice.running import RefusedError, run, running
-from tests.validation.advice.shards import outlives_a_host
-from tests.validation.advice.trial import HOSTS, B, read
+from tests.validation.advice.running import RefusedError, run, run_server
+from tests.validation.advice.shards import check_survives_host_loss
+from tests.validation.advice.trial import HOSTS, B, parse_files
 
 _MARIADB: Final = "MariaDB"
 
 
-def _redis(file: Path) -> None:
+def _validate_redis(file: Path) -> None:
     """Start Redis, and check that it answers other hosts, if only with NOAUTH."""
     with redis_server(file):
         reply = run("redis-cli", "-h", B, "ping")
@@ -37,17 +37,19 @@ def _redis(file: Path) -> None:
 
 def redis_server(file: Path, *options: str) -> AbstractContextManager[None]:
     """Return a context that runs Redis with this file and additional options."""
-    return running(
+    return run_server(
         "redis-server", str(file), *options, directory=file.parent, ready="Ready to accept"
     )
 
 
-def _sentinel(file: Path) -> None:
-    with running("redis-server", str(file), "--sentinel", directory=file.parent, ready="+monitor"):
+def _validate_sentinel(file: Path) -> None:
+    with run_server(
+        "redis-server", str(file), "--sentinel", directory=file.parent, ready="+monitor"
+    ):
         pass
 
 
-def _patroni(file: Path) -> None:
+def _validate_patroni(file: Path) -> None:
     """Validate the file, with listeners on the DCS ports that Patroni probes."""
     with ExitStack() as stack:
         for host in HOSTS:
@@ -56,12 +58,12 @@ def _patroni(file: Path) -> None:
         run("patroni", "--validate-config", str(file))
 
 
-def _systemd(file: Path) -> None:
+def _validate_systemd(file: Path) -> None:
     if output := run("systemd-analyze", "verify", "--man=no", str(file)):
         raise RefusedError(output)
 
 
-def _mysql(file: Path) -> None:
+def _validate_mysql(file: Path) -> None:
     """Initialize an empty data directory, which fails on any unknown or conflicting option."""
     data = file.parent / "data"
     executable = shutil.which("mysqld") or ""
@@ -85,10 +87,10 @@ class _Validator(NamedTuple):
 
 
 VALIDATORS: Final[Mapping[str, _Validator]] = {
-    REDIS_FILES.name: _Validator(_redis, ("redis-server", "--version")),
-    SENTINEL_FILES.name: _Validator(_sentinel, ("redis-server", "--version")),
-    CLUSTER_NODES.name: _Validator(outlives_a_host, ("redis-server", "--version")),
-    PATRONI_FILES.name: _Validator(_patroni, ("patroni", "--version")),
+    REDIS_FILES.name: _Validator(_validate_redis, ("redis-server", "--version")),
+    SENTINEL_FILES.name: _Validator(_validate_sentinel, ("redis-server", "--version")),
+    CLUSTER_NODES.name: _Validator(check_survives_host_loss, ("redis-server", "--version")),
+    PATRONI_FILES.name: _Validator(_validate_patroni, ("patroni", "--version")),
     HAPROXY_FILES.name: _Validator(
         lambda file: run("haproxy", "-c", "-f", str(file)), ("haproxy", "-v")
     ),
@@ -96,7 +98,7 @@ VALIDATORS: Final[Mapping[str, _Validator]] = {
         lambda file: run("keepalived", "--config-test", "-f", str(file)),
         ("keepalived", "--version"),
     ),
-    MYSQL_FILES.name: _Validator(_mysql, ("mysqld", "--version")),
+    MYSQL_FILES.name: _Validator(_validate_mysql, ("mysqld", "--version")),
     _MARIADB: _Validator(
         lambda file: run("mariadbd", f"--defaults-file={file}", "--verbose", "--help"),
         ("mariadbd", "--version"),
@@ -104,13 +106,13 @@ VALIDATORS: Final[Mapping[str, _Validator]] = {
     CONSUL_FILES.name: _Validator(
         lambda file: run("consul", "validate", str(file)), ("consul", "version")
     ),
-    SYSTEMD.name: _Validator(_systemd, ("systemd-analyze", "--version")),
+    SYSTEMD.name: _Validator(_validate_systemd, ("systemd-analyze", "--version")),
 }
 """The validator of each program."""
 
 
 def submit_files(directory: Path, before: Mapping[str, str], after: Mapping[str, str]) -> str:
-    """Give each changed file to its program, and return the programs with their versions."""
+    """Validate each changed file with its program, and return the programs and their versions."""
     programs = []
     for name, text in after.items():
         if text == before.get(name) or not text:
@@ -119,15 +121,15 @@ def submit_files(directory: Path, before: Mapping[str, str], after: Mapping[str,
         workdir.mkdir(parents=True)
         (workdir / name).write_text(text)
         is_mariadb = "[mariadb]" in text or "wsrep_" in text  # MySQL itself has no Galera
-        program = _MARIADB if is_mariadb else read({name: text})[0].program.name
+        program = _MARIADB if is_mariadb else parse_files({name: text})[0].program.name
         if program in VALIDATORS:
             VALIDATORS[program].validate(workdir / name)
-            programs.append(with_version(program))
+            programs.append(format_with_version(program))
     return ", ".join(dict.fromkeys(programs))
 
 
 @cache
-def with_version(program: str) -> str:
+def format_with_version(program: str) -> str:
     """Return the name of a program with its installed version."""
     version = re.search(r"\d+(?:\.\d+)*", run(*VALIDATORS[program].version))
     return f"{program} {version[0]}" if version else program

@@ -1,4 +1,4 @@
-"""Behavioural tests of advice on running servers, where accepting the file proves too little."""
+"""Test advice on running servers, in cases where a valid file does not prove that it works."""
 
 from __future__ import annotations
 
@@ -12,16 +12,16 @@ from typing import Final
 
 from sengu.experiments.commands.tune.patch import commands, wrap_long_command
 from sengu.models.patroni.system import CONFIG_FILE
-from tests.validation.advice.advertisements import keeps_one_address
+from tests.validation.advice.advertisements import check_single_address_holder
 from tests.validation.advice.haproxy_trials import LEADER
 from tests.validation.advice.programs import redis_server
-from tests.validation.advice.redis_trials import WATCH
-from tests.validation.advice.running import RefusedError, run, running, until
+from tests.validation.advice.redis_trials import SENTINEL_CONF
+from tests.validation.advice.running import RefusedError, run, run_server, wait_until
 from tests.validation.advice.trial import A, B
 from tests.validation.advice.trials import TRIALS
 
 
-def _keeps_its_data(directory: Path) -> None:
+def _check_data_survives_restart(directory: Path) -> None:
     """Check that data survives a restart if ``appendonly`` is first set at runtime."""
     trial = TRIALS["restart-loses-everything"]
     file = directory / "redis.conf"
@@ -29,14 +29,16 @@ def _keeps_its_data(directory: Path) -> None:
     with redis_server(file):
         run("redis-cli", "set", "a", "1")
         run("redis-cli", "config", "set", "appendonly", "yes")
-        until(lambda: "rewrite_in_progress:0" in run("redis-cli", "info", "persistence"), "AOF")
+        wait_until(
+            lambda: "rewrite_in_progress:0" in run("redis-cli", "info", "persistence"), "AOF"
+        )
     file.write_text(trial.followed["redis.conf"])
     with redis_server(file):
         if run("redis-cli", "get", "a").strip() != "1":
-            raise RefusedError("the data are gone")
+            raise RefusedError("the data did not survive the restart")
 
 
-def _finds_the_master(directory: Path) -> None:
+def _check_haproxy_finds_master(directory: Path) -> None:
     """Check that HAProxy marks a password-protected master up, and its replica down."""
     with ExitStack() as stack:
         for name, host, options in (("a", A, ()), ("b", B, ("--replicaof", A, "6379"))):
@@ -50,25 +52,27 @@ def _finds_the_master(directory: Path) -> None:
         text = TRIALS["writes-go-to-replicas, of Redis"].followed["haproxy.cfg"]
         file.write_text(f"global\n  stats socket {directory}/socket\n{text}")
         stack.enter_context(
-            running("haproxy", "-f", str(file), directory=directory, ready="Server db/db2 is DOWN")
+            run_server(
+                "haproxy", "-f", str(file), directory=directory, ready="Server db/db2 is DOWN"
+            )
         )
         time.sleep(3)
         if "db/db1 is DOWN" in (directory / "log").read_text():
-            raise RefusedError("the master counts as down")
+            raise RefusedError("HAProxy marked the master as DOWN")
 
 
-def _reconfigures_sentinel(directory: Path) -> None:
+def _check_sentinel_set(directory: Path) -> None:
     """Check that a running Sentinel applies and saves the commands of ``sengu tune``."""
     file = directory / "sentinel.conf"
-    file.write_text(WATCH)
+    file.write_text(SENTINEL_CONF)
     changed = {"down-after-milliseconds": "7s", "quorum": "3", "parallel-syncs": "2"}
-    with running("redis-server", str(file), "--sentinel", directory=directory, ready="+monitor"):
+    with run_server("redis-server", str(file), "--sentinel", directory=directory, ready="+monitor"):
         output = _run_tune_commands("sentinel", changed)
         if output.split() != ["OK"] * len(changed):
             raise RefusedError(output)
     text = file.read_text()
     if not all(word in text for word in ("6379 3", "shop 7000", "parallel-syncs shop 2")):
-        raise RefusedError("the file has the old values")
+        raise RefusedError("sentinel.conf still has the old values")
 
 
 def _run_tune_commands(program: str, values: Mapping[str, str]) -> str:
@@ -77,7 +81,7 @@ def _run_tune_commands(program: str, values: Mapping[str, str]) -> str:
     lines = "\n".join(map(wrap_long_command, printed)).replace(
         CONFIG_FILE, '"$PATRONICTL_CONFIG_FILE"'
     )
-    return run("sh", "-c", lines, typed="y\n")
+    return run("sh", "-c", lines, stdin="y\n")
 
 
 @contextmanager
@@ -99,20 +103,20 @@ def _cluster_config(directory: Path, trial: str) -> Iterator[Callable[[], dict[s
         config: dict[str, object] = json.loads(output)
         return config
 
-    with running("etcd", *urls, directory=directory, ready="ready to serve client requests"):
+    with run_server("etcd", *urls, directory=directory, ready="ready to serve client requests"):
         run(*etcdctl, "put", "/service/shop/config", '{"ttl": 30, "loop_wait": 10}')
         yield read_config
 
 
-def _changes_the_cluster(directory: Path) -> None:
+def _check_edit_config(directory: Path) -> None:
     """Check the ``patronictl edit-config`` command of ``sengu tune`` against etcd."""
     with _cluster_config(directory, "lease-shorter-than-loop") as read_config:
         _run_tune_commands("patroni", {"ttl": "20s", "loop-wait": "5s", "retry-timeout": "5s"})
         if read_config() != {"ttl": 20, "loop_wait": 5, "retry_timeout": 5}:
-            raise RefusedError(f"the cluster has {read_config()}")
+            raise RefusedError(f"unexpected cluster configuration: {read_config()}")
 
 
-def _resumes(directory: Path) -> None:
+def _check_resume(directory: Path) -> None:
     """Check ``patronictl resume``, which needs a running member of the paused cluster."""
     paused = TRIALS["failover-paused"]
     patroni = ("unshare", "--user", "--map-user=1000", "patroni", "patroni.yml")  # not as root
@@ -121,7 +125,7 @@ def _resumes(directory: Path) -> None:
     with _cluster_config(directory, "lease-shorter-than-loop") as read_config:
         text = (directory / "patroni.yml").read_text()
         (workdir / "patroni.yml").write_text(text.replace("  data_dir: data\n", _TRUST_ALL))
-        with running(*patroni, directory=workdir, ready="initialized a new cluster"):
+        with run_server(*patroni, directory=workdir, ready="initialized a new cluster"):
             run("patronictl", "pause")
             if not read_config().get("pause"):
                 raise RefusedError("the cluster is not paused")
@@ -136,21 +140,21 @@ _TRUST_ALL: Final = """  data_dir: data
 """
 
 
-def _follows_haproxy(directory: Path) -> None:
+def _check_track_script(directory: Path) -> None:
     """Check that a host holds keepalived's address only while HAProxy runs on it."""
     file, proxy = directory / "keepalived.conf", directory / "haproxy.cfg"
     file.write_text(TRIALS["nothing-tracked"].followed["keepalived.conf"])
     proxy.write_text(LEADER)
     pids = ("--pid", str(directory / "pid"), "--vrrp_pid", str(directory / "vrrp.pid"))
     keepalived = ("keepalived", "--dont-fork", "--log-console", "--log-detail", "--vrrp", *pids)
-    with running(
+    with run_server(
         *keepalived, "-f", str(file), directory=directory, ready="VRRP_Script(haproxy) failed"
     ):
         workdir = directory / "haproxy"
         workdir.mkdir()
-        with running("haproxy", "-f", str(proxy), directory=workdir, ready="is DOWN"):
-            until(_has_address, "the address where HAProxy runs")
-        until(lambda: not _has_address(), "no address where HAProxy has ended")
+        with run_server("haproxy", "-f", str(proxy), directory=workdir, ready="is DOWN"):
+            wait_until(_has_address, "the address is assigned while HAProxy runs")
+        wait_until(lambda: not _has_address(), "the address is removed after HAProxy exits")
 
 
 def _has_address() -> bool:
@@ -158,14 +162,18 @@ def _has_address() -> bool:
 
 
 PROOFS: Final[Mapping[str, Callable[[Path], None]]] = {
-    "appendonly first in the running server: the data are there after a restart": _keeps_its_data,
-    "the check of Redis: the master is up, the replica down": _finds_the_master,
-    "advert_int changed in the order of sengu tune: one host has the address, all the time": (
-        keeps_one_address
+    "appendonly first in the running server: the data are there after a restart": (
+        _check_data_survives_restart
     ),
-    "track_script: the address is where HAProxy runs, and leaves when that ends": _follows_haproxy,
-    "sentinel set: a running Sentinel has the new values, in its file too": _reconfigures_sentinel,
-    "patronictl edit-config: the cluster has the new values": _changes_the_cluster,
-    "patronictl resume: the cluster is no longer paused": _resumes,
+    "the check of Redis: the master is up, the replica down": _check_haproxy_finds_master,
+    "advert_int changed in the order of sengu tune: one host has the address, all the time": (
+        check_single_address_holder
+    ),
+    "track_script: the address is where HAProxy runs, and leaves when that ends": (
+        _check_track_script
+    ),
+    "sentinel set: a running Sentinel has the new values, in its file too": _check_sentinel_set,
+    "patronictl edit-config: the cluster has the new values": _check_edit_config,
+    "patronictl resume: the cluster is no longer paused": _check_resume,
 }
 """The behavioural tests, by their description in the table."""

@@ -8,7 +8,7 @@ from typing import Final
 from tests.validation.advice.trial import A, B, C, Change, Trial
 
 
-def _id(digit: str) -> str:
+def _make_id(digit: str) -> str:
     return digit * 40
 
 
@@ -20,14 +20,14 @@ sentinel down-after-milliseconds shop 5000
 """
 
 
-WATCH: Final = f"""port 26379
-sentinel myid {_id("a")}
+SENTINEL_CONF: Final = f"""port 26379
+sentinel myid {_make_id("a")}
 sentinel monitor shop {A} 6379 2
 sentinel down-after-milliseconds shop 5000
 sentinel known-replica shop {B} 6379
 sentinel known-replica shop {C} 6379
-sentinel known-sentinel shop {B} 26379 {_id("b")}
-sentinel known-sentinel shop {C} 26379 {_id("c")}
+sentinel known-sentinel shop {B} 26379 {_make_id("b")}
+sentinel known-sentinel shop {C} 26379 {_make_id("c")}
 """
 
 REDIS: Final = """port 6379
@@ -63,7 +63,7 @@ service {{
 
 TRIALS: Final[Mapping[str, Trial]] = {
     "too-few-sentinels-left": Trial(
-        {"sentinel.conf": WATCH.replace("6379 2", "6379 3")},
+        {"sentinel.conf": SENTINEL_CONF.replace("6379 2", "6379 3")},
         (Change("sentinel.conf", "6379 3", "6379 2", in_words=True),),
     ),
     "too-few-sentinels-left, two hosts": Trial(
@@ -75,14 +75,14 @@ TRIALS: Final[Mapping[str, Trial]] = {
         (Change("sentinel.conf", "127.0.0.1", A, in_words=True),),
     ),
     "cut-off-master-takes-writes": Trial(
-        {"sentinel.conf": WATCH, "redis.conf": "port 6379\nprotected-mode no\n"},
+        {"sentinel.conf": SENTINEL_CONF, "redis.conf": "port 6379\nprotected-mode no\n"},
         (
             Change("redis.conf", "port", "min-replicas-to-write 1\nport"),
             Change("redis.conf", "port", "min-replicas-max-lag 10\nport"),
         ),
     ),
     "needs-every-replica": Trial(
-        {"sentinel.conf": WATCH, "redis.conf": REDIS.replace("write 1", "write 2")},
+        {"sentinel.conf": SENTINEL_CONF, "redis.conf": REDIS.replace("write 1", "write 2")},
         (Change("redis.conf", "min-replicas-to-write 2", "min-replicas-to-write 1"),),
     ),
     "no-replica-to-promote": Trial(
@@ -90,16 +90,19 @@ TRIALS: Final[Mapping[str, Trial]] = {
         (Change("redis.conf", "replica-priority 0", "replica-priority 100"),),
     ),
     "restart-loses-everything": Trial(
-        {"sentinel.conf": WATCH, "redis.conf": f'{REDIS}save ""\n'.replace("only yes", "only no")},
+        {
+            "sentinel.conf": SENTINEL_CONF,
+            "redis.conf": f'{REDIS}save ""\n'.replace("only yes", "only no"),
+        },
         (Change("redis.conf", "appendonly no", "appendonly yes"),),
     ),
     "sentinel-forgets-to-ping": Trial(
-        {"sentinel.conf": WATCH.replace("known-replica", "known-slave")},
+        {"sentinel.conf": SENTINEL_CONF.replace("known-replica", "known-slave")},
         (Change("sentinel.conf", "port", "port", in_words=True),),
         tried="redis-2.8-real, redis-real",
     ),
     "sentinel-forgets-to-ping, by version": Trial(
-        {"sentinel.conf": WATCH},
+        {"sentinel.conf": SENTINEL_CONF},
         (Change("sentinel.conf", "port", "port", in_words=True),),
         {"redis": "4.0.9"},
         tried="redis-2.8-real, redis-real",
@@ -117,7 +120,7 @@ TRIALS: Final[Mapping[str, Trial]] = {
         (Change("redis.conf", "masterauth two", "masterauth one", in_words=True),),
     ),
     "sentinel-cannot-log-in": Trial(
-        {"sentinel.conf": WATCH, "redis.conf": f"{REDIS}requirepass one\nmasterauth one\n"},
+        {"sentinel.conf": SENTINEL_CONF, "redis.conf": f"{REDIS}requirepass one\nmasterauth one\n"},
         (
             Change(
                 "sentinel.conf",
@@ -140,10 +143,10 @@ TRIALS: Final[Mapping[str, Trial]] = {
     ),
     "same-sentinel-id": Trial(
         {
-            f"{name}.conf": f"bind {host}\nsentinel myid {_id('a')}\n{sentinel_file()}"
+            f"{name}.conf": f"bind {host}\nsentinel myid {_make_id('a')}\n{sentinel_file()}"
             for name, host in (("one", A), ("two", B))
         },
-        (Change("two.conf", f"sentinel myid {_id('a')}\n", "", in_words=True),),
+        (Change("two.conf", f"sentinel myid {_make_id('a')}\n", "", in_words=True),),
     ),
     "hostname-not-resolved": Trial(
         {"sentinel.conf": sentinel_file(host="localhost")},
@@ -151,7 +154,7 @@ TRIALS: Final[Mapping[str, Trial]] = {
         {"redis": "7.0.15"},
     ),
     "command-renamed": Trial(
-        {"sentinel.conf": WATCH, "redis.conf": f'{REDIS}rename-command CONFIG ""\n'},
+        {"sentinel.conf": SENTINEL_CONF, "redis.conf": f'{REDIS}rename-command CONFIG ""\n'},
         (Change("redis.conf", 'rename-command CONFIG ""\n', "", in_words=True),),
     ),
     "duration-without-unit": Trial(
@@ -179,7 +182,7 @@ TRIALS: Final[Mapping[str, Trial]] = {
         (Change("sentinel.conf", " 6379", " 6379 2", in_words=True),),
     ),
     "refused-line, misspelt": Trial(
-        {"sentinel.conf": WATCH.replace("after-milliseconds", "after-miliseconds")},
+        {"sentinel.conf": SENTINEL_CONF.replace("after-milliseconds", "after-miliseconds")},
         (
             Change(
                 "sentinel.conf", "down-after-miliseconds", "down-after-milliseconds", in_words=True
@@ -187,7 +190,7 @@ TRIALS: Final[Mapping[str, Trial]] = {
         ),
     ),
     "number-cut-off": Trial(
-        {"sentinel.conf": WATCH.replace("5000", "5s")},
+        {"sentinel.conf": SENTINEL_CONF.replace("5000", "5s")},
         (Change("sentinel.conf", "5s", "5000", in_words=True),),
     ),
     "most-masters-on-one-host": Trial(

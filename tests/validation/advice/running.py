@@ -27,7 +27,7 @@ def require_own_network() -> None:
     """Exit unless this is an empty network namespace, then set up the hosts' addresses."""
     names = {name for _, name in socket.if_nameindex()}
     if names - {"lo"}:
-        raise SystemExit("this starts servers: run it by `sengu validate advice`")
+        raise SystemExit("this starts servers; run it with `sengu validate advice`")
     run("ip", "link", "set", "lo", "up")
     for host in HOSTS:
         run("ip", "address", "add", f"{host}/32", "dev", "lo")
@@ -38,32 +38,34 @@ def require_own_network() -> None:
         run("ip", "link", "set", name, "up")
 
 
-def run(*command: str, typed: str = "") -> str:
+def run(*command: str, stdin: str = "") -> str:
     """Return the output of a command; raise RefusedError with its last lines if it fails."""
-    process = subprocess.run(command, input=typed, capture_output=True, text=True, check=False)
+    process = subprocess.run(command, input=stdin, capture_output=True, text=True, check=False)
     if process.returncode:
         lines = [line for line in (process.stdout + process.stderr).splitlines() if line.strip()]
         raise RefusedError(" / ".join(lines[-3:]) or f"exit code {process.returncode}")
     return process.stdout + process.stderr
 
 
-def until(condition: Callable[[], bool], description: str, timeout_s: float = _TIMEOUT_S) -> None:
+def wait_until(
+    condition: Callable[[], bool], description: str, timeout_s: float = _TIMEOUT_S
+) -> None:
     """Wait for a condition; raise RefusedError on timeout."""
     deadline = time.monotonic() + timeout_s
     while not condition():
         if time.monotonic() > deadline:
-            raise RefusedError(f"not within {timeout_s:g} s: {description}")
+            raise RefusedError(f"timed out after {timeout_s:g} s waiting for: {description}")
         time.sleep(0.05)
 
 
 @contextmanager
-def running(*command: str, directory: Path, ready: str) -> Iterator[None]:
-    """Run a server for the duration of the context, once its log contains ``ready``."""
+def run_server(*command: str, directory: Path, ready: str) -> Iterator[None]:
+    """Run a server within the context, which is entered once its log contains ``ready``."""
     log = directory / "log"
     with log.open("w") as out:
         process = subprocess.Popen(command, cwd=directory, stdout=out, stderr=out)
     try:
-        until(lambda: ready in log.read_text() or process.poll() is not None, ready, _START_S)
+        wait_until(lambda: ready in log.read_text() or process.poll() is not None, ready, _START_S)
         if process.poll() is not None:
             raise RefusedError(" / ".join(log.read_text().splitlines()[-3:]))
         yield

@@ -1,4 +1,4 @@
-"""Start a Redis Cluster as an output of CLUSTER NODES describes it, then stop one host.
+"""Start a Redis Cluster from the output of CLUSTER NODES, then stop one of its hosts.
 
 ``nodes.conf`` has the same format, so each node starts from that output.
 """
@@ -9,7 +9,7 @@ from contextlib import ExitStack
 from pathlib import Path
 from typing import Final, NamedTuple
 
-from tests.validation.advice.running import run, running, until
+from tests.validation.advice.running import run, run_server, wait_until
 
 _OPTIONS: Final = """port {0.port}
 bind {0.host}
@@ -24,7 +24,7 @@ _EPOCHS: Final = "vars currentEpoch 6 lastVoteEpoch 0\n"
 
 
 class _Node(NamedTuple):
-    """A node, as its line of CLUSTER NODES."""
+    """A node, parsed from its line in the output of CLUSTER NODES."""
 
     line: str
 
@@ -52,7 +52,7 @@ class _Node(NamedTuple):
         return run("redis-cli", "-h", self.host, "-p", self.port, *command)
 
 
-def outlives_a_host(file: Path) -> None:
+def check_survives_host_loss(file: Path) -> None:
     """Stop all nodes on the first node's host, and check that the others serve all slots."""
     output = file.read_text().replace("myself,", "")
     nodes = [_Node(line) for line in output.splitlines()]
@@ -62,18 +62,18 @@ def outlives_a_host(file: Path) -> None:
         for number, node in enumerate(nodes):
             workdir = file.parent / str(number)
             node.write_files(workdir, output)
-            server = running(
+            server = run_server(
                 "redis-server", "redis.conf", directory=workdir, ready="Ready to accept"
             )
             (lost_nodes if node.host == lost else others).enter_context(server)
         replicas = [node for node in nodes if not node.has_slots]
-        until(
+        wait_until(
             lambda: all("status:up" in replica.ask("info", "replication") for replica in replicas),
-            "data",
+            "replicas in sync",
         )
-        until(lambda: "state:ok" in observer.ask("cluster", "info"), "a cluster")
+        wait_until(lambda: "state:ok" in observer.ask("cluster", "info"), "cluster state ok")
         lost_nodes.close()
-        until(lambda: _serves_without(lost, observer), f"all shards without {lost}")
+        wait_until(lambda: _serves_without(lost, observer), f"all shards without {lost}")
 
 
 def _serves_without(lost: str, observer: _Node) -> bool:

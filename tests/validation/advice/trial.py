@@ -60,10 +60,10 @@ class Trial(NamedTuple):
 
     def breaches(self, files: Mapping[str, str]) -> dict[str, Breach]:
         """Return the breaches in these files, by rule."""
-        findings = check_configs(read(files), _SITES, versions=self.versions)
+        findings = check_configs(parse_files(files), _SITES, versions=self.versions)
         return {finding.rule.name: finding.breach for finding in findings}
 
 
-def read(files: Mapping[str, str]) -> list[Config]:
-    """Parse files that are given by name and text."""
+def parse_files(files: Mapping[str, str]) -> list[Config]:
+    """Parse configuration files, given as a mapping from name to text."""
     return [config for name, text in files.items() for config in parse_configs(text, name)]

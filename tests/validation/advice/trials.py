@@ -21,4 +21,4 @@ TRIALS: Final[Mapping[str, Trial]] = {
     **mysql_trials.TRIALS,
     **keepalived_trials.TRIALS,
 }
-"""Trials by rule name, followed by a comma and the variant if there are several."""
+"""The trials by rule name. If a rule has several, a comma and the variant follow the name."""

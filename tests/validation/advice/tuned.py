@@ -8,20 +8,26 @@ from typing import Final, NamedTuple
 from sengu.experiments.commands.tune.patch import edited, edits_for
 from sengu.models.assembly.configs.deployment import Deployment
 from tests.validation.advice.haproxy_trials import LEADER
-from tests.validation.advice.keepalived_trials import ALIVE, BARE, TRACKS, WEIGHED, address_file
+from tests.validation.advice.keepalived_trials import (
+    BARE,
+    HAPROXY_SCRIPT,
+    TRACK_SCRIPT,
+    WEIGHTED_SCRIPT,
+    address_file,
+)
 from tests.validation.advice.mysql_trials import (
     GALERA,
     GROUP,
-    GROUPED,
+    GROUP_DATA,
     MONITOR,
-    MONITORED,
+    MYSQLFAILOVER_DATA,
     NO_PROGRAM,
-    ORCHESTRATED,
-    WATCHED,
+    ORCHESTRATOR_DATA,
+    ORCHESTRATOR_FILES,
 )
 from tests.validation.advice.patroni_trials import SECOND, patroni_file
-from tests.validation.advice.redis_trials import CLUSTERED, NODES, WATCH, sentinel_file
-from tests.validation.advice.trial import A, B, read
+from tests.validation.advice.redis_trials import CLUSTERED, NODES, SENTINEL_CONF, sentinel_file
+from tests.validation.advice.trial import A, B, parse_files
 
 
 class Tuned(NamedTuple):
@@ -37,7 +43,7 @@ class Tuned(NamedTuple):
     @property
     def followed(self) -> dict[str, str]:
         """The edited files; raises AssertionError if an edit cannot be made automatically."""
-        deployment = Deployment(read(self.files))
+        deployment = Deployment(parse_files(self.files))
         values = {tuple(path.split(".")): value for path, value in self.values.items()}
         edits = [*edits_for(deployment, values)]
         files = {}
@@ -74,7 +80,7 @@ TUNED: Final[dict[str, Tuned]] = {
         },
     ),
     "sentinel": Tuned(
-        {"sentinel.conf": WATCH},
+        {"sentinel.conf": SENTINEL_CONF},
         {
             "sentinel.shop.down-after-milliseconds": "1min",
             "sentinel.shop.failover-timeout": "1min",
@@ -91,8 +97,8 @@ TUNED: Final[dict[str, Tuned]] = {
     ),
     "keepalived": Tuned(
         {
-            "one.conf": address_file(101, script=WEIGHED, tracks=TRACKS),
-            "two.conf": address_file(100, script=WEIGHED, tracks=TRACKS),
+            "one.conf": address_file(101, script=WEIGHTED_SCRIPT, tracks=TRACK_SCRIPT),
+            "two.conf": address_file(100, script=WEIGHTED_SCRIPT, tracks=TRACK_SCRIPT),
         },
         {
             "keepalived.address.advert-int": "2s",
@@ -103,11 +109,11 @@ TUNED: Final[dict[str, Tuned]] = {
     "mysqlfailover": Tuned(
         {"monitor.sh": MONITOR},
         {"mysqlfailover.monitor.interval": "1min"},
-        MONITORED,
+        MYSQLFAILOVER_DATA,
     ),
-    "mysql": Tuned(WATCHED, {"mysql.mysql.slave-net-timeout": "10s"}, ORCHESTRATED),
+    "mysql": Tuned(ORCHESTRATOR_FILES, {"mysql.mysql.slave-net-timeout": "10s"}, ORCHESTRATOR_DATA),
     "orchestrator": Tuned(
-        WATCHED, {"orchestrator.mysql.instance-poll-seconds": "2s"}, ORCHESTRATED
+        ORCHESTRATOR_FILES, {"orchestrator.mysql.instance-poll-seconds": "2s"}, ORCHESTRATOR_DATA
     ),
     "galera": Tuned(
         {
@@ -119,7 +125,7 @@ TUNED: Final[dict[str, Tuned]] = {
     "group-replication": Tuned(
         {"my.cnf": GROUP},
         {"group-replication.mysql.group-replication-member-expel-timeout": "10s"},
-        GROUPED,
+        GROUP_DATA,
     ),
     "proxysql": Tuned(
         {"proxysql.cnf": "mysql_variables=\n{\n    threads=4\n}\n"},
@@ -141,7 +147,9 @@ REFUSED: Final[Mapping[str, str]] = {
     "haproxy.cfg": LEADER.replace("mode tcp", "mode http").replace(
         "d db\n  o", "d db\n  mode tcp\n  o"
     ),
-    "keepalived.conf": BARE.replace("vrrp_inst", f"{ALIVE}vrrp_inst").replace("# here", TRACKS),
+    "keepalived.conf": BARE.replace("vrrp_inst", f"{HAPROXY_SCRIPT}vrrp_inst").replace(
+        "# here", TRACK_SCRIPT
+    ),
     "my.cnf": "[mysqld]\nserver_id = 1\ngtid_mode = ON\nlog_bin = binlog\n",
     "mariadb.cnf": "[mariadb]\ngtid_mode = ON\n",
     "consul.hcl": CONSUL.replace("1m", "60"),

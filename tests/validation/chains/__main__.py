@@ -25,14 +25,14 @@ from tests.validation.chains.name_metrics import name_columns
 from tests.validation.chains.outcomes import (
     Chain,
     Outcome,
-    chain_of,
-    differences,
+    find_contradictions,
+    parse_chain,
     predict,
     read_trials,
 )
 from tests.validation.chains.trial import LabTrial
 
-# A trial is invalid if a lab timer was later than this, because its writer was starved.
+# A trial is invalid if a lab timer was later than this, because its writer then lacked CPU time.
 _MAX_LAG_S: Final = 0.3
 # Chains of over ten minutes are compared by totals of minutes, so they tolerate a longer delay.
 _LONG_CHAIN_S, _MAX_LAG_IN_LONG_CHAIN_S = 600.0, 1.0
@@ -79,12 +79,12 @@ def _read_truth(out: Path) -> dict[str, Any] | None:
     return dict(json.loads(file.read_text(encoding="utf-8"))) if file.exists() else None
 
 
-def report(out: Path) -> bool:
+def print_report(out: Path) -> bool:
     """Print each chain's measured harms and differences; return whether all agree."""
     predicted, measured = read_trials(out / "predicted.csv"), read_trials(out / "measured.csv")
     agreed = 0
     for name, (_, outcomes) in measured.items():
-        contradictions = differences(outcomes, predicted[name][1])
+        contradictions = find_contradictions(outcomes, predicted[name][1])
         harms = " | ".join(", ".join(outcome.harms) or "harmless" for outcome in outcomes)
         print(f"{name}: {harms}: {'; '.join(contradictions) or 'as predicted'}")
         agreed += not contradictions
@@ -92,17 +92,17 @@ def report(out: Path) -> bool:
     return agreed == len(predicted)
 
 
-def _parser() -> argparse.ArgumentParser:
+def _make_parser() -> argparse.ArgumentParser:
     parser = argparse.ArgumentParser(prog=f"python -m {__package__}", description=__doc__)
     parser.add_argument("input", help="a design, or a CSV with chain, design, faults and until_s")
-    parser.add_argument("--fault", action="append", default=[], help="as for sengu inject")
-    parser.add_argument("--until", type=float, default=120.0, help="seconds, for a design")
+    parser.add_argument("--fault", action="append", default=[], help="a fault, as in sengu inject")
+    parser.add_argument("--until", type=float, default=120.0, help="trial length in seconds")
     parser.add_argument("--out", type=Path, required=True, help="a directory for the results")
     parser.add_argument(
-        "--runs", type=int, default=1, help="real trials of each chain; 0 predicts only"
+        "--runs", type=int, default=1, help="real trials per chain; 0 only predicts"
     )
     parser.add_argument("--simulated", type=int, default=20, help="simulated trials of each chain")
-    parser.add_argument("--jobs", type=int, default=3, help="clusters side by side")
+    parser.add_argument("--jobs", type=int, default=3, help="clusters to run in parallel")
     return parser
 
 
@@ -114,10 +114,10 @@ def _read_chains(arguments: argparse.Namespace) -> dict[str, Chain]:
             rows = csv.DictReader(lines, restval="")
             if missing_columns := sorted({"chain", *Chain._fields} - {*(rows.fieldnames or ())}):
                 raise ValueError(f"{arguments.input} has no column {missing_columns[0]}")
-            chains = {row["chain"]: chain_of(row) for row in rows}
+            chains = {row["chain"]: parse_chain(row) for row in rows}
     if invalid := [name for name in chains if not re.fullmatch(r"\w[\w.-]*", name)]:
         raise ValueError(
-            f"the name of a chain is that of a directory, and cannot be '{invalid[0]}'"
+            f"invalid chain name '{invalid[0]}': it must be usable as a directory name"
         )
     needed = {"unshare", "ip", "nft"}
     for chain in chains.values():
@@ -129,13 +129,13 @@ def _read_chains(arguments: argparse.Namespace) -> dict[str, Chain]:
     if missing := sorted(program for program in needed if shutil.which(program) is None):
         raise ValueError(f"not on the PATH: {', '.join(missing)}")
     if os.geteuid():
-        raise ValueError("network namespaces need root")
+        raise ValueError("must run as root to create network namespaces")
     return chains
 
 
 def main() -> int:
     """Predict, measure and compare; return the exit code."""
-    parser = _parser()
+    parser = _make_parser()
     arguments = parser.parse_args()
     try:
         chains = _read_chains(arguments)
@@ -152,7 +152,7 @@ def main() -> int:
         ]
         write_rows(out / "predicted.csv", predictions, *names)
     elif chains != {name: trials[0] for name, trials in read_trials(out / "predicted.csv").items()}:
-        parser.error(f"{out} holds the results of other chains")
+        parser.error(f"{out} contains results for other chains; choose another --out")
     if not arguments.runs:
         return 0
     with ThreadPoolExecutor(arguments.jobs) as pool:
@@ -163,7 +163,7 @@ def main() -> int:
         ]
     truths = [truth for trial in trials if (truth := trial.result()) is not None]
     write_rows(out / "measured.csv", truths, *names, "acked", "late_s")
-    return 0 if report(out) and len(truths) == len(trials) else 1
+    return 0 if print_report(out) and len(truths) == len(trials) else 1
 
 
 if __name__ == "__main__":

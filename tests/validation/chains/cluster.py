@@ -79,4 +79,4 @@ async def wait_until(description: str, condition: Callable[[], Awaitable[bool]])
                     if await condition():
                         return
                 await asyncio.sleep(0.3)
-    raise TimeoutError(f"not within {_SET_UP_S:g} s: {description}")
+    raise TimeoutError(f"timed out after {_SET_UP_S:g} s waiting for {description}")

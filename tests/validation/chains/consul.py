@@ -64,11 +64,11 @@ class ConsulNames:
         if design.consul is None or design.names is None or service is None:
             raise ValueError(f"the lab needs a Consul service for {store}, and a names block")
         if len(design.consul.services) > 1 or design.consul.external_nodes:
-            raise ValueError("the lab registers one Consul service, and no external nodes")
+            raise ValueError("the lab supports one Consul service, and no external nodes")
         if design.names.dnsmasq.init != "bare" or design.names.resolver.nscd:
             raise ValueError("the lab runs dnsmasq without an init system (bare), and no nscd")
         if design.names.consul_template.order != "by-name":
-            raise ValueError("the lab's template keeps the order by-name")
+            raise ValueError("the lab's template supports only the order by-name")
         self.consul, self.names, self.service = design.consul, design.names, service
         self.hosts, self.addresses = hosts, hosts.network.addresses
         self.redis_hosts = (design.redis[store].master, *design.redis[store].replicas)
@@ -110,22 +110,25 @@ class ConsulNames:
             "retry_interval": "1s",
             "disable_update_check": True,
             "performance": {"raft_multiplier": spec.multiplier},
-            "dns_config": {"allow_stale": spec.allows_stale, "max_stale": _go(spec.max_stale_ns)},
+            "dns_config": {
+                "allow_stale": spec.allows_stale,
+                "max_stale": _format_duration(spec.max_stale_ns),
+            },
             "gossip_lan": {
-                "probe_interval": _go(spec.gossip.probe_interval),
+                "probe_interval": _format_duration(spec.gossip.probe_interval),
                 "suspicion_mult": spec.suspicion_multiplier,
             },
         }
         if host in spec.servers:
             options |= {"server": True, "bootstrap_expect": len(spec.servers)}
         if host in self.redis_hosts:
-            options |= {"enable_local_script_checks": True, "service": self._service(host)}
+            options |= {"enable_local_script_checks": True, "service": self._make_service(host)}
         self.hosts.write(host, "hosts", "127.0.0.1 localhost\n")
         file = self.hosts.write(host, "consul.json", json.dumps(options, indent=2))
         command = f"GOMAXPROCS=1 consul agent -config-file {file}"
         self.hosts.start(Program("consul", host, command, spec.restart))
 
-    def _service(self, host: str) -> dict[str, object]:
+    def _make_service(self, host: str) -> dict[str, object]:
         service = self.consul.services[self.service]
         check = service.check
         assert check is not None
@@ -135,8 +138,8 @@ class ConsulNames:
         definition = {
             "name": check.name,
             "args": ["sh", str(script)],
-            "interval": _go(check.interval_ns),
-            "timeout": _go(check.timeout_ns(self.consul.simulated_era)),
+            "interval": _format_duration(check.interval_ns),
+            "timeout": _format_duration(check.timeout_ns(self.consul.simulated_era)),
             "status": check.status,
         }
         return {"name": self.service, "tags": service.tags, "check": definition}
@@ -152,7 +155,9 @@ class ConsulNames:
         command = "GOMAXPROCS=1 consul-template -consul-addr 127.0.0.1:8500"
         command += f" -template {template}:{WORK / host / 'hosts'}:{script}"
         if spec.wait is not None:
-            command += f" -wait {_go(spec.wait.min)}:{_go(spec.wait.max_ns)}"
+            command += (
+                f" -wait {_format_duration(spec.wait.min)}:{_format_duration(spec.wait.max_ns)}"
+            )
         self.hosts.start(Program("consul-template", host, command, spec.restart))
 
     def versions(self) -> dict[str, str]:
@@ -169,6 +174,6 @@ class ConsulNames:
         return versions
 
 
-def _go(duration_ns: int) -> str:
+def _format_duration(duration_ns: int) -> str:
     """Format a duration for Go's ``ParseDuration``."""
     return f"{to_seconds(duration_ns):.3f}s"

@@ -66,12 +66,14 @@ class Fault:
             or is_daemon
             or set(command.options.non_default_names()) - _OPTIONS
         ):
-            raise ValueError(f"the lab cannot do this: {command.kind} {command.target}")
+            raise ValueError(
+                f"the lab does not support this fault: {command.kind} {command.target}"
+            )
         self._action = action
 
     @property
     def halted(self) -> tuple[str, ...]:
-        """The hosts that it stops."""
+        """The hosts that the fault stops."""
         stops = self.command.kind in ("down", "hang", "shutdown", "reboot")
         return self.ends[0] if stops else ()
 

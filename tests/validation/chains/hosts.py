@@ -35,7 +35,7 @@ class Program(NamedTuple):
 
     @property
     def process(self) -> str:
-        """Its name as the target of a fault."""
+        """The program's name as a fault target."""
         return f"{self.name}@{self.host}"
 
 
@@ -98,7 +98,7 @@ class Hosts:
         name, _, host = target.rpartition("@")
         if name and name != "postgresql":
             return [pid for pid, program in self._running.items() if program.process == target]
-        return [pid for pid in self.network.pids(host) if not name or _runs(pid, "postgres")]
+        return [pid for pid in self.network.pids(host) if not name or _is_running(pid, "postgres")]
 
     async def supervise(self) -> None:
         """Reap dead processes like an init, and start those that are due."""
@@ -157,7 +157,9 @@ class Hosts:
 
     def terminate(self, host: str) -> None:
         """Send SIGTERM to each supervised program of a host, and to its dnsmasq daemon."""
-        send((pid for pid in self.network.pids(host) if _runs(pid, "dnsmasq")), signal.SIGTERM)
+        send(
+            (pid for pid in self.network.pids(host) if _is_running(pid, "dnsmasq")), signal.SIGTERM
+        )
         send(
             (pid for pid, program in self._running.items() if program.host == host), signal.SIGTERM
         )
@@ -172,7 +174,7 @@ class Hosts:
                 shutil.copyfile(file, out / file.parent.name / file.name)
 
 
-def _runs(pid: int, executable: str) -> bool:
+def _is_running(pid: int, executable: str) -> bool:
     with suppress(OSError):
         return Path(f"/proc/{pid}/exe").readlink().name == executable
     return False

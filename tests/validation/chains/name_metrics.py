@@ -1,4 +1,4 @@
-"""Metrics of name resolution, computed alike from simulated and from measured events."""
+"""Metrics of name resolution, computed in the same way from simulated and measured events."""
 
 from __future__ import annotations
 
@@ -39,8 +39,8 @@ def name_metrics(
         values = (
             failed_s,
             no_address_s - failed_s,
-            _last_change_s(answered, master),
-            _last_change_s(entries, master),
+            _find_last_change_s(answered, master),
+            _find_last_change_s(entries, master),
         )
         metrics |= zip(name_columns([host]), (round(value, 1) for value in values), strict=True)
     return metrics
@@ -50,7 +50,7 @@ def _select(events: list[Mapping[str, Any]], entity: str, kind: str) -> list[Map
     return [event for event in events if (event["entity"], event["event"]) == (entity, kind)]
 
 
-def _last_change_s(events: list[Mapping[str, Any]], initial: str) -> float:
+def _find_last_change_s(events: list[Mapping[str, Any]], initial: str) -> float:
     states = [{"addresses": initial}, *events]
     changes = [new for old, new in pairwise(states) if old["addresses"] != new["addresses"]]
     return float(changes[-1]["time_s"]) if changes else 0.0

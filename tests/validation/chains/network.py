@@ -37,7 +37,7 @@ def require_own_namespaces() -> None:
     if Path("/proc/self").resolve().name != "1" or [name for _, name in socket.if_nameindex()] != [
         "lo"
     ]:
-        raise SystemExit("this starts servers: run it by `python -m tests.validation.chains`")
+        raise SystemExit("this starts servers; run it with `python -m tests.validation.chains`")
 
 
 class Network:
@@ -81,11 +81,11 @@ class Network:
     def dropping(self, drops: list[Drop]) -> Iterator[None]:
         """Drop these packets for a while; faults may overlap."""
         self._drops += drops
-        self._filter()
+        self._apply_filter()
         yield
         for drop in drops:
             self._drops.remove(drop)
-        self._filter()
+        self._apply_filter()
 
     def pids(self, host: str) -> list[int]:
         """Return the processes in a host's namespace."""
@@ -98,7 +98,7 @@ class Network:
 
     async def connect(self, host: str, address: str, port: int) -> Streams:
         """Open a TCP connection from a host."""
-        with inside(host):
+        with enter_host(host):
             end = socket.socket()
         try:
             end.setblocking(False)
@@ -110,7 +110,7 @@ class Network:
 
     def udp_socket(self, host: str) -> socket.socket:
         """Return a non-blocking UDP socket on a host."""
-        with inside(host):
+        with enter_host(host):
             return socket.socket(type=socket.SOCK_DGRAM | socket.SOCK_NONBLOCK)
 
     def _port(self, host: str) -> str:
@@ -119,7 +119,7 @@ class Network:
     def _mac(self, host: str) -> str:
         return f"02:00:00:00:00:{self._numbers[host]:02x}"
 
-    def _filter(self) -> None:
+    def _apply_filter(self) -> None:
         rules = "".join(
             f"ip saddr {self.addresses[source]} ip daddr {self.addresses[target]} "
             f"numgen random mod 1000 <= {max(0, round(1000 * p_loss) - 1)} drop\n"
@@ -130,7 +130,7 @@ class Network:
 
 
 @contextmanager
-def inside(host: str) -> Iterator[None]:
+def enter_host(host: str) -> Iterator[None]:
     """Move the calling thread into a host's network namespace."""
     with open("/proc/thread-self/ns/net", "rb") as home, open(f"/run/netns/{host}", "rb") as target:
         _enter(target.fileno())

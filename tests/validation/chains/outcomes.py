@@ -1,4 +1,4 @@
-"""Outcomes of fault chains, measured or simulated, and the rule by which the two agree."""
+"""Outcomes of measured and simulated fault chains, and the rule for comparing them."""
 
 from __future__ import annotations
 
@@ -38,7 +38,7 @@ class Chain(NamedTuple):
     @property
     def spec(self) -> DesignSpec:
         """The design."""
-        return _design(self.design)
+        return _load_design(self.design)
 
     @property
     def lookups(self) -> dict[str, str]:
@@ -75,12 +75,12 @@ class Outcome(NamedTuple):
 
 
 @cache
-def _design(name: str) -> DesignSpec:
+def _load_design(name: str) -> DesignSpec:
     measured = DATA / f"{name}.yaml"
     return load_design(str(measured) if measured.exists() else name, ())[1]
 
 
-def chain_of(row: dict[str, str]) -> Chain:
+def parse_chain(row: dict[str, str]) -> Chain:
     """Return the chain in a row with the columns ``design``, ``faults`` and ``until_s``."""
     faults = tuple(fault.strip() for fault in row["faults"].split(";"))
     return Chain(row["design"], faults, float(row["until_s"]))
@@ -91,14 +91,14 @@ def read_trials(file: Path) -> dict[str, tuple[Chain, list[Outcome]]]:
     chains, outcomes = dict[str, Chain](), defaultdict[str, list[Outcome]](list)
     with file.open(newline="", encoding="utf-8") as lines:
         for row in csv.DictReader(lines):
-            chains[row["chain"]] = chain_of(row)
+            chains[row["chain"]] = parse_chain(row)
             two_masters_s, lost, down_s = (float(row[name]) for name in Outcome._fields[:3])
             ending = row["final_master"], row["back_at_end"] == "1"
             outcomes[row["chain"]].append(Outcome(two_masters_s, lost, down_s, *ending))
     return {name: (chain, outcomes[name]) for name, chain in chains.items()}
 
 
-def outcome_of(trial: Trial) -> Outcome:
+def summarise_trial(trial: Trial) -> Outcome:
     """Return the outcome of a simulated trial."""
     (harm,), (store,) = harm_of(trial), trial.world.stores.values()
     masters = "+".join(server.process.host.name for server in store.accepting)
@@ -108,7 +108,7 @@ def outcome_of(trial: Trial) -> Outcome:
 
 def simulate(chain: Chain, trials: int) -> list[Outcome]:
     """Return the outcomes of seeded trials."""
-    return [outcome_of(run_trial(chain.order(replication))) for replication in range(trials)]
+    return [summarise_trial(run_trial(chain.order(replication))) for replication in range(trials)]
 
 
 def predict(chain: Chain, replication: int) -> dict[str, object]:
@@ -117,14 +117,15 @@ def predict(chain: Chain, replication: int) -> dict[str, object]:
     events = as_events(trial.world.trace.records, trial.start_ns)
     master = trial.old_master.partition("@")[2]
     metrics = name_metrics(events, chain.lookups, master, chain.until_s)
-    return {**chain._asdict(), **outcome_of(trial)._asdict(), **metrics}
+    return {**chain._asdict(), **summarise_trial(trial)._asdict(), **metrics}
 
 
-def differences(measured: Sequence[Outcome], simulated: Sequence[Outcome]) -> list[str]:
+def find_contradictions(measured: Sequence[Outcome], simulated: Sequence[Outcome]) -> list[str]:
     """Return the contradictions between measured and simulated trials; empty if they agree.
 
-    If all measured trials have a harm, or none has, it must not be the opposite in 80 % of the
-    simulated trials. Each measured downtime must be within 5 s or 25 % of the simulated range.
+    A harm is a contradiction if it occurs in all measured trials but is absent from at least 80 %
+    of the simulated ones, or the reverse. Each measured downtime must be within 5 s or 25 % of the
+    simulated range.
     """
     contradictions = []
     for harm in HARMS:

@@ -35,13 +35,13 @@ class PostgresClient(Client):
     """A connection that speaks PostgreSQL's simple query protocol."""
 
     @classmethod
-    async def log_in(cls, streams: Streams) -> PostgresClient:
+    async def log_in(cls, is_streaming: Streams) -> PostgresClient:
         """Return a connection that is ready for queries."""
-        client = cls(streams)
+        client = cls(is_streaming)
         body = struct.pack("!i", _PROTOCOL_3) + f"user\0{_USER}\0\0".encode()
         client.writer.write(struct.pack("!i", len(body) + 4) + body)
         try:
-            await client._rows()
+            await client._read_rows()
         except BaseException:
             client.close()
             raise
@@ -51,13 +51,13 @@ class PostgresClient(Client):
         """Return the first column of the result; raises ServerError."""
         text = f"{sql}\0".encode()
         self.writer.write(b"Q" + struct.pack("!i", len(text) + 4) + text)
-        return await self._rows()
+        return await self._read_rows()
 
     async def write(self, number: int) -> str:
         sql = f"INSERT INTO written VALUES ({number}) RETURNING host(inet_server_addr())"
         return (await self.query(sql))[0]
 
-    async def _rows(self) -> list[str]:
+    async def _read_rows(self) -> list[str]:
         rows, error = [], None
         while True:
             kind, size = struct.unpack("!ci", await self.reader.readexactly(5))
@@ -103,7 +103,7 @@ class Patroni:
         self.servers: tuple[str, ...] = (self.postgresql.primary, *self.postgresql.replicas)
         self._probes: dict[str, PostgresClient] = {}
         if self.patroni.watchdog.usable or self.patroni.pause:
-            raise ValueError("the lab has no watchdog, and no maintenance mode")
+            raise ValueError("the lab supports neither a watchdog nor maintenance mode")
 
     async def set_up(self) -> None:
         """Start replicas in turn, so that the first one is the synchronous one."""
@@ -112,12 +112,12 @@ class Patroni:
         async def has_roles() -> bool:
             return bool(await _query(primary, "SELECT 1 FROM pg_roles WHERE rolname = 'replica'"))
 
-        async def streams(replica: str) -> bool:
+        async def is_streaming(replica: str) -> bool:
             states = await _query(primary, f"{_STREAMING}'{replica}'")
             waits = self.patroni.synchronous_mode and replica == replicas[0]
             return bool(states) and not (waits and states == ["async"])
 
-        async def members_stream() -> bool:
+        async def members_are_streaming() -> bool:
             members = json.loads(await self._http(primary, "GET /cluster"))["members"]
             return [member["state"] for member in members].count("streaming") == len(replicas)
 
@@ -131,10 +131,10 @@ class Patroni:
         for replica in replicas:
             await self.hosts.pause(3)
             self._start_patroni(replica)
-            await wait_until(replica, partial(streams, replica))
+            await wait_until(replica, partial(is_streaming, replica))
         for host in self.haproxy.hosts:
             await self._start_haproxy(host, self.haproxy)
-        await wait_until("the members' keys", members_stream)
+        await wait_until("the members' keys", members_are_streaming)
 
     def _start_etcd(self, host: str) -> None:
         def url(member: str, port: int) -> str:
@@ -168,13 +168,16 @@ class Patroni:
             "name": host,
             "restapi": dict.fromkeys(("listen", "connect_address"), f"{address}:{_API_PORT}"),
             "etcd3": {"hosts": [f"{self.addresses[name]}:2379" for name in self.etcd.members]},
-            "bootstrap": {"dcs": self._dynamic(), "initdb": [{"locale": "C"}, "data-checksums"]},
+            "bootstrap": {
+                "dcs": self._make_dynamic_config(),
+                "initdb": [{"locale": "C"}, "data-checksums"],
+            },
             "tags": tags.model_dump(exclude_defaults=True) if tags else {},
             "postgresql": {
                 **dict.fromkeys(("listen", "connect_address"), f"{address}:{_PORT}"),
                 "pg_hba": [f"{rule} trust" for rule in rules],
                 "data_dir": f"{directory}/data",
-                "bin_dir": _bin_dir(),
+                "bin_dir": _find_bin_dir(),
                 "pgpass": f"{directory}/pgpass",
                 "basebackup": {"checkpoint": "fast"},
                 "authentication": {
@@ -187,7 +190,7 @@ class Patroni:
         file = self.hosts.write(host, "patroni.yml", json.dumps(options, indent=2))
         self.hosts.start(Program("patroni", host, f"patroni {file}", self.patroni.restart, _USER))
 
-    def _dynamic(self) -> dict[str, object]:
+    def _make_dynamic_config(self) -> dict[str, object]:
         """Return Patroni's dynamic configuration."""
         patroni, postgresql = self.patroni, self.postgresql
         seconds = ("ttl", "loop_wait", "retry_timeout", "primary_start_timeout")
@@ -219,14 +222,18 @@ class Patroni:
         lines += ["defaults", "  log global", "  mode tcp", f"  retries {spec.retries}"]
         lines += [f"  timeout {key} {ns // _NS_PER_MS}ms" for key, ns in timeouts.items() if ns]
         for name, listen in spec.listen.items():
-            lines += [f"listen {name}", f"  bind :{self.ports[name]}", *self._backend(listen)]
+            lines += [
+                f"listen {name}",
+                f"  bind :{self.ports[name]}",
+                *self._format_backend(listen),
+            ]
         file = self.hosts.write(host, "haproxy.cfg", "\n".join([*lines, ""]))
         await asyncio.get_running_loop().create_datagram_endpoint(
             partial(Syslog, host), local_addr=syslog, family=socket.AF_UNIX
         )
         self.hosts.start(Program("haproxy", host, f"haproxy -q -db -f {file}", spec.restart))
 
-    def _backend(self, listen: ListenSpec) -> list[str]:
+    def _format_backend(self, listen: ListenSpec) -> list[str]:
         intervals = {key: getattr(listen, key) for key in ("inter", "fastinter", "downinter")}
         words = [f"{key} {ns // _NS_PER_MS}ms" for key, ns in intervals.items() if ns]
         words += [f"fall {listen.fall} rise {listen.rise}"]
@@ -251,7 +258,7 @@ class Patroni:
 
     async def probe(self, server: str) -> bool:
         """Commit a row. The connection stays open, since a new one costs a process."""
-        client = self._probes.pop(server, None) or await _local(server)
+        client = self._probes.pop(server, None) or await _connect_locally(server)
         try:
             is_primary = await client.query("SELECT pg_is_in_recovery()") == ["f"]
             if is_primary:
@@ -282,7 +289,7 @@ class Patroni:
 
     def versions(self) -> dict[str, str]:
         """Return the versions of the four programs."""
-        commands = {"postgresql": (f"{_bin_dir()}/postgres", 2), "patroni": ("patroni", 1)}
+        commands = {"postgresql": (f"{_find_bin_dir()}/postgres", 2), "patroni": ("patroni", 1)}
         commands |= {"etcd": ("etcd", 2), "haproxy": ("haproxy", 2)}
         return {
             name: subprocess.check_output(
@@ -293,24 +300,24 @@ class Patroni:
 
     async def _http(self, host: str, request: str, data: Any = None) -> bytes:
         body = "" if data is None else json.dumps(data)
-        streams = await self.hosts.network.connect(host, self.addresses[host], _API_PORT)
-        with closing(Client(streams)) as client:
+        is_streaming = await self.hosts.network.connect(host, self.addresses[host], _API_PORT)
+        with closing(Client(is_streaming)) as client:
             head = f"{request} HTTP/1.0\r\nContent-Length: {len(body)}"
             client.writer.write(f"{head}\r\n\r\n{body}".encode())
             return (await client.reader.read()).partition(b"\r\n\r\n")[2]
 
 
-def _bin_dir() -> str:
+def _find_bin_dir() -> str:
     """Return Debian's directory for the programs of its newest PostgreSQL."""
     return str(max(Path("/usr/lib/postgresql").glob("*/bin")))
 
 
-async def _local(server: str) -> PostgresClient:
-    streams = await asyncio.open_unix_connection(WORK / server / f".s.PGSQL.{_PORT}")
-    return await PostgresClient.log_in(streams)
+async def _connect_locally(server: str) -> PostgresClient:
+    is_streaming = await asyncio.open_unix_connection(WORK / server / f".s.PGSQL.{_PORT}")
+    return await PostgresClient.log_in(is_streaming)
 
 
 async def _query(server: str, sql: str) -> list[str]:
     async with asyncio.timeout(_ANSWER_S):
-        with closing(await _local(server)) as client:
+        with closing(await _connect_locally(server)) as client:
             return await client.query(sql)

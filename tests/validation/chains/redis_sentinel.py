@@ -63,7 +63,7 @@ class RedisSentinel:
         """Start the master, the replicas without the delay of a diskless sync, and Sentinel."""
         master, *replicas = self.servers
 
-        async def sync_after(delay_s: int) -> bool:
+        async def set_sync_delay(delay_s: int) -> bool:
             reply = await _ask(master, "CONFIG", "SET", "repl-diskless-sync-delay", delay_s)
             return bool(reply == "OK")
 
@@ -79,12 +79,12 @@ class RedisSentinel:
             return all(known in info for info in infos)
 
         self._start_redis(master)
-        await wait_until("the master", lambda: sync_after(0))
+        await wait_until("the master", lambda: set_sync_delay(0))
         for host in replicas:
             await self.hosts.pause(0.7)
             self._start_redis(host)
         await wait_until("the replicas", replicas_are_online)
-        await sync_after(self.redis.repl_diskless_sync_delay // NS_PER_S)
+        await set_sync_delay(self.redis.repl_diskless_sync_delay // NS_PER_S)
         for name in self.hosts.draws.shuffled([*self.sentinels]):
             self._start_sentinel(name)
             await self.hosts.pause(1.5)
@@ -138,7 +138,7 @@ class RedisSentinel:
         client = RedisClient(await self.hosts.network.connect(host, address, _PORT))
         try:
             if (await client.ask("ROLE"))[0] != "master":
-                raise ServerError(f"{address} is no master")
+                raise ServerError(f"{address} is not a master")
         except BaseException:
             client.close()
             raise

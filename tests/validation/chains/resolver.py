@@ -14,7 +14,7 @@ from typing import Final
 from sengu.models.resolver.spec import ResolverSpec
 from sengu.sim.clock import NS_PER_S
 from tests.validation.chains.hosts import WORK
-from tests.validation.chains.network import Network, inside, run
+from tests.validation.chains.network import Network, enter_host, run
 
 CONSUL_DNS_PORT: Final = 8600
 
@@ -50,9 +50,9 @@ async def look_up(host: str, name: str) -> str:
 
     def in_thread() -> str:
         if ctypes.CDLL(None).unshare(_CLONE_FS):
-            raise SystemExit("a thread cannot have its own working directory")
+            raise SystemExit("unshare failed: cannot give a thread its own working directory")
         os.chdir(WORK / host)
-        with inside(host):
+        with enter_host(host):
             return str(socket.getaddrinfo(name, 0, socket.AF_INET, socket.SOCK_STREAM)[0][4][0])
 
     return await asyncio.to_thread(in_thread)

@@ -1,4 +1,4 @@
-"""One trial on real servers. It runs as the init of its own namespaces, so nothing outlives it."""
+"""Run one trial on real servers, as PID 1 of its own namespaces so that nothing outlives it."""
 
 from __future__ import annotations
 
@@ -30,8 +30,8 @@ from tests.validation.chains.redis_sentinel import RedisSentinel
 from tests.validation.chains.resolver import Event, look_up, probe_name
 from tests.validation.chains.truth import PROBE_S, Ack, Observations
 
-# The script starts at a random time, so that faults meet each timer anywhere in its cycle.
-_LEAST_REST_S: Final = 2.0
+# The script starts at a random time, so that faults occur at a random phase of each timer.
+_MIN_REST_S: Final = 2.0
 _RANDOM_REST_S: Final = 10.0
 _PROBE_ANSWER_S: Final = 1.0
 
@@ -63,7 +63,7 @@ class LabTrial:
         self.names = ConsulNames(design, store, self.hosts) if design.consul else None
         self.lookups = chain.lookups
         self.events: list[Event] = []
-        self.writers = [*_writers(design, store)]
+        self.writers = [*_find_writers(design, store)]
         if not self.writers:
             raise ValueError(f"no application writes to {store}")
         names = names_of(design)
@@ -90,7 +90,7 @@ class LabTrial:
             if self.names is not None:
                 versions |= self.names.versions()
                 await self.names.set_up()
-            rest_s = _LEAST_REST_S + _RANDOM_REST_S * self.hosts.draws.uniform()
+            rest_s = _MIN_REST_S + _RANDOM_REST_S * self.hosts.draws.uniform()
             self.zero_s, self.hosts.late_s = time.time() + rest_s, 0.0
             clients = [*map(self._write, self.writers), *map(self._observe, self.probes)]
             clients += [
@@ -100,28 +100,28 @@ class LabTrial:
             tasks += map(group.create_task, clients)
             tasks += [group.create_task(fault.inject(self.zero_s)) for fault in self.faults]
             await asyncio.sleep(self.chain.until_s - self._now_s())
-            late_s, seen = self.hosts.late_s, await self._observations()
+            late_s, observations = self.hosts.late_s, await self._collect_observations()
             for task in tasks:
                 task.cancel()
         return {
             **self.chain._asdict(),
-            **seen.outcome._asdict(),
+            **observations.outcome._asdict(),
             **name_metrics(self.events, self.lookups, self.cluster.servers[0], self.chain.until_s),
-            "acked": len(seen.acks),
+            "acked": len(observations.acks),
             "late_s": round(late_s, 2),
             "zero": datetime.fromtimestamp(self.zero_s, UTC).isoformat(),
             "addresses": self.hosts.network.addresses,
             "versions": versions,
-            "accepting": seen.accepting,
-            "gaps": seen.gaps,
-            "first_and_last_lost": seen.lost[:1] + seen.lost[-1:],
+            "accepting": observations.accepting,
+            "gaps": observations.gaps,
+            "first_and_last_lost": observations.lost[:1] + observations.lost[-1:],
             "events": self.events,
         }
 
     def _now_s(self) -> float:
         return round(time.time() - self.zero_s, 2)
 
-    async def _observations(self) -> Observations:
+    async def _collect_observations(self) -> Observations:
         until_s, stored = self.chain.until_s, {}
         acks = [ack for ack in self.acks if 0 <= ack.at_s <= until_s]
         probes = {server: [*times] for server, times in self.probes.items()}
@@ -179,7 +179,7 @@ class LabTrial:
                         self.probes[server].append(self._now_s())
 
 
-def _writers(design: DesignSpec, store: str) -> Iterator[Writer]:
+def _find_writers(design: DesignSpec, store: str) -> Iterator[Writer]:
     proxies = {host for block in design.haproxy.values() for host in block.hosts}
     for group in design.applications.values():
         use = group.stores.get(store)
@@ -191,7 +191,7 @@ def _writers(design: DesignSpec, store: str) -> Iterator[Writer]:
                 use.resolver == "system" and use.runtime == "libc" and design.consul is not None
             )
             if not (by_name or use.resolver == "sentinel" if design.redis else by_proxy):
-                ways = "the Sentinels, glibc with Consul, or a HAProxy on its own host"
+                ways = "the Sentinels, glibc with Consul, or an HAProxy on its own host"
                 raise ValueError(f"{name} must find the master through {ways}")
             yield Writer(name, host, use)
 

@@ -41,7 +41,9 @@ class Observations(NamedTuple):
     @property
     def accepting(self) -> dict[str, list[Interval]]:
         """The intervals in which each server accepted writes."""
-        return {server: merge(map(_around, times)) for server, times in self.probes.items()}
+        return {
+            server: merge(map(_make_probe_interval, times)) for server, times in self.probes.items()
+        }
 
     @property
     def two_masters(self) -> list[Interval]:
@@ -72,10 +74,12 @@ class Observations(NamedTuple):
     def outcome(self) -> Outcome:
         """The summary that is compared with simulated trials."""
         gaps, two_masters = self.gaps, self.two_masters
-        down_s = _length_s(gaps) - _length_s(intersect(gaps, two_masters))
+        down_s = _sum_lengths_s(gaps) - _sum_lengths_s(intersect(gaps, two_masters))
         is_back = not any(end == self.until_s and end - start > _BACK_S for start, end in gaps)
         masters = "+".join(self.masters)
-        return Outcome(_length_s(two_masters), len(self.lost), round(down_s, 1), masters, is_back)
+        return Outcome(
+            _sum_lengths_s(two_masters), len(self.lost), round(down_s, 1), masters, is_back
+        )
 
 
 def merge(intervals: Iterable[Interval]) -> list[Interval]:
@@ -97,9 +101,9 @@ def intersect(first: Iterable[Interval], second: Sequence[Interval]) -> list[Int
     return [(start_s, end_s) for start_s, end_s in shared if start_s < end_s]
 
 
-def _around(probed_s: float) -> Interval:
+def _make_probe_interval(probed_s: float) -> Interval:
     return round(probed_s - PROBE_S / 2, 2), round(probed_s + PROBE_S / 2, 2)
 
 
-def _length_s(intervals: Iterable[Interval]) -> float:
+def _sum_lengths_s(intervals: Iterable[Interval]) -> float:
     return round(sum(end_s - start_s for start_s, end_s in intervals), 1)

@@ -18,7 +18,7 @@ from matplotlib.figure import Figure
 
 from sengu.experiments.figures import palette
 from sengu.experiments.figures.style import house_style
-from tests.validation.chains.outcomes import Chain, chain_of
+from tests.validation.chains.outcomes import Chain, parse_chain
 from tests.validation.real_programs.hit_rule import describe, is_hit
 
 DATA: Final = Path(__file__).parents[2] / "fidelity" / "data" / "compressed-years"
@@ -38,7 +38,7 @@ Samples = Mapping[str, Mapping[str, Sequence[float]]]
 def read_chains(name: str) -> dict[str, Chain]:
     """Return the chains of ``years`` or ``scenarios``, by name."""
     with (DATA / f"{name}.csv").open(newline="", encoding="utf-8") as lines:
-        return {row["chain"]: chain_of(row) for row in csv.DictReader(lines)}
+        return {row["chain"]: parse_chain(row) for row in csv.DictReader(lines)}
 
 
 def read_samples(name: str) -> Samples:
@@ -52,12 +52,12 @@ def read_samples(name: str) -> Samples:
     return samples
 
 
-def total(samples: Samples, metric: str) -> float:
-    """Return the sum over all chains of each one's mean."""
+def sum_means(samples: Samples, metric: str) -> float:
+    """Return the sum of a metric's mean over all chains."""
     return sum(fmean(metrics[metric]) for metrics in samples.values())
 
 
-def scenario_misses(predicted: Samples, measured: Samples) -> Iterator[tuple[str, str]]:
+def find_scenario_misses(predicted: Samples, measured: Samples) -> Iterator[tuple[str, str]]:
     """Yield the (scenario, metric) pairs that miss under the rule of ``hit_rule``."""
     for name, metrics in measured.items():
         for metric, values in metrics.items():
@@ -67,7 +67,7 @@ def scenario_misses(predicted: Samples, measured: Samples) -> Iterator[tuple[str
                 yield name, metric
 
 
-def _year_table(predicted: Samples, measured: Samples) -> Iterator[str]:
+def _format_year_table(predicted: Samples, measured: Samples) -> Iterator[str]:
     yield f"| year | {' | '.join(f'{label}: predicted | measured' for label in METRICS.values())} |"
     yield "| --- " * (1 + 2 * len(METRICS)) + "|"
     for name, metrics in measured.items():
@@ -76,7 +76,7 @@ def _year_table(predicted: Samples, measured: Samples) -> Iterator[str]:
             values, value = predicted[name][metric], fmean(metrics[metric])
             cells += [f"{min(values):.0f}-{max(values):.0f} ({fmean(values):.0f})", f"{value:.0f}"]
         yield f"| {name} | {' | '.join(cells)} |"
-    sums = [(total(predicted, metric), total(measured, metric)) for metric in METRICS]
+    sums = [(sum_means(predicted, metric), sum_means(measured, metric)) for metric in METRICS]
     cells = [f"{mean:.0f} | {real:.0f} ({real / mean - 1:+.1%})" for mean, real in sums]
     yield f"| sum | {' | '.join(cells)} |"
 
@@ -104,11 +104,11 @@ def draw_years(predicted: Samples, measured: Samples, file: Path) -> None:
 def main(arguments: Sequence[str]) -> None:
     """Print the comparisons, and draw the figure if it is asked for."""
     predicted, measured = read_samples("years-predicted"), read_samples("years-measured")
-    print(*_year_table(predicted, measured), "", sep="\n")
+    print(*_format_year_table(predicted, measured), "", sep="\n")
     for file in arguments:
         draw_years(predicted, measured, Path(file))
     predicted, measured = read_samples("scenarios-predicted"), read_samples("scenarios-measured")
-    misses = [*scenario_misses(predicted, measured)]
+    misses = [*find_scenario_misses(predicted, measured)]
     count = sum(map(len, measured.values()))
     print(f"{count - len(misses)} of {count} quantities of the scenarios agree. The others:\n")
     for name, metric in misses:

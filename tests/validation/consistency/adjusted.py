@@ -36,10 +36,10 @@ MAX_Z: Final = 4.0
 
 def validate_adjusted(*, share: float = 1.0, workers: int = 1) -> list[Report]:
     """Simulate each point for a ``share`` of its years, and return one report per point."""
-    return [_report(*point, share, workers) for point in POINTS]
+    return [_make_report(*point, share, workers) for point in POINTS]
 
 
-def _report(design: str, profile: str, years: int, share: float, workers: int) -> Report:
+def _make_report(design: str, profile: str, years: int, share: float, workers: int) -> Report:
     point = StudyPoint(design, design_of(design), profile, profile_of(profile))
     long, short = (max(4, round(share * number)) for number in (years, years / 4))
     means = []
@@ -52,7 +52,7 @@ def _report(design: str, profile: str, years: int, share: float, workers: int) -
     facts += [
         _compare_means(means[0][name], mean) for name, mean in means[1].items() if name in means[0]
     ]
-    title = f"{design} under {profile}: {long:,} years as simulated, {short:,} others adjusted"
+    title = f"{design} under {profile}: {long:,} unadjusted and {short:,} adjusted years"
     return Report(title, facts=facts)
 
 
@@ -71,17 +71,17 @@ def _check_controls(directory: Path) -> Fact:
 
 
 def _compare_means(long: AdjustedMean, short: AdjustedMean) -> Fact:
-    error = math.hypot(_standard_error(long.plain), _standard_error(short.adjusted))
+    error = math.hypot(_infer_standard_error(long.plain), _infer_standard_error(short.adjusted))
     z = (short.adjusted.estimate - long.plain.estimate) / error if error else 0.0
     reduction = "" if short.factor is None else f"; variance {short_number(short.factor)} x smaller"
     return Fact(
-        f"{short.metric.label.strip()}: {long.plain.text()} as simulated, "
+        f"{short.metric.label.strip()}: {long.plain.text()} unadjusted, "
         f"{short.adjusted.text()} adjusted, z {z:+.1f}{reduction}",
         abs(z) < MAX_Z,
     )
 
 
-def _standard_error(interval: Interval) -> float:
+def _infer_standard_error(interval: Interval) -> float:
     """Return the standard error that an interval implies."""
     if interval.low is None or interval.high is None:
         return 0.0

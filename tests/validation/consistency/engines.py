@@ -121,7 +121,7 @@ def compare_engines(order: RunOrder, engines: Sequence[Engine] = ("fast", "audit
     for engine in engines:
         other = simulate(replace(order, engine=engine), traced=True)
         difference = first_difference(expected, [str(record) for record in other.trace], engine)
-        difference = difference or _first_differing_row(oracle, other, engine)
+        difference = difference or _find_differing_row(oracle, other, engine)
         if difference is not None:
             break
     return Comparison(order, len(expected), faults, difference)
@@ -144,9 +144,9 @@ def first_difference(expected: Sequence[str], actual: Sequence[str], engine: str
     return None
 
 
-def _first_differing_row(oracle: RunRecord, other: RunRecord, engine: str) -> str | None:
+def _find_differing_row(oracle: RunRecord, other: RunRecord, engine: str) -> str | None:
     """Return the first result that differs between equal traces; None if none does."""
-    rows, others = _result_rows(oracle), _result_rows(other)
+    rows, others = _list_result_rows(oracle), _list_result_rows(other)
     if len(rows) != len(others):
         return f"the traces agree, but naive has {len(rows)} rows, {engine} {len(others)}"
     for number, (row, actual) in enumerate(zip(rows, others, strict=True)):
@@ -159,7 +159,7 @@ def _first_differing_row(oracle: RunRecord, other: RunRecord, engine: str) -> st
     return None
 
 
-def _result_rows(record: RunRecord) -> list[Row]:
+def _list_result_rows(record: RunRecord) -> list[Row]:
     return [row for rows in record.rows.values() for row in rows]
 
 
@@ -176,12 +176,12 @@ PROFILE: Final = "cloud-2015"
 
 # Rate factor and horizon. At 500 times the rates, faults occur one at a time. At 8,000 times they
 # overlap, about thirty at once in the talk's design.
-_STORMS: Final = ((8000.0, 900.0), (8000.0, 900.0), (2000.0, 1500.0), (500.0, 1800.0))
+_STRESS_LEVELS: Final = ((8000.0, 900.0), (8000.0, 900.0), (2000.0, 1500.0), (500.0, 1800.0))
 
 
 def validate_engines(*, workers: int) -> list[Report]:
     """Compare the naive, fast and audit engines on 25 runs of each design."""
-    orders = list(_orders())
+    orders = list(_make_orders())
     with process_pool(workers) as pool:
         comparisons = list(map_in_order(pool, compare_engines, orders))
     differing = [comparison for comparison in comparisons if comparison.difference is not None]
@@ -193,12 +193,14 @@ def validate_engines(*, workers: int) -> list[Report]:
         f"({faults} faults, {lines} lines of trace each under naive, fast and audit)"
     )
     facts = [Fact(text, not differing), *(_difference_fact(comparison) for comparison in differing)]
-    return [Report("Naive, fast and audit engine, line for line", facts=facts)]
+    return [
+        Report("Traces of the naive, fast and audit engines, compared line by line", facts=facts)
+    ]
 
 
-def _orders() -> Iterator[RunOrder]:
+def _make_orders() -> Iterator[RunOrder]:
     for design, replication in product(shipped("design"), range(RUNS_PER_DESIGN)):
-        factor, horizon_s = _STORMS[replication % len(_STORMS)]
+        factor, horizon_s = _STRESS_LEVELS[replication % len(_STRESS_LEVELS)]
         yield stressed_order(design, PROFILE, replication, factor=factor, horizon_s=horizon_s)
 
 

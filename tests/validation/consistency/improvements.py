@@ -26,13 +26,13 @@ PROFILE: Final = "cloud-2026"
 TOP_PROPOSALS: Final = 3
 """The number of proposals that users are expected to read."""
 
-AS_GOOD: Final = 0.9
+MIN_SHARE_OF_BEST: Final = 0.9
 """Chosen: a change that saves this fraction of the best one's saving counts as equally good."""
 
 _WEB = {"web": {"instances": ["a", "b"], "stores": ["shop"]}}
 
 DESIGNS: Final[Mapping[str, str | dict[str, Any]]] = {
-    "two rooms, Redis": {
+    "two sites, Redis": {
         "hosts": {"a": "east", "b": "west", "c": "west"},
         "redis": {"shop": {"master": "a", "replicas": ["b"]}},
         "sentinel": {"shop": {"processes": ["a", "b", "c"]}},
@@ -49,7 +49,7 @@ DESIGNS: Final[Mapping[str, str | dict[str, Any]]] = {
         "postgresql": {"shop": ["db"]},
         "applications": _WEB,
     },
-    "two rooms, Patroni": {
+    "two sites, Patroni": {
         "hosts": {"a": "east", "b": "west", "pg1": "east", "pg2": "west", "witness": "west"},
         "postgresql": {"shop": ["pg1", "pg2"]},
         "patroni": ["shop"],
@@ -57,7 +57,7 @@ DESIGNS: Final[Mapping[str, str | dict[str, Any]]] = {
         "haproxy": {"lb": ["a", "b"]},
         "applications": _WEB,
     },
-    "one room, Patroni": {
+    "one site, Patroni": {
         "hosts": ["a", "b", "pg1", "pg2", "pg3"],
         "postgresql": {"shop": ["pg1", "pg2", "pg3"]},
         "patroni": ["shop"],
@@ -78,7 +78,9 @@ class Gain(NamedTuple):
     saved_s: float
 
 
-def gains_of(design_under_test: Design, profile: ProfileSpec, workers: int) -> list[Gain]:
+def evaluate_all_changes(
+    design_under_test: Design, profile: ProfileSpec, workers: int
+) -> list[Gain]:
     """Evaluate every valid single change, and return them with the best first."""
     variants = {
         change.text: changed(design_under_test, change.settings)
@@ -87,7 +89,7 @@ def gains_of(design_under_test: Design, profile: ProfileSpec, workers: int) -> l
     designs = {text: design.spec for text, design in variants.items() if design is not None}
     with worker_map(workers) as map_over:
         baseline_s, *others_s = map_over(
-            partial(_downtime_s, profile), [design_under_test.spec, *designs.values()]
+            partial(_estimate_downtime_s, profile), [design_under_test.spec, *designs.values()]
         )
     gains = [
         Gain(text, baseline_s - down_s) for text, down_s in zip(designs, others_s, strict=True)
@@ -95,24 +97,33 @@ def gains_of(design_under_test: Design, profile: ProfileSpec, workers: int) -> l
     return sorted(gains, key=lambda gain: -gain.saved_s)
 
 
-def _downtime_s(profile: ProfileSpec, design: DesignSpec) -> float:
+def _estimate_downtime_s(profile: ProfileSpec, design: DesignSpec) -> float:
     return estimate_year(design, profile, seed=1).mean_of("down_s")
 
 
 def validate_improvements(*, workers: int = 1) -> list[Report]:
     """Evaluate all changes of ten small designs."""
-    return [Report("The best single change among the first three", facts=[*_facts(workers)])]
+    return [
+        Report(
+            "The best single change is among the top three proposals",
+            facts=[*_check_designs(workers)],
+        )
+    ]
 
 
-def _facts(workers: int) -> Iterator[Fact]:
+def _check_designs(workers: int) -> Iterator[Fact]:
     profile = Profile.of(PROFILE)
     for name, definition in DESIGNS.items():
         design_under_test = Design.of(definition or name)
-        gains = gains_of(design_under_test, profile.spec, workers)
+        gains = evaluate_all_changes(design_under_test, profile.spec, workers)
         search = sengu.improve(design_under_test, profile, workers=workers).found
         min_saved_s = NOTABLE * search.baseline.mean_of("down_s")
         best = gains[0].saved_s if gains else 0.0
-        as_good = {gain.text for gain in gains if gain.saved_s >= max(min_saved_s, AS_GOOD * best)}
+        as_good = {
+            gain.text
+            for gain in gains
+            if gain.saved_s >= max(min_saved_s, MIN_SHARE_OF_BEST * best)
+        }
         # A proposal that combines two changes counts for each of them.
         first = {
             change.text for variant in search.helpful[:TOP_PROPOSALS] for change in variant.changes
@@ -120,7 +131,7 @@ def _facts(workers: int) -> Iterator[Fact]:
         proposed = (
             "; ".join(variant.text for variant in search.helpful[:TOP_PROPOSALS]) or "nothing"
         )
-        saves = f"{gains[0].text} saves {best / 60:.1f} min" if as_good else "nothing saves much"
+        saves = f"{gains[0].text} saves {best / 60:.1f} min" if as_good else "no change saves much"
         down = f"{search.baseline.mean_of('down_s') / 60:.1f} min of downtime a year"
         yield Fact(
             f"{name}: {saves} of {down}; proposed: {proposed}",

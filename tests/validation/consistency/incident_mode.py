@@ -42,7 +42,7 @@ from sengu.experiments.study.worker_map import worker_map
 from tests.support.shipped_specs import design_of, profile_of
 from tests.validation.report import Fact, Report
 
-_LARGE: Final = 5.0
+_EXPECTED_LARGE: Final = 5.0
 """Chosen: the number of large incidents expected in the simulated years."""
 
 
@@ -95,7 +95,7 @@ def agreement(studies: Sequence[IncidentStudy], years: Years) -> Agreement:
     size = years.values.size
     values = np.concatenate([study.values for study in studies])
     per_year = np.concatenate([study.a_year for study in studies]) / len(studies)
-    limit = _large_threshold(values, per_year * size) if years.incidents.size else math.inf
+    limit = _find_large_threshold(values, per_year * size) if years.incidents.size else math.inf
     large = values > limit
     seen, expected = int((years.incidents > limit).sum()), float(per_year[large].sum()) * size
     count_distribution = stats.poisson(expected)
@@ -110,20 +110,20 @@ def agreement(studies: Sequence[IncidentStudy], years: Years) -> Agreement:
     mean_variance = float(np.mean([study.estimate.standard_error**2 for study in studies])) / len(
         studies
     )
-    others = _without_large(years, limit)
+    others = _remove_large_incidents(years, limit)
     error = math.sqrt(mean_variance + float((large_terms**2).sum()) + others.variance)
     difference = mean - float(others.values.mean())
     return Agreement(limit, expected, seen, chance, difference / error if error else 0.0)
 
 
-def _large_threshold(values: NDArray[np.float64], expected: NDArray[np.float64]) -> float:
+def _find_large_threshold(values: NDArray[np.float64], expected: NDArray[np.float64]) -> float:
     """Return the threshold for large incidents, given each incident's expected count."""
     descending = np.argsort(-values, kind="stable")
-    index = int(np.searchsorted(np.cumsum(expected[descending]), _LARGE))
+    index = int(np.searchsorted(np.cumsum(expected[descending]), _EXPECTED_LARGE))
     return float(values[descending[min(index, values.size - 1)]])
 
 
-def _without_large(years: Years, limit: float) -> Years:
+def _remove_large_incidents(years: Years, limit: float) -> Years:
     """Return the years without their incidents above the limit."""
     large = years.incidents > limit
     removed = np.bincount(years.year[large], years.incidents[large], minlength=years.values.size)
@@ -162,38 +162,40 @@ MIN_P_VALUE: Final = 0.0027
 
 def validate_incident_mode(*, share: float = 1.0, workers: int = 1) -> list[Report]:
     """Simulate a ``share`` of each case's years and incidents; return one report per case."""
-    return [_report(case, share, workers) for case in CASES]
+    return [_make_report(case, share, workers) for case in CASES]
 
 
-def _report(case: Case, share: float, workers: int) -> Report:
+def _make_report(case: Case, share: float, workers: int) -> Report:
     design, profile = design_of(case.design), profile_of(case.profile)
     years = max(30, round(share * case.years))
     point = StudyPoint(case.design, design, case.profile, profile)
     metrics = [metric for metric in ESTIMATED if metric.word in case.words]
-    started_s = _cpu_s()
+    started_s = _read_cpu_s()
     with TemporaryDirectory(prefix="sengu-incident-mode-") as temporary:
         run_study(Study((point,), years, seed=1), Execution(workers), directory=Path(temporary))
-        spent_s = _cpu_s() - started_s
+        spent_s = _read_cpu_s() - started_s
         years_by_metric = [read_years(Path(temporary), metric) for metric in metrics]
     facts = []
     incidents = round(share * case.incidents)
     for metric, metric_years in zip(metrics, years_by_metric, strict=True):
         order = IncidentOrder(case.design, design, case.profile, profile, incidents, metric)
-        started_s = _cpu_s()
+        started_s = _read_cpu_s()
         with worker_map(workers) as map_over:
             studies = [
                 run_incident_study(replace(order, seed=2 + number), map_over)
                 for number in range(STUDIES)
             ]
-        facts.append(_compare(studies, metric_years, spent_s * STUDIES / (_cpu_s() - started_s)))
+        facts.append(
+            _compare(studies, metric_years, spent_s * STUDIES / (_read_cpu_s() - started_s))
+        )
     title = (
         f"{case.design} under {case.profile}: {years:,} years, "
-        f"{STUDIES} studies of {incidents:,} incidents a metric"
+        f"{STUDIES} studies of {incidents:,} incidents per metric"
     )
     return Report(title, facts=facts)
 
 
-def _cpu_s() -> float:
+def _read_cpu_s() -> float:
     """Return the CPU seconds of this process and its finished children."""
     return sum(os.times()[:4])
 
@@ -219,8 +221,8 @@ def _compare(studies: Sequence[IncidentStudy], years: Years, cpu_ratio: float) -
         f"{result.expected:.1f} were expected"
     )
     return Fact(
-        f"{metric.label}: {_scaled(float(years.values.mean()), years.variance**0.5, metric)} by "
-        f"years, {_scaled(estimate, math.sqrt(mean_variance / len(studies)), metric)} by "
+        f"{metric.label}: {_format(float(years.values.mean()), years.variance**0.5, metric)} by "
+        f"years, {_format(estimate, math.sqrt(mean_variance / len(studies)), metric)} by "
         f"incidents (a "
         f"study: +- {min_error} to {max_error}), z {result.errors:+.1f}"
         f"{large if result.expected else ''}; "
@@ -231,5 +233,5 @@ def _compare(studies: Sequence[IncidentStudy], years: Years, cpu_ratio: float) -
     )
 
 
-def _scaled(mean: float, error: float, metric: Metric) -> str:
+def _format(mean: float, error: float, metric: Metric) -> str:
     return f"{short_number(mean / metric.scale)} +- {short_number(error / metric.scale)}"

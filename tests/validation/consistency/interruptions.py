@@ -57,7 +57,7 @@ class Outcome(NamedTuple):
     def sentence(self) -> str:
         """A one-line description of the trial."""
         progress = (
-            "nothing to resume" if self.saved_runs is None else f"{self.saved_runs} runs kept"
+            "nothing to resume" if self.saved_runs is None else f"{self.saved_runs} runs saved"
         )
         damage = ", one chunk file truncated" if self.damaged else ""
         end = "identical tables" if self.identical else f"DIFFERENT TABLES: {self.error_output}"
@@ -85,14 +85,14 @@ def validate_interruptions(trials: int = TRIALS) -> list[Report]:
         if len(tables) != 1:
             fact = Fact("1 worker, 2 workers and Dask write identical tables", holds=False)
             return [Report(_TITLE, facts=[fact])]
-        outcomes = list(_outcomes(Path(directory), references, trials))
-    return [Report(_TITLE, facts=_facts(outcomes))]
+        outcomes = list(_run_trials(Path(directory), references, trials))
+    return [Report(_TITLE, facts=_summarise(outcomes))]
 
 
 _TITLE: Final = "Studies killed at random moments and resumed"
 
 
-def _facts(outcomes: Sequence[Outcome]) -> list[Fact]:
+def _summarise(outcomes: Sequence[Outcome]) -> list[Fact]:
     in_progress = [outcome for outcome in outcomes if outcome.saved_runs is not None]
     damaged = [outcome for outcome in outcomes if outcome.damaged]
     identical = sum(outcome.identical for outcome in outcomes)
@@ -110,7 +110,7 @@ def _facts(outcomes: Sequence[Outcome]) -> list[Fact]:
     ]
 
 
-def _outcomes(
+def _run_trials(
     directory: Path, references: dict[tuple[str, ...], _Reference], trials: int
 ) -> Iterator[Outcome]:
     kill_times = Streams(seed=0, replication=0).stream("validation", "interruptions")
@@ -126,7 +126,7 @@ def _outcomes(
             error_output = _run("resume", str(out), *resumed, "--chunk-runs", str(1 + number % 4))
         elif not (out / COMPLETE).exists():
             error_output = _run("run", *_study_arguments(out), *resumed, "--force")
-        identical = _tables(out) == references[started].tables
+        identical = _read_tables(out) == references[started].tables
         names = " ".join(started), " ".join(resumed)
         yield Outcome(*names, after_s, saved_runs, damaged, identical, error_output)
 
@@ -136,7 +136,7 @@ def _run_reference(directory: Path, arguments: tuple[str, ...]) -> _Reference:
     started_s = time.monotonic()
     error_output = _run("run", *_study_arguments(out), *arguments, "--chunk-runs", "1")
     took_s = time.monotonic() - started_s
-    tables = _tables(out)
+    tables = _read_tables(out)
     if tables is None:
         raise RuntimeError(f"the uninterrupted study did not finish: {error_output}")
     return _Reference(tables, took_s)
@@ -182,7 +182,7 @@ def _truncate_chunk(chunks: Path) -> bool:
     return True
 
 
-def _tables(out: Path) -> tuple[bytes, ...] | None:
+def _read_tables(out: Path) -> tuple[bytes, ...] | None:
     """Return the bytes of all tables, or None if the study has not finished."""
     if not (out / COMPLETE).exists():
         return None

@@ -36,7 +36,7 @@ class Years(NamedTuple):
     replications: range
 
 
-def events_of(years: Years, seed: int) -> list[int]:
+def count_events(years: Years, seed: int) -> list[int]:
     """Return the number of events in each year."""
     design, profile = design_of(years.design), profile_of(years.profile)
     events = []
@@ -47,7 +47,7 @@ def events_of(years: Years, seed: int) -> list[int]:
     return events
 
 
-def fact_of(design: str, profile: str, events: list[int]) -> Fact:
+def compare_with_median(design: str, profile: str, events: list[int]) -> Fact:
     """Compare the most expensive year with the median year."""
     typical, largest = median(events), max(events)
     return Fact(
@@ -61,16 +61,16 @@ def validate_longest_years(years: int, *, seed: int, workers: int) -> list[Repor
     """Simulate ``years`` years of each built-in design under each profile."""
     profiles = [name for name in shipped("profile") if profile_of(name).faults]
     pairs = list(product(shipped("design"), profiles))
-    tasks = [Years(*pair, batch) for pair in pairs for batch in _batches(range(years))]
+    tasks = [Years(*pair, batch) for pair in pairs for batch in _split_into_batches(range(years))]
     with process_pool(workers) as pool:
-        results = map_in_order(pool, partial(events_of, seed=seed), tasks)
+        results = map_in_order(pool, partial(count_events, seed=seed), tasks)
         events: dict[tuple[str, str], list[int]] = {pair: [] for pair in pairs}
         for task, counts in zip(tasks, results, strict=True):
             events[task.design, task.profile] += counts
-    facts = [fact_of(*pair, yearly_events) for pair, yearly_events in events.items()]
+    facts = [compare_with_median(*pair, yearly_events) for pair, yearly_events in events.items()]
     return [Report(f"The longest of {years:,} years", facts=facts)]
 
 
-def _batches(years: range) -> Iterator[range]:
+def _split_into_batches(years: range) -> Iterator[range]:
     for first in range(0, len(years), _BATCH_YEARS):
         yield years[first : first + _BATCH_YEARS]

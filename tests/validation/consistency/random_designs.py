@@ -1,7 +1,7 @@
 """Fuzz test: invariants that every design must satisfy under frequent faults.
 
 A design may be rejected with a reason. Otherwise it must not raise, have an outage without a fault,
-have one that operators never end, or exceed a CPU limit. Its tables must be consistent, and
+have an outage that operators never end, or exceed a CPU limit. Its tables must be consistent, and
 identical for any key order, for the output of `sengu show`, and under all engines.
 """
 
@@ -43,8 +43,8 @@ MAX_OUTAGE_S: Final = 3 * 86_400.0
 """Chosen: few faults last a day, and operators clear their after-effects within hours."""
 
 _DAY_NS: Final = 86_400 * NS_PER_S
-_STORM_NS: Final = 300 * NS_PER_S
-_STORM: Final = 4000.0
+_STRESS_HORIZON_NS: Final = 300 * NS_PER_S
+_STRESS_FACTOR: Final = 4000.0
 """The fault rate factor for the engine comparison, which is short as the naive engine is slow."""
 
 _SHRINKING_S: Final = 120.0
@@ -66,16 +66,16 @@ class Refused(Exception):
 def trial(seed: int, days: float = DAYS) -> Outcome:
     """Check the invariants on one random design, and shrink it if one is violated."""
     design, profile_block = drawn(seed)
-    outcome = judge(design, profile_block, days)
+    outcome = check_invariants(design, profile_block, days)
     if outcome.fault:
         design = _shrink(design, profile_block, days, outcome.fault)
-        shrunk = judge(design, profile_block, days)
+        shrunk = check_invariants(design, profile_block, days)
         reproduction = f"{shrunk.details}\n{json.dumps(design)}\n{json.dumps(profile_block)}"
         return outcome._replace(details=f"seed {seed}: {shrunk.fault}\n{reproduction}")
     return outcome
 
 
-def judge(design: Block, profile_block: Block, days: float) -> Outcome:
+def check_invariants(design: Block, profile_block: Block, days: float) -> Outcome:
     """Check the invariants on a design under a profile."""
     began_s = process_time()
     try:
@@ -102,9 +102,9 @@ def _find_violation(design: Block, profile_block: Block, horizon_ns: int) -> tup
     order = RunOrder("random", loaded.spec, "storms", storms, horizon_ns=horizon_ns)
 
     unplanned = {**design, "operator": {**design.get("operator", {}), "swaps": None}}
-    calm = storms.model_copy(update={"faults": {}})
+    fault_free = storms.model_copy(update={"faults": {}})
     unswapped = parse_design(json.dumps(unplanned)).spec
-    run = simulate(replace(order, design=unswapped, profile=calm)).run
+    run = simulate(replace(order, design=unswapped, profile=fault_free)).run
     if wrong := {key: run[key] for key in ("downtime_s", "split_brain_s") if run[key]}:
         return "an outage without any fault", str(wrong)
 
@@ -117,10 +117,10 @@ def _find_violation(design: Block, profile_block: Block, horizon_ns: int) -> tup
     others = {"reversed key order": _reverse_keys(design), "show": resolved_yaml(loaded.spec)}
     for variant, other in others.items():
         rerun = simulate(replace(order, design=parse_design(other).spec))
-        if difference := _difference(record, rerun):
+        if difference := _describe_difference(record, rerun):
             return f"a different result with {variant}", difference
 
-    storm = replace(order, profile=stress(storms, _STORM), horizon_ns=_STORM_NS)
+    storm = replace(order, profile=stress(storms, _STRESS_FACTOR), horizon_ns=_STRESS_HORIZON_NS)
     disagreement = compare_engines(storm).difference
     return ("engines that disagree", disagreement) if disagreement else ("", "")
 
@@ -136,7 +136,7 @@ def _reverse_keys(design: Block) -> str:
     return json.dumps(reverse(design))
 
 
-def _difference(record: RunRecord, other: RunRecord) -> str:
+def _describe_difference(record: RunRecord, other: RunRecord) -> str:
     """Describe the first differing value; return an empty string if there is none."""
     for name, rows in record.rows.items():
         others = other.rows[name]
@@ -152,7 +152,7 @@ def _difference(record: RunRecord, other: RunRecord) -> str:
 def _shrink(design: Block, profile_block: Block, days: float, fault: str) -> Block:
     """Remove every part of the design that is not needed to reproduce the violation."""
     until_s = process_time() + _SHRINKING_S
-    paths = list(_paths(design))
+    paths = list(_list_paths(design))
     while paths and process_time() < until_s:
         path = paths.pop(0)
         candidate = deepcopy(design)
@@ -164,12 +164,12 @@ def _shrink(design: Block, profile_block: Block, days: float, fault: str) -> Blo
             del block[last]
         except (KeyError, IndexError):
             continue
-        if judge(candidate, profile_block, days).fault == fault:
+        if check_invariants(candidate, profile_block, days).fault == fault:
             design = candidate
     return design
 
 
-def _paths(node: Any) -> Iterator[tuple[Any, ...]]:
+def _list_paths(node: Any) -> Iterator[tuple[Any, ...]]:
     """Yield the path of each value, breadth first."""
     level: list[tuple[tuple[Any, ...], Any]] = [((), node)]
     while level:

@@ -73,7 +73,7 @@ def validate_splitting(*, share: float = 1.0, workers: int = 1) -> list[Report]:
     designs = [_compare_design(case, share, workers) for case in DESIGNS]
     return [
         Report(f"All units down, hours in {MEASURED_H:g} h", facts=units),
-        Report("Designs, a month", facts=designs),
+        Report("Designs, per month", facts=designs),
     ]
 
 
@@ -83,7 +83,7 @@ def _compare_units(case: UnitsCase, share: float, workers: int) -> Fact:
             return model_of(units).sample(round(share * runs), seed=seed, pool=pool)
 
     def mean(units: Units, runs: int, seed: int) -> _Mean:
-        samples, cpu_s = _timed(lambda: sample(units, runs, seed))
+        samples, cpu_s = _time_call(lambda: sample(units, runs, seed))
         return _Mean(*mean_of(samples[:, 0]), cpu_s)
 
     plain = mean(case.units._replace(splits=(1,)), case.runs, 1)
@@ -109,7 +109,7 @@ def _compare_design(case: DesignCase, share: float, workers: int) -> Fact:
             seed=seed,
         )
         with worker_map(workers) as map_over:
-            study, cpu_s = _timed(partial(run_splitting_study, order, map_over))
+            study, cpu_s = _time_call(partial(run_splitting_study, order, map_over))
         scaled = (study.interval.estimate, study.standard_error)
         return _Mean(scaled[0] / metric.scale, scaled[1] / metric.scale, cpu_s)
 
@@ -118,7 +118,7 @@ def _compare_design(case: DesignCase, share: float, workers: int) -> Fact:
     return _compare_means(f"{case.design} under {case.profile}, {label}", plain, trees, case.splits)
 
 
-def _timed(work: Callable[[], T]) -> tuple[T, float]:
+def _time_call(work: Callable[[], T]) -> tuple[T, float]:
     """Return the result of ``work``, and the CPU seconds of this process and its children."""
     started_s = sum(os.times()[:4])
     result = work()

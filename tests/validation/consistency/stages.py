@@ -34,8 +34,8 @@ YEARS: Final = {
 }
 """The simulated years per design: ten thousand in all, mostly of cheap designs.
 
-The designs of the measurements have no supervisor: a killed process stays dead, and Sentinels retry
-all year, at fifty times the cost.
+The designs that mirror the measured clusters have no supervisor: a killed process stays dead, and
+Sentinels retry all year, at fifty times the cost.
 """
 
 PROFILE: Final = "cloud-2015"

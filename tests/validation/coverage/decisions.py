@@ -67,7 +67,7 @@ def measure(row: tuple[tuple[float, float, float], str], studies: int = STUDIES)
     )
 
 
-def grid() -> Iterator[tuple[tuple[float, float, float], str]]:
+def list_scenarios() -> Iterator[tuple[tuple[float, float, float], str]]:
     """Yield all rows of the table."""
     yield from product(PAIRS, DISTRIBUTIONS)
 
@@ -75,11 +75,12 @@ def grid() -> Iterator[tuple[tuple[float, float, float], str]]:
 def main() -> int:
     """Measure all rows in parallel and return the exit code."""
     with process_pool(processors()) as pool:
-        results = list(map_in_order(pool, measure, grid()))
+        results = list(map_in_order(pool, measure, list_scenarios()))
     print(
         f"Decisions between two designs, within {MAX_YEARS:,} years; a difference below "
-        f"{100 * GOAL.worth_share:g} % does not matter.\n{STUDIES:,} studies a row; years: the "
-        "median at the end.\n"
+        f"{100 * GOAL.worth_share:g} % does not matter.\n{STUDIES:,} studies per row. "
+        "first, second, shared: outages per year; lengths: their distribution;\n"
+        "right, wrong: fraction of decisions; years: median at the stop.\n"
     )
     print(
         f"{'first':>6}{'second':>7}{'shared':>7}  {'lengths':<12}{'right':>7}{'wrong':>7}"

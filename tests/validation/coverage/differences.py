@@ -144,7 +144,7 @@ def measure(scenario: Scenario, samples: int = SAMPLES) -> Coverage:
             means = pair.means(sample, scenario.years)
             paired = difference_of_designs(first, second, means)
             bounds.append(
-                [*map(_bounds, (paired, difference(first - second), mean(first - second)))]
+                [*map(_get_bounds, (paired, difference(first - second), mean(first - second)))]
             )
     lows, highs = np.array(bounds).transpose(2, 1, 0)
     above, below = (lows > truth).sum(axis=1) / samples, (highs < truth).sum(axis=1) / samples
@@ -156,12 +156,12 @@ def measure(scenario: Scenario, samples: int = SAMPLES) -> Coverage:
     return Coverage(scenario, above[0], below[0], coverage[1], coverage[2], *widths)
 
 
-def _bounds(interval: Interval) -> tuple[float, float]:
+def _get_bounds(interval: Interval) -> tuple[float, float]:
     low = -math.inf if interval.low is None else interval.low
     return low, math.inf if interval.high is None else interval.high
 
 
-def grid() -> Iterator[Scenario]:
+def list_scenarios() -> Iterator[Scenario]:
     """Yield all rows of the table."""
     for (first, second, shared), distribution, years in product(PAIRS, LOG_SDS, YEARS):
         yield Scenario(first, second, distribution, years, shared)
@@ -179,7 +179,7 @@ def format_row(result: Coverage) -> str:
     )
 
 
-def summary_lines(results: list[Coverage]) -> Iterator[str]:
+def format_summary(results: list[Coverage]) -> Iterator[str]:
     """Yield the summary: the lowest coverage by distribution and number of years."""
     yield f"{'':<12}" + "".join(f"{f'n = {years:,}':^23}" for years in YEARS).rstrip()
     yield f"{'':<12}" + (f"{'this':>7}{'years':>7}{'Hall':>7}  " * len(YEARS)).rstrip()
@@ -202,15 +202,16 @@ _coverage, _by_years, _hall = (attrgetter(name) for name in ("coverage", "by_yea
 def main() -> int:
     """Measure all rows in parallel and return the exit code."""
     with process_pool(processors()) as pool:
-        results = list(map_in_order(pool, measure, grid()))
+        results = list(map_in_order(pool, measure, list_scenarios()))
     error = math.sqrt(CONFIDENCE * (1 - CONFIDENCE) / SAMPLES)
     print(
         f"Nominal {100 * CONFIDENCE:g} % intervals of the difference in mean yearly downtime "
-        f"between two designs.\nSeed {SEED}, {SAMPLES:,} samples a row, Monte Carlo error "
-        f"{error:.3f}. first, second, shared: outages a year. covers: share of\nintervals with "
-        "the true value; above, below: that lie above or below it; width: median, in standard\n"
-        "deviations of the mean difference (3.92 if only the mean is unknown); years: from totals "
-        "alone.\n"
+        f"between two designs.\nSeed {SEED}, {SAMPLES:,} samples per row, Monte Carlo error "
+        f"{error:.3f}. first, second, shared: outages per year. covers: fraction of\n"
+        "intervals that contain the true value; above, below: fraction entirely above or below it;"
+        "\nwidth: median, in standard "
+        "deviations of the mean difference (3.92 if only the mean is unknown);\n"
+        "second years column: coverage of the interval from annual totals alone.\n"
     )
     print(
         f"{'first':>6}{'second':>7}{'shared':>7}  {'lengths':<12}{'years':>6}{'covers':>8}"
@@ -218,7 +219,7 @@ def main() -> int:
     )
     print(*map(format_row, results), sep="\n")
     print("\nLowest coverage of each interval, on the same samples:\n")
-    print(*summary_lines(results), sep="\n")
+    print(*format_summary(results), sep="\n")
     failed = [result for result in results if result.coverage < MIN_COVERAGE - 2 * error]
     worst = min(results, key=lambda result: result.coverage)
     print(f"\n{len(results)} rows; lowest coverage {worst.coverage:.3f}: {worst.scenario}")

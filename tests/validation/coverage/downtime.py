@@ -124,13 +124,13 @@ def uniforms(stream: Stream, count: int) -> Floats:
 def lengths(distribution: str, quantiles: Floats) -> Floats:
     """Return the given quantiles of a distribution of outage lengths with mean 1."""
     if distribution == MIXED:
-        return _mixed(quantiles)
+        return _compute_mixture_quantiles(quantiles)
     s = LOG_SDS[distribution]
     values: Floats = np.exp(s * ndtri(quantiles) - s * s / 2) if s else -np.log(quantiles)
     return values
 
 
-def _mixed(quantiles: Floats) -> Floats:
+def _compute_mixture_quantiles(quantiles: Floats) -> Floats:
     is_manual = quantiles >= 0.99
     within = np.where(is_manual, (quantiles - 0.99) / 0.01, quantiles / 0.99)
     # The lowest quantile of the manual repairs may round to 0.
@@ -198,7 +198,7 @@ def measure(cell: Cell, samples: int = SAMPLES) -> Coverage:
     )
 
 
-def _high_of_zeros(years: int) -> float:
+def _compute_bound_without_outages(years: int) -> float:
     return never_seen(years, CONFIDENCE, largest=MINUTES_PER_YEAR).high or 0.0
 
 
@@ -211,7 +211,7 @@ def bounds(sampled: Samples, years: int) -> tuple[Floats, Floats]:
     starts = (np.cumsum(sampled.counts) - sampled.counts)[seen]
     unseen = np.maximum.reduceat(sampled.parts, starts) if starts.size else np.zeros(0)
     unseen = unseen * unseen_factor(sampled.counts[seen].astype(np.float64))
-    low, high = np.zeros(seen.size), np.full(seen.size, _high_of_zeros(years))
+    low, high = np.zeros(seen.size), np.full(seen.size, _compute_bound_without_outages(years))
     low[seen], high[seen] = compound_bounds(
         sampled.totals[seen].sum(axis=1), squares[seen], unseen, CONFIDENCE
     )
@@ -231,10 +231,10 @@ def hall_bounds(sampled: Samples, years: int) -> tuple[Floats, Floats]:
     error = spread / math.sqrt(years)
     low = centre - inverse_cubic(critical_t, third / scale**3, years) * error
     high = centre - inverse_cubic(-critical_t, third / scale**3, years) * error
-    return np.where(seen, low, 0.0), np.where(seen, high, _high_of_zeros(years))
+    return np.where(seen, low, 0.0), np.where(seen, high, _compute_bound_without_outages(years))
 
 
-def table(results: Sequence[Coverage]) -> Iterator[str]:
+def format_table(results: Sequence[Coverage]) -> Iterator[str]:
     """Yield the table's lines, with the distributions side by side."""
     distributions = list(LOG_SDS)
     yield f"{'':40}" + "".join(f"{distribution:^28}" for distribution in distributions).rstrip()
@@ -255,7 +255,7 @@ def table(results: Sequence[Coverage]) -> Iterator[str]:
         )
 
 
-def summary_lines(results: Sequence[Coverage]) -> Iterator[str]:
+def format_summary(results: Sequence[Coverage]) -> Iterator[str]:
     """Yield the summary: the lowest coverage by distribution and number of years."""
     yield f"{'lengths':<12}" + "".join(f"{f'n = {years:,}':^18}" for years in YEARS).rstrip()
     yield f"{'':<12}" + (f"{'gamma':>9}{'Hall':>7}  " * len(YEARS)).rstrip()
@@ -271,15 +271,15 @@ def summary_lines(results: Sequence[Coverage]) -> Iterator[str]:
         yield line.rstrip()
 
 
-def mixture_lines() -> Iterator[str]:
+def format_mixture_coverage() -> Iterator[str]:
     """Yield the coverage under `MIXED`, by the number of outages expected in 1,000 years."""
-    yield f"The length of outages is {MIXED}: a failover of 15 s, or 2 h."
+    yield f"Outage lengths ({MIXED}): a 15 s failover, or a 2 h manual repair."
     for power in range(2, 7):
         cell = Cell(10.0**-power, "1 h", 1_000, MIXED)
         result = measure(cell)
         outages = cell.per_year * cell.years
         yield (
-            f"{outages:>8,.0f} outages expected, {outages / 100:>7,.1f} by hand: "
+            f"{outages:>8,.0f} outages expected, {outages / 100:>7,.1f} manual: "
             f"coverage {result.coverage:.3f}, Hall's {result.hall:.3f}"
         )
 
@@ -289,21 +289,22 @@ def main() -> int:
     with process_pool(processors()) as pool:
         results = list(map_in_order(pool, measure, grid()))
     print(
-        f"Nominal {100 * CONFIDENCE:g} % intervals of mean yearly downtime: Poisson outages a year,"
-        " lengths exponential or\nlognormal (s: deviation of the logarithm). Seed "
-        f"{SEED}, {min(result.samples for result in results):,} to {SAMPLES:,} samples a cell, "
+        f"Nominal {100 * CONFIDENCE:g} % intervals of mean yearly downtime: Poisson outages,"
+        " lengths exponential or\nlognormal (s: standard deviation of the log). Seed "
+        f"{SEED}, {min(result.samples for result in results):,} to {SAMPLES:,} samples per cell, "
         f"Monte Carlo "
         f"error {min(result.error for result in results):.4f} to "
         f"{max(result.error for result in results):.4f}.\n"
-        "a year: outages. zeros: share of samples without any (first column). covers: share of "
-        "intervals with\nthe true mean; above, below: that lie above, below it. width: median "
-        "of (high - low) / true mean, of the\nsamples with an outage.\n"
+        "a year: outages per year. zeros: fraction of samples without an outage (first "
+        "distribution).\ncovers: fraction of intervals that contain the true mean; above, below: "
+        "fraction entirely above or\nbelow it. width: median of (high - low) / true mean, over the "
+        "samples with an outage.\n"
     )
-    print(*table(results), sep="\n")
+    print(*format_table(results), sep="\n")
     print("\nLowest coverage of this interval and of Hall's, on the same samples:\n")
-    print(*summary_lines(results), sep="\n")
-    print("\nBeyond the assumption, which no sample can check:\n")
-    print(*mixture_lines(), sep="\n")
+    print(*format_summary(results), sep="\n")
+    print("\nWhen the interval's assumption is violated, which no sample can reveal:\n")
+    print(*format_mixture_coverage(), sep="\n")
     failed = [result for result in results if result.coverage < MIN_COVERAGE - 2 * result.error]
     worst = min(results, key=lambda result: result.coverage)
     print(f"\n{len(results)} cells; lowest coverage {worst.coverage:.4f}: {worst.cell}")

@@ -123,7 +123,7 @@ class ToyIncidents(IncidentLooks):
         return ToyWork(index, self.times[wanted.design], self._on_progress)
 
 
-def toy_years(random: Stream, years: range) -> list[tuple[int, float]]:
+def sample_toy_years(random: Stream, years: range) -> list[tuple[int, float]]:
     """Sample whole years of the toy, and return the year and harm of each incident."""
     incidents, shares = list[tuple[int, float]](), RATES_PER_S / RATE_PER_S
 
@@ -170,9 +170,9 @@ def run_to_goal(scenario: Scenario, number: int) -> StudyOutcome:
     streams, before = Streams(SEED, number), 0
     for years in goal.looks(MAX_YEARS):
         for name, so_far in history.items():
-            so_far.extend(toy_years(streams.stream("years", name), range(before, years)))
+            so_far.extend(sample_toy_years(streams.stream("years", name), range(before, years)))
         before = years
-        samples = [_sample(years, history[name], factor) for name, factor in times.items()]
+        samples = [_make_sample(years, history[name], factor) for name, factor in times.items()]
         look = Look(years, tuple(goal.reaches(names, samples)))
         if look.reaches_goal(goal):
             means = [downtime_minutes(sample) for sample in samples]
@@ -187,7 +187,7 @@ def run_to_goal(scenario: Scenario, number: int) -> StudyOutcome:
     return StudyOutcome(None, False, years)
 
 
-def _sample(years: int, incidents: Sequence[tuple[int, float]], times: float) -> Sample:
+def _make_sample(years: int, incidents: Sequence[tuple[int, float]], times: float) -> Sample:
     """Build a sample in which the incidents' harm counts as downtime."""
     numbers, values = (np.array(column) for column in zip(*incidents, strict=True))
     down_s = times * values
@@ -218,7 +218,10 @@ def measure(scenario: Scenario, studies: int = STUDIES) -> list[StudyOutcome]:
 def main() -> int:
     """Measure all rows in parallel and return the exit code."""
     failed = 0
-    print(f"{'a mean, or two toys':<34}{'ended':>8}{'right':>8}{'by incidents':>14}{'years':>7}")
+    print(
+        f"{'goal (precision, harm ratio)':<34}{'decided':>8}"
+        f"{'right':>8}{'by incidents':>14}{'years':>7}"
+    )
     with process_pool(processors()) as pool:
         for scenario, outcomes in zip(ROWS, map_in_order(pool, measure, ROWS), strict=True):
             decided = [outcome for outcome in outcomes if outcome.right is not None]

@@ -179,7 +179,7 @@ def _summarise(scenario: Scenario, results: Floats) -> StoppingResult:
     )
 
 
-def grid() -> Iterator[Scenario]:
+def list_scenarios() -> Iterator[Scenario]:
     """Yield all rows of the table."""
     for per_year, distribution in DISTRIBUTIONS:
         for error_share in ERRORS:
@@ -201,14 +201,15 @@ def format_row(result: StoppingResult) -> str:
 def main() -> int:
     """Measure all rows in parallel and return the exit code."""
     with process_pool(processors()) as pool:
-        results = list(map_in_order(pool, measure, grid()))
+        results = list(map_in_order(pool, measure, list_scenarios()))
     print(
         "Studies that run until mean yearly downtime is known to a relative error: nominal "
-        f"{100 * CONFIDENCE:g} % intervals at the stop.\nFirst look at {FIRST_LOOK} years, then "
-        f"sqrt 2 times as many; at least {MIN_EVENTS} outages. Seed {SEED}.\n"
-        "covers: share of intervals with the true mean; above, below: that lie above or below it; "
-        "within: share of\nestimates within the target error; bias: mean of the estimates minus "
-        "the truth; years: median at the\nstop; least: (1.96 / g')^2 CV^2, the years needed "
+        f"{100 * CONFIDENCE:g} % intervals at the stop.\nFirst interim analysis at "
+        f"{FIRST_LOOK} years, then at "
+        f"sqrt(2) times as many;\nat least {MIN_EVENTS} outages. Seed {SEED}.\n"
+        "covers: fraction of intervals that contain the true mean; above, below: fraction entirely "
+        "above or below it;\nwithin: fraction of estimates within the target error; bias: mean "
+        "relative error; years: median at the stop;\nleast: (1.96 / g')^2 CV^2, the years needed "
         "if only the mean is unknown.\n"
     )
     print(

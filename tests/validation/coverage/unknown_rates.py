@@ -87,19 +87,19 @@ class Coverage(NamedTuple):
 def measure(record: int, samples: int, seed: int = 1) -> Coverage:
     """Measure the coverage with a record of ``record`` years."""
     stream = Streams(seed, record).stream("records")
-    return Coverage(*np.mean([_sample(record, stream) for _ in range(samples)], axis=0))
+    return Coverage(*np.mean([_run_sample(record, stream) for _ in range(samples)], axis=0))
 
 
-def _uniforms(stream: Stream, number: int) -> Floats:
+def _draw_uniforms(stream: Stream, number: int) -> Floats:
     return np.array([stream.uniform() for _ in range(number)])
 
 
-def _sample(record: int, stream: Stream) -> tuple[float, bool, bool, bool]:
+def _run_sample(record: int, stream: Stream) -> tuple[float, bool, bool, bool]:
     rates: dict[str, Distribution] = {}
     for name, cause in CAUSES.items():
         exposure = cause.targets * record
-        seen = poisson.ppf(stream.uniform(), cause.rate * exposure)
-        rates[name] = Counted.in_years(int(seen), exposure)
+        failures = poisson.ppf(stream.uniform(), cause.rate * exposure)
+        rates[name] = Counted.in_years(int(failures), exposure)
     unknown = RateUncertainty(rates)
     rates_covered = [
         _covers(rate_bounds(rates[name]), cause.rate) for name, cause in CAUSES.items()
@@ -107,20 +107,22 @@ def _sample(record: int, stream: Stream) -> tuple[float, bool, bool, bool]:
     totals, means, parts = [], [], []
     fault_counts = {
         name: poisson.ppf(
-            _uniforms(stream, YEARS), cause.targets * YEAR_S / rates[name].mean_s
+            _draw_uniforms(stream, YEARS), cause.targets * YEAR_S / rates[name].mean_s
         ).astype(np.int64)
         for name, cause in CAUSES.items()
     }
-    lengths = {name: ndtri(_uniforms(stream, int(fault_counts[name].sum()))) for name in CAUSES}
+    lengths = {
+        name: ndtri(_draw_uniforms(stream, int(fault_counts[name].sum()))) for name in CAUSES
+    }
     for design in (0, 1):
         outages = {
             name: cause.medians[design] * np.exp(cause.log_sd * lengths[name])
             for name, cause in CAUSES.items()
         }
-        by_cause = {name: _by_year(fault_counts[name], outages[name]) for name in CAUSES}
+        by_cause = {name: _sum_by_year(fault_counts[name], outages[name]) for name in CAUSES}
         totals.append(np.sum([*by_cause.values()], axis=0))
         means.append(rare_mean(totals[-1], np.concatenate([*outages.values()])))
-        parts.append({name: _part(years) for name, years in by_cause.items()})
+        parts.append({name: _estimate_cause_mean(years) for name, years in by_cause.items()})
     down = with_unknown_rates(means[1], parts[1], unknown)
     difference = difference_of_designs(totals[1], totals[0], (means[1], means[0]))
     widened = difference_with_unknown_rates(difference, (parts[1], parts[0]), (unknown, unknown))
@@ -132,13 +134,13 @@ def _sample(record: int, stream: Stream) -> tuple[float, bool, bool, bool]:
     )
 
 
-def _by_year(fault_counts: NDArray[np.int64], outages: Floats) -> Floats:
+def _sum_by_year(fault_counts: NDArray[np.int64], outages: Floats) -> Floats:
     years = np.zeros(YEARS)
     np.add.at(years, np.repeat(np.arange(YEARS), fault_counts), outages)
     return years
 
 
-def _part(years: Floats) -> Interval:
+def _estimate_cause_mean(years: Floats) -> Interval:
     """Return a cause's mean downtime as a summary reports it."""
     return mean(years) if 2 * np.count_nonzero(years) > YEARS else rare_mean(years)
 

@@ -123,7 +123,7 @@ def is_down(system: System) -> bool:
     return system.condition in DOWN
 
 
-def _rates(system: System) -> Iterator[tuple[float, System]]:
+def _list_transitions(system: System) -> Iterator[tuple[float, System]]:
     """Yield the hourly transition rates.
 
     A processor without enough sensors or actuators neither fails nor reboots.
@@ -151,7 +151,7 @@ def _rates(system: System) -> Iterator[tuple[float, System]]:
 
 def chain_of(until: Callable[[System], bool] = lambda _: False) -> Chain[System]:
     """Return the system as a Markov chain that starts with all components working."""
-    return Chain(System(), _rates, until=until)
+    return Chain(System(), _list_transitions, until=until)
 
 
 @cache
@@ -286,7 +286,7 @@ def _run(until_h: float, kernel: Kernel) -> list[float]:
     return [up_h, danger_h, DOWN.index(condition) if condition in DOWN else -1]
 
 
-def _share_row(name: str, happened: NDArray[np.bool_]) -> Row:
+def _make_share_row(name: str, happened: NDArray[np.bool_]) -> Row:
     value = exact()[name]
     share = share_of(happened.astype(np.float64), value)
     return Row(name, value, *share, printed=PRINTED[name])
@@ -295,7 +295,8 @@ def _share_row(name: str, happened: NDArray[np.bool_]) -> Row:
 def _rows(samples: Samples) -> list[Row]:
     up_h, danger_h, cause = samples.T
     shares = [
-        _share_row(f"P(shut down by {name})", cause == number) for number, name in enumerate(DOWN)
+        _make_share_row(f"P(shut down by {name})", cause == number)
+        for number, name in enumerate(DOWN)
     ]
     times = [
         Row(name, exact()[name], *mean_of(observed), "h", PRINTED[name])
@@ -306,9 +307,9 @@ def _rows(samples: Samples) -> list[Row]:
 
 def _time_bounded_rows(samples: Samples) -> list[Row]:
     cause = samples[:, -1]
-    rows = [_share_row(f"P(any, in {BOUND_H:g} h)", cause >= 0)]
+    rows = [_make_share_row(f"P(any, in {BOUND_H:g} h)", cause >= 0)]
     for number, name in enumerate(DOWN):
-        rows.append(_share_row(f"P(by {name}, in {BOUND_H:g} h)", cause == number))
+        rows.append(_make_share_row(f"P(by {name}, in {BOUND_H:g} h)", cause == number))
     return rows
 
 

@@ -21,10 +21,10 @@ from tests.validation.exact.parts import (
     YEAR_H,
     Outages,
     board_of,
-    crew_of,
     exponential_h,
     hours,
-    worn_units,
+    make_crew,
+    make_failing_units,
 )
 
 MTTR_H: Final = 4.0
@@ -64,7 +64,9 @@ _FAILURES: Final = 200
 _WARM_UP_H: Final = 200.0
 
 
-def down_law(units: int, crew: int, mttf_h: float, mttr_h: float) -> NDArray[np.float64]:
+def compute_failed_distribution(
+    units: int, crew: int, mttf_h: float, mttr_h: float
+) -> NDArray[np.float64]:
     """Return the stationary probabilities of 0, 1, ... failed units."""
     steps = [(units - down) / mttf_h * mttr_h / min(down + 1, crew) for down in range(units)]
     weights = np.array([1.0, *steps]).cumprod()
@@ -79,8 +81,8 @@ def _measured_h(design: Design) -> float:
 def _run(design: Design, kernel: Kernel) -> tuple[float, float]:
     """Return the hours of downtime and the number of outages after the warm-up."""
     board = board_of(kernel)
-    crew = crew_of(kernel, design.crew, exponential_h(MTTR_H))
-    worn_units(kernel, board, design.units, exponential_h(design.mttf_h), crew=crew)
+    crew = make_crew(kernel, design.crew, exponential_h(MTTR_H))
+    make_failing_units(kernel, board, design.units, exponential_h(design.mttf_h), crew=crew)
     spare = design.units - design.needed
     outages = Outages(kernel, "system", lambda: board.active <= spare)
     kernel.run_until(hours(_WARM_UP_H))
@@ -89,7 +91,7 @@ def _run(design: Design, kernel: Kernel) -> tuple[float, float]:
     return outages.down_h(), outages.count
 
 
-def _error_of_share(design: Design, replications: int) -> float:
+def _compute_standard_error(design: Design, replications: int) -> float:
     """Return the exact standard error of the unavailability; few outages underestimate it."""
 
     def rates(down: int) -> Iterator[tuple[float, int]]:
@@ -104,7 +106,7 @@ def _error_of_share(design: Design, replications: int) -> float:
 
 
 def _rows(design: Design, samples: Samples) -> list[Row]:
-    probabilities = down_law(design.units, design.crew, design.mttf_h, MTTR_H)
+    probabilities = compute_failed_distribution(design.units, design.crew, design.mttf_h, MTTR_H)
     spare = design.units - design.needed
     down = float(probabilities[spare + 1 :].sum())
     outages = YEAR_H * float(probabilities[spare]) * design.needed / design.mttf_h
@@ -114,7 +116,7 @@ def _rows(design: Design, samples: Samples) -> list[Row]:
             f"{design.name}: down",
             60 * YEAR_H * down,
             60 * float(np.mean(samples[:, 0])) / years,
-            60 * YEAR_H * _error_of_share(design, len(samples)),
+            60 * YEAR_H * _compute_standard_error(design, len(samples)),
             "min/year",
             design.printed_min,
         ),

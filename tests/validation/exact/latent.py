@@ -21,14 +21,15 @@ from tests.validation.exact.parts import (
     Outages,
     Unit,
     board_of,
-    crew_of,
     exponential_h,
     hours,
+    make_crew,
     wear,
 )
 
 MTTF_H: Final = 1000.0
 TESTS: Final = ((24.0, "0.01190"), (168.0, "0.07949"), (720.0, "0.28716"))
+"""The test intervals in hours, each with its published unavailability."""
 _MEASURED_H: Final = 720.0 * 140
 """A multiple of all test intervals; each test resets the system to its initial state."""
 
@@ -59,7 +60,7 @@ class Standby(Unit):
 def _run(test_every_h: float, kernel: Kernel) -> tuple[float]:
     board = board_of(kernel)
     # A detected failure is repaired immediately.
-    crew = crew_of(kernel, 1, Fixed(0.0))
+    crew = make_crew(kernel, 1, Fixed(0.0))
     unit = Standby(kernel, "stand-by")
     wear(kernel, board, unit.path, unit.effect(), exponential_h(MTTF_H), crew=crew)
     grid = Regular(phase_ns=hours(test_every_h), period_ns=hours(test_every_h))

@@ -9,9 +9,15 @@ import numpy as np
 
 from sengu.sim.engine import Kernel
 from sengu.sim.metering import StateMeter
-from tests.validation.exact.k_of_n import down_law
+from tests.validation.exact.k_of_n import compute_failed_distribution
 from tests.validation.exact.model import Family, Model, Row, Samples, mean_of
-from tests.validation.exact.parts import board_of, crew_of, exponential_h, hours, worn_units
+from tests.validation.exact.parts import (
+    board_of,
+    exponential_h,
+    hours,
+    make_crew,
+    make_failing_units,
+)
 
 MACHINES: Final = 10
 MTTF_H: Final = 100.0
@@ -21,7 +27,7 @@ _MEASURED_H: Final = 5_000.0
 
 
 class Crew(NamedTuple):
-    """A crew size, and the published figures for it."""
+    """A crew size, and the published mean values for it."""
 
     size: int
     down: str
@@ -39,8 +45,8 @@ CREWS: Final = (
 def _run(size: int, kernel: Kernel) -> list[float]:
     """Return the fraction of time with 0, 1, ... machines down."""
     board = board_of(kernel)
-    crew = crew_of(kernel, size, exponential_h(MTTR_H))
-    worn_units(kernel, board, MACHINES, exponential_h(MTTF_H), crew=crew)
+    crew = make_crew(kernel, size, exponential_h(MTTR_H))
+    make_failing_units(kernel, board, MACHINES, exponential_h(MTTF_H), crew=crew)
     kernel.run_until(hours(_WARM_UP_H))
     meter = StateMeter(kernel, "down", lambda: board.active, board.active)
     kernel.run_until(hours(_WARM_UP_H + _MEASURED_H))
@@ -49,7 +55,7 @@ def _run(size: int, kernel: Kernel) -> list[float]:
 
 
 def _rows(crew: Crew, samples: Samples) -> list[Row]:
-    probabilities = down_law(MACHINES, crew.size, MTTF_H, MTTR_H)
+    probabilities = compute_failed_distribution(MACHINES, crew.size, MTTF_H, MTTR_H)
     down = np.arange(MACHINES + 1)
     figures = (
         ("machines down", down, crew.down),

@@ -35,7 +35,7 @@ def board_of(kernel: Kernel) -> FaultBoard:
     return FaultBoard(kernel, Trace(enabled=False))
 
 
-def crew_of(kernel: Kernel, size: int, fix: Distribution, path: str = "crew") -> Crew:
+def make_crew(kernel: Kernel, size: int, fix: Distribution, path: str = "crew") -> Crew:
     """Return a crew with no response time, as in the textbook models."""
     return Crew(kernel, path, size, Fixed(0.0), fix, Trace(enabled=False))
 
@@ -71,12 +71,12 @@ def wear(
     crew: Crew | None = None,
     cause: str = "wear",
 ) -> FaultSource:
-    """Fail ``target`` after uptimes drawn from ``every``, for ``lasts`` or until repaired."""
+    """Make ``target`` fail after uptimes drawn from ``every``, for ``lasts`` or until repaired."""
     path = source_path(cause, target)
     return FaultSource(kernel, board, path, cause, "down", [(target, effect)], every, lasts, crew)
 
 
-def worn_units(
+def make_failing_units(
     kernel: Kernel, board: FaultBoard, count: int, every: Distribution, *, crew: Crew
 ) -> tuple[Unit, ...]:
     """Return ``count`` units that share an uptime distribution and a repair crew."""

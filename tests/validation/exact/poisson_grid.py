@@ -32,7 +32,7 @@ class PoissonGrid:
         self.stream = stream
         self._ticks: tuple[int, list[int]] = (-1, [])
 
-    def _ticks_of(self, block: int) -> list[int]:
+    def _get_block_ticks(self, block: int) -> list[int]:
         if self._ticks[0] != block:
             first = block * _DRAWS_PER_BLOCK
             count = bisect_right(_COUNT_CDF, self.stream.uniform_at(first))
@@ -45,7 +45,7 @@ class PoissonGrid:
         """Return the first tick strictly after ``at_ns``, in ns."""
         block = max(at_ns // self.block_ns, 0)
         while True:
-            ticks = self._ticks_of(block)
+            ticks = self._get_block_ticks(block)
             index = bisect_right(ticks, at_ns)
             if index < len(ticks):
                 return ticks[index]
@@ -54,7 +54,7 @@ class PoissonGrid:
     def last_tick_at_or_before(self, at_ns: int) -> int | None:
         """Return the last tick at or before ``at_ns``, in ns; None before the first."""
         for block in range(at_ns // self.block_ns, -1, -1):
-            ticks = self._ticks_of(block)
+            ticks = self._get_block_ticks(block)
             index = bisect_right(ticks, at_ns)
             if index:
                 return ticks[index - 1]

@@ -58,7 +58,7 @@ CLUSTERS: Final = (
 
 
 def p_split(cluster: Cluster) -> float:
-    """Return the probability that nobody wins a round."""
+    """Return the probability of a split vote in one round."""
     alive, latency = cluster.alive, cluster.latency
     too_many = alive - cluster.servers // 2
     return sum(
@@ -67,7 +67,7 @@ def p_split(cluster: Cluster) -> float:
     )
 
 
-def mean_election(cluster: Cluster) -> float:
+def compute_mean_election_time(cluster: Cluster) -> float:
     """Return the mean time from the leader's crash to the next leader, in minimum timeouts."""
     round_length = 1 + 1 / (cluster.alive + 1) + cluster.latency
     return round_length / (1 - p_split(cluster)) + cluster.latency - HEARTBEAT / 2
@@ -122,10 +122,10 @@ class Election(Entity):
         ]
         first = min(waits)
         self.first_timeouts_ns += first
-        heard_ns = from_ns + first + self.latency_ns
+        request_arrives_ns = from_ns + first + self.latency_ns
         for number, wait_ns in enumerate(waits):
             # A server that receives a request before its own timeout does not become a candidate.
-            if from_ns + wait_ns < heard_ns:
+            if from_ns + wait_ns < request_arrives_ns:
                 self._schedule(from_ns + wait_ns, number, partial(self._become_candidate, number))
 
     def _schedule(self, at_ns: int, number: int, call: partial[None]) -> None:
@@ -179,7 +179,7 @@ def _rows(cluster: Cluster, samples: Samples) -> list[Row]:
         Row("    first timeout of a round", first, *ratio_of(timeouts, rounds)),
         Row(
             "    time without a leader",
-            mean_election(cluster),
+            compute_mean_election_time(cluster),
             *time,
             printed=cluster.printed_time,
         ),

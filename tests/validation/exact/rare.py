@@ -43,11 +43,11 @@ Down = tuple[int, ...]
 """The number of failed units of each type."""
 
 
-def _failed(down: Down) -> bool:
+def _has_failed(down: Down) -> bool:
     return 2 in down
 
 
-def _transitions(rates: Rates, down: Down) -> Iterator[tuple[float, Down]]:
+def _list_transitions(rates: Rates, down: Down) -> Iterator[tuple[float, Down]]:
     for kind, per_hour in enumerate(rates.per_hour):
         for step, rate in ((1, (2 - down[kind]) * per_hour), (-1, down[kind] / MTTR_H)):
             if rate:
@@ -64,7 +64,9 @@ def unavailability(rates: Rates) -> float:
 
 def mttf_h(rates: Rates) -> float:
     """Return the mean hours from all units up to the first system failure."""
-    spent, _ = Chain[Down]((0, 0, 0), partial(_transitions, rates), until=_failed).absorption()
+    spent, _ = Chain[Down](
+        (0, 0, 0), partial(_list_transitions, rates), until=_has_failed
+    ).absorption()
     return float(spent.sum())
 
 
@@ -75,10 +77,12 @@ def p_failure_in_cycle(rates: Rates) -> float:
     for kind, per_hour in enumerate(rates.per_hour):
         first = tuple(int(other == kind) for other in range(3))
         chain = Chain(
-            first, partial(_transitions, rates), until=lambda down: _failed(down) or not any(down)
+            first,
+            partial(_list_transitions, rates),
+            until=lambda down: _has_failed(down) or not any(down),
         )
         _, ends = chain.absorption()
-        share += per_hour / total * float(ends @ chain.where(_failed))
+        share += per_hour / total * float(ends @ chain.where(_has_failed))
     return share
 
 
@@ -116,15 +120,15 @@ def _run(rates: Rates, kernel: Kernel) -> list[float]:
             wear(kernel, board, unit.path, unit.effect(), every, lasts=lasts)
         pairs.append(pair)
 
-    def working() -> bool:
+    def is_working() -> bool:
         return board.active < 2 or all(first.good or second.good for first, second in pairs)
 
     def condition() -> str:
-        if not working():
+        if not is_working():
             return "down"
         return "some bad" if board.active else "all good"
 
-    outages = Outages(kernel, "system", working)
+    outages = Outages(kernel, "system", is_working)
     meter = StateMeter(kernel, "condition", condition, "all good")
     cycles = Cycles()
     meter.listen(cycles.add)
@@ -139,8 +143,10 @@ def _run(rates: Rates, kernel: Kernel) -> list[float]:
 
 def _unavailability_error(rates: Rates, replications: int) -> float:
     """Return the exact standard error, which a sample with few outages underestimates."""
-    chain = Chain[Down]((0, 0, 0), partial(_transitions, rates))
-    return math.sqrt(chain.variance_rate(chain.where(_failed)) / (rates.measured_h * replications))
+    chain = Chain[Down]((0, 0, 0), partial(_list_transitions, rates))
+    return math.sqrt(
+        chain.variance_rate(chain.where(_has_failed)) / (rates.measured_h * replications)
+    )
 
 
 def _rows(rates: Rates, samples: Samples) -> list[Row]:

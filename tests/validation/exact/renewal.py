@@ -62,7 +62,7 @@ def variance_rate_h(up_variation: float, down_variation: float) -> float:
     return (MTTR_H**2 * up_h**2 + MTTF_H**2 * down_h**2) / (MTTF_H + MTTR_H) ** 3
 
 
-def _downtime_h(kernel: Kernel, every: Distribution, lasts: Distribution) -> float:
+def _simulate_downtime_h(kernel: Kernel, every: Distribution, lasts: Distribution) -> float:
     board = board_of(kernel)
     unit = Unit(kernel, "unit")
     wear(kernel, board, unit.path, unit.effect(), every, lasts=lasts)
@@ -75,11 +75,11 @@ def _downtime_h(kernel: Kernel, every: Distribution, lasts: Distribution) -> flo
 
 def _run(every: Distribution, kernel: Kernel) -> tuple[float, float]:
     """Return the hours of downtime with gamma repairs, and the failures in the first lifetime."""
-    down_h = _downtime_h(kernel, every, Gamma(DOWN_SHAPE, MTTR_H * HOUR_S))
-    return down_h, _first_lifetime_failures(kernel, every)
+    down_h = _simulate_downtime_h(kernel, every, Gamma(DOWN_SHAPE, MTTR_H * HOUR_S))
+    return down_h, _count_first_lifetime_failures(kernel, every)
 
 
-def _first_lifetime_failures(kernel: Kernel, every: Distribution) -> float:
+def _count_first_lifetime_failures(kernel: Kernel, every: Distribution) -> float:
     """Return the failures per unit within one mean lifetime, for units already in service."""
     failures = 0
 
@@ -114,7 +114,7 @@ def _rows(up: UpTimes, samples: Samples) -> list[Row]:
 
 def _run_printed(kernel: Kernel) -> tuple[float]:
     distribution = Lognormal(MTTR_H * HOUR_S * math.exp(-(DOWN_LOG_SD**2) / 2), DOWN_LOG_SD)
-    return (_downtime_h(kernel, UP_TIMES[1].distribution, distribution),)
+    return (_simulate_downtime_h(kernel, UP_TIMES[1].distribution, distribution),)
 
 
 def _printed_rows(samples: Samples) -> list[Row]:

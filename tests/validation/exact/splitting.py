@@ -19,10 +19,10 @@ from tests.validation.exact.parts import (
     HOUR_S,
     Outages,
     board_of,
-    crew_of,
     exponential_h,
     hours,
-    worn_units,
+    make_crew,
+    make_failing_units,
 )
 
 MTTR_H: Final = 1.0
@@ -54,9 +54,9 @@ class UnitsWalk:
     def __init__(self, units: Units, seed: int, replication: int) -> None:
         self.kernel = Kernel(seed=seed, replication=replication)
         self._board = board_of(self.kernel)
-        crew = crew_of(self.kernel, units.number, exponential_h(MTTR_H))
+        crew = make_crew(self.kernel, units.number, exponential_h(MTTR_H))
         every = exponential_h(units.mttf_h)
-        worn_units(self.kernel, self._board, units.number, every, crew=crew)
+        make_failing_units(self.kernel, self._board, units.number, every, crew=crew)
         self._outages = Outages(self.kernel, "system", lambda: self._board.active < units.number)
 
     def level(self) -> int:

@@ -19,7 +19,7 @@ from sengu.sim.repair import Crew
 from sengu.sim.state import Entity, hidden, state
 from sengu.sim.streams import Stream
 from tests.validation.exact.model import Family, Model, Row, Samples, mean_of, ratio_of
-from tests.validation.exact.parts import YEAR_H, board_of, crew_of, exponential_h, hours, wear
+from tests.validation.exact.parts import YEAR_H, board_of, exponential_h, hours, make_crew, wear
 
 MTTR_H: Final = 4.0
 FAILOVER_H: Final = 1 / 60
@@ -102,9 +102,9 @@ class Pair(Entity):
         super().__init__(kernel, "pair")
         self.p_covered = design.p_covered
         self.coverage = kernel.stream("pair", "covered")
-        self.controller = crew_of(kernel, 1, exponential_h(FAILOVER_H), "crew/controller")
-        self.people = crew_of(kernel, 1, exponential_h(MANUAL_FAILOVER_H), "crew/people")
-        self.repairers = crew_of(kernel, design.people, exponential_h(MTTR_H), "crew/repair")
+        self.controller = make_crew(kernel, 1, exponential_h(FAILOVER_H), "crew/controller")
+        self.people = make_crew(kernel, 1, exponential_h(MANUAL_FAILOVER_H), "crew/people")
+        self.repairers = make_crew(kernel, design.people, exponential_h(MTTR_H), "crew/repair")
 
     def fail_active(self, unit: str) -> None:
         """Fail ``unit`` if it is the one in service."""
@@ -131,9 +131,9 @@ class Pair(Entity):
         self._repair(failed)
 
     def _repair(self, unit: str) -> None:
-        self.repairers.call(unit, lambda: self._repaired(unit))
+        self.repairers.call(unit, lambda: self._on_repaired(unit))
 
-    def _repaired(self, unit: str) -> None:
+    def _on_repaired(self, unit: str) -> None:
         if self.condition == NONE:
             self.active = unit
             self.condition = ONE

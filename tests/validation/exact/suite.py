@@ -42,7 +42,7 @@ class ExactReport(Report):
     def render(self) -> RenderableType:
         """Return the report as a table and lines."""
         facts = [f"  {'ok  ' if fact.holds else 'MISS'}  {fact.text}" for fact in self.facts]
-        return Group(f"[bold]{self.title}[/bold]", _table(self.rows), *facts, "")
+        return Group(f"[bold]{self.title}[/bold]", _make_table(self.rows), *facts, "")
 
 
 def exact_report(title: str, rows: list[Row]) -> ExactReport:
@@ -71,18 +71,18 @@ def exact_report(title: str, rows: list[Row]) -> ExactReport:
     return ExactReport(title, facts=facts, rows=rows)
 
 
-def _verdict(row: Row) -> str:
+def _format_verdict(row: Row) -> str:
     if not row.judged:
         return "-"
     return "ok" if row.holds() else "MISS"
 
 
-def _note(row: Row) -> str:
+def _format_note(row: Row) -> str:
     notes = [] if row.print_agrees else ["differs"]
     return ", ".join(notes if row.first_z is None else [*notes, "2nd sample"])
 
 
-def _table(rows: list[Row]) -> Table:
+def _make_table(rows: list[Row]) -> Table:
     table = Table(box=None, pad_edge=False, padding=(0, 1), header_style="")
     table.add_column("figure", no_wrap=True)
     for name in ("exact", "sengu", "std. error", "z", "error"):
@@ -98,9 +98,9 @@ def _table(rows: list[Row]) -> Table:
             f"{row.standard_error:.2g}" if row.judged else "few events",
             f"{row.z:+.2f}" if row.judged else "-",
             f"{100 * row.off_share:+.2f} %",
-            _verdict(row),
+            _format_verdict(row),
             row.printed or "-",
-            _note(row),
+            _format_note(row),
         )
     return table
 
@@ -127,12 +127,12 @@ _SECOND_SAMPLE: Final = 1 << 40
 def validate_exact(*, seed: int = 0, workers: int = 1) -> list[Report]:
     """Run every model in full and return one report per family."""
     if workers <= 1:
-        return [_report(family, seed, None) for family in FAMILIES.values()]
+        return [_make_report(family, seed, None) for family in FAMILIES.values()]
     with process_pool(workers) as pool:
-        return [_report(family, seed, pool) for family in FAMILIES.values()]
+        return [_make_report(family, seed, pool) for family in FAMILIES.values()]
 
 
-def _report(family: Family, seed: int, pool: Executor | None) -> Report:
+def _make_report(family: Family, seed: int, pool: Executor | None) -> Report:
     rows = [row for model in family.models for row in judged_rows(model, seed, pool)]
     return exact_report(family.title, rows)
 

@@ -41,6 +41,7 @@ PERCENTILES: Final = (
     (0.99, "2065.24"),
     (0.999, "2913.62"),
 )
+"""The quantile levels of annual downtime, each with its published value in minutes."""
 _YEARLY_UNITS: Final = 100
 
 
@@ -68,7 +69,7 @@ def downtime_cdf(down_h: float, time_h: float, mttf_h: float, mttr_h: float) -> 
     return math.exp(-expected) + float(weights @ gammainc(counts, down_h / mttr_h))
 
 
-def _first_hours(kernel: Kernel) -> list[float]:
+def _run_first_hours(kernel: Kernel) -> list[float]:
     """Return the fraction of units up at each observation, then the fraction of time up."""
     board = board_of(kernel)
     every, lasts = exponential_h(MTTF_H), exponential_h(MTTR_H)
@@ -95,7 +96,7 @@ def _first_hours_rows(samples: Samples) -> list[Row]:
     return [*rows, Row(name, share, *down, printed="0.001600260917")]
 
 
-def _year(kernel: Kernel) -> list[float]:
+def _run_year(kernel: Kernel) -> list[float]:
     """Return each unit's downtime in one year, in minutes."""
     board = board_of(kernel)
     every, lasts = exponential_h(YEARLY_MTTF_H), exponential_h(YEARLY_MTTR_H)
@@ -129,7 +130,7 @@ def _year_rows(samples: Samples) -> list[Row]:
 FAMILY: Final = Family(
     "One unit, constant rates: MTTF 1000 h and MTTR 2 h; a year's downtime with 4383 h and 4 h",
     (
-        Model("two-state/first-hours", _first_hours, _first_hours_rows, 400, 20),
-        Model("two-state/year", _year, _year_rows, 500, 20),
+        Model("two-state/first-hours", _run_first_hours, _first_hours_rows, 400, 20),
+        Model("two-state/year", _run_year, _year_rows, 500, 20),
     ),
 )

@@ -55,7 +55,7 @@ class RacingRepairman(Crew):
         again: bool = False,
     ) -> None:
         if job_name in self.open_jobs:
-            raise ValueError(f"{self.path}: job {job_name} is open already")
+            raise ValueError(f"{self.path}: job {job_name} is already open")
         self.open_jobs |= {job_name}
         self.pages += 1
         self.jobs = (*self.jobs, (job_name, done))
@@ -180,20 +180,20 @@ State = tuple[Working, str]
 """The working components, and the kind under repair (empty if none)."""
 
 
-def _rates(case: Case, state: State) -> Iterator[tuple[float, State]]:
+def _list_transitions(case: Case, state: State) -> Iterator[tuple[float, State]]:
     good, under_repair = state
     installed = _all_working(case.size)
     for index, kind in enumerate(KINDS):
         if good[index]:
             rate = good[index] * case.rate_factor / MTTF_H[kind]
-            yield rate, (_changed(good, index, -1), under_repair)
+            yield rate, (_adjust_count(good, index, -1), under_repair)
         if good[index] < installed[index] and not under_repair:
             yield 1 / RESPONSE_H, (good, kind)
         if kind == under_repair:
-            yield 1 / MTTR_H[kind], (_changed(good, index, +1), "")
+            yield 1 / MTTR_H[kind], (_adjust_count(good, index, +1), "")
 
 
-def _changed(good: Working, index: int, by: int) -> Working:
+def _adjust_count(good: Working, index: int, by: int) -> Working:
     return Working._make(count + by * (position == index) for position, count in enumerate(good))
 
 
@@ -203,7 +203,7 @@ def _all_working(size: int) -> Working:
 
 def chain_of(case: Case, until: Callable[[State], bool] = lambda _: False) -> Chain[State]:
     """Return the cluster as a Markov chain that starts with all components working."""
-    return Chain((_all_working(case.size), ""), partial(_rates, case), until=until)
+    return Chain((_all_working(case.size), ""), partial(_list_transitions, case), until=until)
 
 
 class Exact(NamedTuple):
@@ -268,7 +268,7 @@ class Cluster:
         return quality(self.good(), self.size) if self.board.active else PREMIUM
 
 
-def _first_hours(case: Case, kernel: Kernel) -> list[float]:
+def _run_first_hours(case: Case, kernel: Kernel) -> list[float]:
     """Return hours below minimum, whether any, percent of workstations up, and repairs."""
     cluster = Cluster(kernel, case)
     meter = StateMeter(kernel, "quality", cluster.quality, PREMIUM)
@@ -298,7 +298,7 @@ _WARM_UP_H: Final = 200.0
 _MEASURED_H: Final = 20_000.0
 
 
-def _long_run(case: Case, kernel: Kernel) -> tuple[float]:
+def _run_steady_state(case: Case, kernel: Kernel) -> tuple[float]:
     """Return the fraction of time with less than premium quality."""
     cluster = Cluster(kernel, case)
     measured_h = _MEASURED_H / case.rate_factor
@@ -315,19 +315,25 @@ def _long_run_rows(case: Case, samples: Samples) -> list[Row]:
     return [Row(name, exact(case).below_premium, *estimate, printed=case.printed_below_premium)]
 
 
-def _models(case: Case, first: int, long: int) -> tuple[Model, Model]:
+def _make_models(case: Case, first: int, long: int) -> tuple[Model, Model]:
     path = f"workstation-cluster/{case.size}/{case.rate_factor:g}"
     return (
-        Model(path, partial(_first_hours, case), partial(_first_hours_rows, case), first, 100),
-        Model(f"{path}/long", partial(_long_run, case), partial(_long_run_rows, case), long, 30),
+        Model(path, partial(_run_first_hours, case), partial(_first_hours_rows, case), first, 100),
+        Model(
+            f"{path}/long",
+            partial(_run_steady_state, case),
+            partial(_long_run_rows, case),
+            long,
+            30,
+        ),
     )
 
 
 FAMILY: Final = Family(
     "PRISM workstation cluster: two sub-clusters of N, one repairman",
     (
-        *_models(CASES[0], 12_000, 600),
-        *_models(CASES[1], 6_000, 400),
-        *_models(CASES[2], 6_000, 400),
+        *_make_models(CASES[0], 12_000, 600),
+        *_make_models(CASES[1], 6_000, 400),
+        *_make_models(CASES[2], 6_000, 400),
     ),
 )

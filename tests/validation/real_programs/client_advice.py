@@ -23,18 +23,25 @@ from sengu.models.assembly.configs.reading import assign_clients, parse_configs
 from sengu.models.base.files.findings import Rule
 from tests.validation.report import Fact, Report
 
-FOLDER: Final = Path("tests/fidelity/data/clients-advised")
+DATA: Final = Path("tests/fidelity/data/clients-advised")
 WORK: Final = Path(tempfile.gettempdir()) / "sengu-client-advice"
 
-PROMISED_S: Final = 150.0
+MAX_SILENT_RECOVERY_S: Final = 150.0
 """The limit for recovery from a silent server; without the advice it takes 15 min."""
 
-AGED_S: Final = 310.0
+MAX_READ_ONLY_RECOVERY_S: Final = 310.0
 """The limit for recovery from a read-only server, with connections that live for 5 min."""
 
 
 class Case(NamedTuple):
-    """A file with a connection, its client if the file does not name it, and the advice applied."""
+    """A client configuration, and the advice that was tested on it.
+
+    Attributes:
+        text: the contents of a file with one connection.
+        takes: the recommended settings that the client applies.
+        client: the client library, if the file does not identify it.
+        file: the name of the file.
+    """
 
     text: str
     takes: tuple[str, ...]
@@ -59,26 +66,26 @@ _KERNEL: Final = "net.ipv4.tcp_retries2 = 8"
 _AGE: Final = "pool_recycle=300"
 
 
-def _engine(url: str, options: str = "") -> str:
+def _format_sqlalchemy(url: str, options: str = "") -> str:
     return f'from sqlalchemy import create_engine\ncreate_engine("{url}"{options})'
 
 
-def _django(engine: str, hosts: str = "db1", options: str = "") -> str:
+def _format_django(engine: str, hosts: str = "db1", options: str = "") -> str:
     entries = f'"ENGINE": "django.db.backends.{engine}", "HOST": "{hosts}"{options}'
     return f'DATABASES = {{"default": {{{entries}}}}}'
 
 
-def _cache(engine: str) -> str:
+def _format_django_cache(engine: str) -> str:
     return (
         f'import os\nCACHES = {{"default": {{"BACKEND": "{engine}", "LOCATION": "redis://r1/0"}}}}'
     )
 
 
-def _rails(adapter: str, hosts: str = "db1") -> str:
+def _format_rails(adapter: str, hosts: str = "db1") -> str:
     return f"production:\n  adapter: {adapter}\n  host: {hosts}\n"
 
 
-def _dicts(name: str) -> tuple[str, ...]:
+def _format_dict_options(name: str) -> tuple[str, ...]:
     sign = "=" if name == "connect_args" else ": "
     return tuple(f"{name}{sign}{entries}" for entries in _DICTS)
 
@@ -97,20 +104,28 @@ CASES: Final[dict[str, Case]] = {
     "c_sqlalchemy_hosts": Case("URL=postgresql+psycopg://app@db1,db2/shop", _HOSTS),
     "c_sqlalchemy_old": Case("URL=postgresql+psycopg2://app@db1/shop", (_LIBPQ,)),
     "c_sqlalchemy_args": Case(
-        _engine("postgresql://db1/shop"), (f"connect_args={_LIBPQ_DICT}", _AGE), file="db.py"
+        _format_sqlalchemy("postgresql://db1/shop"),
+        (f"connect_args={_LIBPQ_DICT}", _AGE),
+        file="db.py",
     ),
     "c_sqlalchemy_args_hosts": Case(
-        _engine("postgresql://db1,db2/shop"), (*_dicts("connect_args"), _AGE), file="db.py"
+        _format_sqlalchemy("postgresql://db1,db2/shop"),
+        (*_format_dict_options("connect_args"), _AGE),
+        file="db.py",
     ),
     "c_sqlalchemy_age": Case(
-        _engine("postgresql://db1/shop?tcp_user_timeout=30000"), (_AGE,), file="db.py"
+        _format_sqlalchemy("postgresql://db1/shop?tcp_user_timeout=30000"), (_AGE,), file="db.py"
     ),
-    "c_django": Case(_django("postgresql"), (f'"OPTIONS": {_LIBPQ_DICT}',), file="settings.py"),
+    "c_django": Case(
+        _format_django("postgresql"), (f'"OPTIONS": {_LIBPQ_DICT}',), file="settings.py"
+    ),
     "c_django_hosts": Case(
-        _django("postgresql", "db1,db2"), _dicts('"OPTIONS"'), file="settings.py"
+        _format_django("postgresql", "db1,db2"),
+        _format_dict_options('"OPTIONS"'),
+        file="settings.py",
     ),
     "c_django_age": Case(
-        _django("postgresql", options=f', "CONN_MAX_AGE": None, "OPTIONS": {_LIBPQ_DICT}'),
+        _format_django("postgresql", options=f', "CONN_MAX_AGE": None, "OPTIONS": {_LIBPQ_DICT}'),
         ('"CONN_MAX_AGE": 300',),
         file="settings.py",
     ),
@@ -123,12 +138,12 @@ CASES: Final[dict[str, Case]] = {
         "URL=postgresql+asyncpg://app@db1,db2/shop", (_PRIMARY, "command_timeout=30")
     ),
     "c_asyncpg_args": Case(
-        _engine("postgresql+asyncpg://db1/shop"),
+        _format_sqlalchemy("postgresql+asyncpg://db1/shop"),
         ('connect_args={"command_timeout": 30}', _AGE),
         file="db.py",
     ),
     "c_asyncpg_args_hosts": Case(
-        _engine("postgresql+asyncpg://db1,db2/shop"),
+        _format_sqlalchemy("postgresql+asyncpg://db1,db2/shop"),
         (
             'connect_args={"target_session_attrs": "read-write"}',
             'connect_args={"command_timeout": 30}',
@@ -141,7 +156,9 @@ CASES: Final[dict[str, Case]] = {
         ('connect_args={"timeout": 5}',),
     ),
     "c_asyncpg_age": Case(
-        _engine("postgresql+asyncpg://db1/shop?command_timeout=30"), (_AGE,), file="db.py"
+        _format_sqlalchemy("postgresql+asyncpg://db1/shop?command_timeout=30"),
+        (_AGE,),
+        file="db.py",
     ),
     "c_pgbouncer": Case(
         "[databases]\n* = host=db1\n[pgbouncer]\n",
@@ -161,10 +178,12 @@ CASES: Final[dict[str, Case]] = {
     "c_libpq": Case(_PG, (_KERNEL,), "lib-pq"),
     "c_libpq_hosts": Case(_PGS, (_PRIMARY, _KERNEL, _CONNECT), "lib-pq"),
     "c_rails": Case(
-        _rails("postgresql"), ("connect_timeout: 5, tcp_user_timeout: 30000",), file="database.yml"
+        _format_rails("postgresql"),
+        ("connect_timeout: 5, tcp_user_timeout: 30000",),
+        file="database.yml",
     ),
     "c_rails_hosts": Case(
-        _rails("postgresql", "db1,db2"),
+        _format_rails("postgresql", "db1,db2"),
         (
             "target_session_attrs: read-write",
             "connect_timeout: 5, tcp_user_timeout: 30000",
@@ -182,27 +201,29 @@ CASES: Final[dict[str, Case]] = {
     "c_prisma": Case(_PG, ("query_timeout: 30000",), "prisma"),
     "m_pymysql": Case("URL=mysql+pymysql://app@db1/shop", ("read_timeout=30",)),
     "m_pymysql_args": Case(
-        _engine("mysql+pymysql://db1/shop"),
+        _format_sqlalchemy("mysql+pymysql://db1/shop"),
         ('connect_args={"read_timeout": 30}', _AGE),
         file="db.py",
     ),
     "m_pymysql_age": Case(
-        _engine("mysql+pymysql://db1/shop?read_timeout=30"), (_AGE,), file="db.py"
+        _format_sqlalchemy("mysql+pymysql://db1/shop?read_timeout=30"), (_AGE,), file="db.py"
     ),
     "m_mysqldb": Case(_MYSQL, ("connect_timeout=5&read_timeout=30",), "sqlalchemy"),
     "m_mysqldb_args": Case(
-        _engine("mysql://db1/shop"), (f"connect_args={_MYSQL_DICT}", _AGE), file="db.py"
+        _format_sqlalchemy("mysql://db1/shop"), (f"connect_args={_MYSQL_DICT}", _AGE), file="db.py"
     ),
-    "m_mysqldb_age": Case(_engine("mysql://db1/shop?read_timeout=30"), (_AGE,), file="db.py"),
-    "m_django": Case(_django("mysql"), (f'"OPTIONS": {_MYSQL_DICT}',), file="settings.py"),
+    "m_mysqldb_age": Case(
+        _format_sqlalchemy("mysql://db1/shop?read_timeout=30"), (_AGE,), file="db.py"
+    ),
+    "m_django": Case(_format_django("mysql"), (f'"OPTIONS": {_MYSQL_DICT}',), file="settings.py"),
     "m_django_url": Case(_MYSQL, ("connect_timeout=5&read_timeout=30",), "django"),
     "m_django_age": Case(
-        _django("mysql", options=f', "CONN_MAX_AGE": None, "OPTIONS": {_MYSQL_DICT}'),
+        _format_django("mysql", options=f', "CONN_MAX_AGE": None, "OPTIONS": {_MYSQL_DICT}'),
         ('"CONN_MAX_AGE": 300',),
         file="settings.py",
     ),
     "m_rails": Case(
-        _rails("mysql2"), ("connect_timeout: 5, read_timeout: 30",), file="database.yml"
+        _format_rails("mysql2"), ("connect_timeout: 5, read_timeout: 30",), file="database.yml"
     ),
     "m_rails_url": Case(_MYSQL, ("connect_timeout=5&read_timeout=30",), "activerecord"),
     "m_mariadb_java": Case(
@@ -220,9 +241,13 @@ CASES: Final[dict[str, Case]] = {
     "m_typeorm": Case(_MYSQL, (_KERNEL,), "typeorm"),
     "r_redis_py": Case(_REDIS, (_SOCKET,), "redis-py-7"),
     "r_django": Case(
-        _cache("django.core.cache.backends.redis.RedisCache"), (_SOCKET,), file="settings.py"
+        _format_django_cache("django.core.cache.backends.redis.RedisCache"),
+        (_SOCKET,),
+        file="settings.py",
     ),
-    "r_django_redis": Case(_cache("django_redis.cache.RedisCache"), (_SOCKET,), file="settings.py"),
+    "r_django_redis": Case(
+        _format_django_cache("django_redis.cache.RedisCache"), (_SOCKET,), file="settings.py"
+    ),
     "r_ioredis": Case(_REDIS, ("socketTimeout: 30000",), "ioredis"),
     "r_node_redis": Case(_REDIS, (_KERNEL,), "node-redis"),
     "r_ioredis_5": Case(_REDIS, ("socketTimeout: 30000",), "ioredis-5"),
@@ -241,14 +266,14 @@ ONE_ADDRESS: Final = "one address that routes to the primary"
 
 
 class Advice(NamedTuple):
-    """The client and driver that advice is for, and the sentences after ``Write instead``."""
+    """The client and driver that the advice is for, and its recommendations."""
 
     client: str
     driver: str
     sentences: tuple[str, ...]
 
 
-def advice_for(text: str, client: str = "", file: str = "shop.env") -> Advice:
+def get_advice(text: str, client: str = "", file: str = "shop.env") -> Advice:
     """Return the advice of ``sengu check`` for the single connection in a file."""
     deployment = Deployment(assign_clients(parse_configs(text, file), [client] if client else []))
     (connection,) = connections(deployment)
@@ -258,21 +283,25 @@ def advice_for(text: str, client: str = "", file: str = "shop.env") -> Advice:
 
 
 @cache
-def saved_results() -> dict[str, dict[str, str]]:
+def read_saved_results() -> dict[str, dict[str, str]]:
     """Return the saved trial results, by client."""
-    with (FOLDER / "trials.csv").open(encoding="utf-8", newline="") as file:
+    with (DATA / "trials.csv").open(encoding="utf-8", newline="") as file:
         return {row["client"]: row for row in csv.DictReader(file)}
 
 
-def outcome(key: str) -> Fact:
+def check_recovery(key: str) -> Fact:
     """Return whether a client that applied the advice recovered in time."""
-    case, row = CASES[key], saved_results().get(key, {})
+    case, row = CASES[key], read_saved_results().get(key, {})
     advice = " + ".join(case.takes)
     if row.get("advice") != advice:
         return Fact(
             f"{key} was not tried with {advice}: run sengu validate client-advice", holds=False
         )
-    limits = {"silent_one_s": PROMISED_S, "silent_many_s": PROMISED_S, "demoted_s": AGED_S}
+    limits = {
+        "silent_one_s": MAX_SILENT_RECOVERY_S,
+        "silent_many_s": MAX_SILENT_RECOVERY_S,
+        "demoted_s": MAX_READ_ONLY_RECOVERY_S,
+    }
     times = {name: row[name] for name in limits if row[name]}
     has_recovered = row["idle_failed"] == "0" and all(
         time.replace(".", "").isdecimal() and float(time) <= limits[name]
@@ -287,13 +316,13 @@ def repeat_trials() -> None:
     WORK.mkdir(exist_ok=True)
     advice = {key: case.takes for key, case in CASES.items()}
     (WORK / "advice.json").write_text(json.dumps(advice), encoding="utf-8")
-    program = [sys.executable, str(FOLDER / "again.py"), str(WORK / "advice.json"), str(WORK)]
+    program = [sys.executable, str(DATA / "again.py"), str(WORK / "advice.json"), str(WORK)]
     subprocess.run(program, check=True)
-    saved_results.cache_clear()
+    read_saved_results.cache_clear()
 
 
 def validate_client_advice() -> list[Report]:
     """Repeat the trials if running as root on Debian, and report the results."""
     if os.geteuid() == 0 and Path("/etc/debian_version").exists():
         repeat_trials()
-    return [Report("Advice for applications", facts=[outcome(key) for key in CASES])]
+    return [Report("Advice for applications", facts=[check_recovery(key) for key in CASES])]

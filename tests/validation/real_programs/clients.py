@@ -1,7 +1,7 @@
-"""Recovery of database clients whose server moves, measured and simulated.
+"""Compare the measured and simulated recovery of database clients after their server moves.
 
-Source: "Set-up" and "Columns" in the README of ``tests/fidelity/data/clients-real``. A simulated
-trial does to one pool what the harness did to all. A setting lists only the options that it
+Source: "Set-up" and "Columns" in the README of ``tests/fidelity/data/clients-real``. Each simulated
+trial applies the measured fault to one connection pool. A setting lists only the options that it
 changes; the others come from ``client``.
 """
 
@@ -23,7 +23,7 @@ from tests.validation.report import Fact, Report
 DATA: Final = Path(__file__).parents[2] / "fidelity" / "data" / "clients-real" / "trials.csv"
 
 _FAULT_S: Final = 10.0
-WATCHED_S: Final = 75.0
+OBSERVED_S: Final = 75.0
 """The time after the fault for which most clients were observed."""
 _HOSTS: Final = {"resolver": "hosts"}
 # Linux closes a connection at the first retransmission after tcp_user_timeout: after 11.2 s for 10
@@ -56,7 +56,7 @@ SETTINGS: Final[dict[tuple[str, str], dict[str, Any]]] = {
     ("Django", "pool"): {"client": "psycopg"},
     ("ActiveRecord", "default"): {"client": "activerecord"},
     ("asyncpg", "default"): {"client": "asyncpg"},
-    # It waits for the same time again while the connection is reset.
+    # asyncpg waits for the same time again while the connection is reset.
     ("asyncpg", "command_timeout=10"): {"client": "asyncpg", "read-timeout": "20s"},
     ("database/sql, lib/pq", "default"): {"client": "lib-pq"},
     ("database/sql, go-sql-driver", "default"): {"client": "go-sql-driver"},
@@ -98,7 +98,7 @@ SETTINGS: Final[dict[tuple[str, str], dict[str, Any]]] = {
         **_TCP,
     },
     ("redis", "default"): {"client": "node-redis"},
-    # It closes a connection that is completely idle, and never reconnects.
+    # node-redis closes a completely idle connection, and never reconnects.
     ("redis", "socketTimeout=5000"): {"client": "node-redis"},
     ("redis-py", "default"): {"client": "redis-py"},
     ("redis-py", "socket_timeout=5, health_check_interval=30"): {"client": "redis-py"},
@@ -109,7 +109,7 @@ SETTINGS: Final[dict[tuple[str, str], dict[str, Any]]] = {
 """The design options for each measured setting, by prefix of the client's name."""
 
 
-def key_of(client: str, setting: str) -> tuple[str, str]:
+def find_settings_key(client: str, setting: str) -> tuple[str, str]:
     """Return the key in ``SETTINGS`` for a client, named with its version, and a setting."""
     return next(
         (name, setting_name)
@@ -120,7 +120,7 @@ def key_of(client: str, setting: str) -> tuple[str, str]:
 
 def settings_of(client: str, setting: str) -> dict[str, Any]:
     """Return the design options for a client and a setting."""
-    return SETTINGS[key_of(client, setting)]
+    return SETTINGS[find_settings_key(client, setting)]
 
 
 class Case(NamedTuple):
@@ -131,11 +131,11 @@ class Case(NamedTuple):
     situation: str
     writer: str
     period_s: float
-    watched_s: float = WATCHED_S
+    watched_s: float = OBSERVED_S
 
     @property
     def name(self) -> str:
-        """Its label in tables."""
+        """The case's label in tables."""
         label = f"{self.client}, {self.setting}; {self.situation}, {self.writer}"
         return f"{label}, {self.period_s:g} s, watched for {self.watched_s:g} s"
 
@@ -157,8 +157,8 @@ def measured() -> dict[Case, list[dict[str, str]]]:
     trials: dict[Case, list[dict[str, str]]] = {}
     with DATA.open(newline="", encoding="utf-8") as file:
         for row in csv.DictReader(file):
-            soon = bool(row["back"]) and float(row["back"]) < WATCHED_S
-            watched_s = WATCHED_S if soon else float(row["watched"])
+            is_early = bool(row["back"]) and float(row["back"]) < OBSERVED_S
+            watched_s = OBSERVED_S if is_early else float(row["watched"])
             case = Case(
                 row["client"],
                 row["setting"],
@@ -171,7 +171,7 @@ def measured() -> dict[Case, list[dict[str, str]]]:
     return trials
 
 
-# Faults --------------------- ------------------------------------------------------------
+# Faults ----------------------------------------------------------------------------------
 
 
 def _demote(world: PoolWorld) -> None:
@@ -180,35 +180,38 @@ def _demote(world: PoolWorld) -> None:
     world.leads_to(new)
 
 
-def _demoted(world: PoolWorld) -> None:
+def _schedule_demotion(world: PoolWorld) -> None:
     world.at(_FAULT_S, lambda: _demote(world))
 
 
-def _proxy(world: PoolWorld) -> None:
+def _schedule_proxy_switch(world: PoolWorld) -> None:
     def end_sessions() -> None:
         world.servers[0].disconnections += 1
 
-    _demoted(world)
+    _schedule_demotion(world)
     world.at(_FAULT_S + 4.0, end_sessions)
 
 
-def _closed(world: PoolWorld) -> None:
+def _schedule_shutdown(world: PoolWorld) -> None:
     old, new = world.servers
     world.at(_FAULT_S, old.process.kill)
     world.at(_FAULT_S + 3.0, lambda: world.leads_to(new))
 
 
-def _silent(world: PoolWorld) -> None:
-    in_turn = world.pool.spec.resolver == "hosts"
+def _schedule_silence(world: PoolWorld) -> None:
+    tries_hosts_in_turn = world.pool.spec.resolver == "hosts"
     world.at(_FAULT_S, world.hosts["db1"].pause)
-    world.at(_FAULT_S + 5.0, lambda: world.leads_to(world.servers[1], silent_first=int(in_turn)))
+    world.at(
+        _FAULT_S + 5.0,
+        lambda: world.leads_to(world.servers[1], silent_first=int(tries_hosts_in_turn)),
+    )
 
 
-_DONE: Final[Mapping[str, Callable[[PoolWorld], None]]] = {
-    "demoted": _demoted,
-    "proxy": _proxy,
-    "closed": _closed,
-    "silent": _silent,
+_FAULTS: Final[Mapping[str, Callable[[PoolWorld], None]]] = {
+    "demoted": _schedule_demotion,
+    "proxy": _schedule_proxy_switch,
+    "closed": _schedule_shutdown,
+    "silent": _schedule_silence,
 }
 
 
@@ -236,12 +239,12 @@ def back_s(
 
     new = world.servers[1]
     Watch(world.kernel, "trial/back", lambda: world.pool.writes_to is new, on_change, initial=False)
-    _DONE[situation](world)
+    _FAULTS[situation](world)
     world.run_until(_FAULT_S + watched_s)
     return reached[0] if reached else None
 
 
-# Comparison -- ----------------------------------------------------------------------------
+# Comparison -------------------------------------------------------------------------------
 
 
 def _is_close(simulated_s: float, times_s: Sequence[float]) -> bool:
@@ -265,11 +268,11 @@ def compare(case: Case, rows: Sequence[Mapping[str, str]]) -> Fact:
         holds = holds or "check_connection" in case.setting or _is_close(simulated_s, times_s)
     measured_text = f"{min(times_s):.1f} to {max(times_s):.1f} s" if times_s else "never"
     never = len(rows) - len(times_s)
-    measured_ = (
+    measured_summary = (
         f"{measured_text}, {never} of {len(rows)} never" if times_s and never else measured_text
     )
-    own = "never" if simulated_s is None else f"{simulated_s:.1f} s"
-    return Fact(f"{case.name}: back after {measured_}; simulated {own}", holds)
+    simulated_text = "never" if simulated_s is None else f"{simulated_s:.1f} s"
+    return Fact(f"{case.name}: back after {measured_summary}; simulated {simulated_text}", holds)
 
 
 def validate_clients() -> list[Report]:

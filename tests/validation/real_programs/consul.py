@@ -1,4 +1,4 @@
-"""Consul, consul-template and dnsmasq against 134 trials of a real cluster.
+"""Validate the Consul, consul-template and dnsmasq models against 134 trials of a real cluster.
 
 ``tests/fidelity/data/consul-real`` describes the trials.
 """
@@ -61,12 +61,12 @@ class Quantity(NamedTuple):
 
     @property
     def is_hit(self) -> bool:
-        """Whether they agree. Times get 1 s of tolerance, and lost writes the writes of 1 s."""
+        """Whether the values agree, within 1 s or, for lost writes, one second's writes."""
         counts = _WRITES_PER_S if self.name == "lost_writes" else 0.0
         return is_hit(self.simulated, self.measured, 1.0 if self.name.endswith("_s") else counts)
 
 
-def _probes(world: World) -> dict[str, Callable[[], str]]:
+def _make_probes(world: World) -> dict[str, Callable[[], str]]:
     """Return a reader for each series that the lab recorded."""
     consul, names = world.consul, world.names
     assert consul is not None and names is not None
@@ -107,7 +107,7 @@ def _probes(world: World) -> dict[str, Callable[[], str]]:
     return probes
 
 
-def _record(trial: Trial) -> dict[str, Any]:
+def _record_timeline(trial: Trial) -> dict[str, Any]:
     """Run a trial, and return its timeline in the format of the measured ones."""
     world = trial.world
     series: dict[str, list[tuple[float, str | None]]] = {"renders@web1": [], "renders@web2": []}
@@ -115,7 +115,7 @@ def _record(trial: Trial) -> dict[str, Any]:
     def append(name: str, value: str | None) -> None:
         series.setdefault(name, []).append((to_seconds(world.kernel.now - trial.fault_ns), value))
 
-    for name, read in _probes(world).items():
+    for name, read in _make_probes(world).items():
         Watch[str | None](world.kernel, f"lab/{name}", read, partial(append, name), initial=None)
     inject_faults(trial)
     for record in world.trace.records:
@@ -136,11 +136,11 @@ def _simulate(scenario: dict[str, Any], trials: int) -> Iterator[dict[str, Any]]
         consul = trial.world.consul
         assert consul is not None and consul.leader is not None
         if scenario.get("leader") in (None, consul.leader.host):
-            yield _record(trial)
+            yield _record_timeline(trial)
 
 
 @cache
-def _measured() -> list[dict[str, Any]]:
+def _read_timelines() -> list[dict[str, Any]]:
     return [*map(json.loads, (DATA / "timelines.jsonl").read_text(encoding="utf-8").splitlines())]
 
 
@@ -149,7 +149,7 @@ def compare(name: str, trials: int = TRIALS) -> list[Quantity]:
     scenario = SCENARIOS[name]
     read = partial(read_quantities, scenario)
     simulated = [*map(read, islice(_simulate(scenario, trials), trials))]
-    measured = [read(trial) for trial in _measured() if trial["scenario"] == name]
+    measured = [read(trial) for trial in _read_timelines() if trial["scenario"] == name]
     return [
         Quantity(key, [row[key] for row in simulated], [row[key] for row in measured])
         for key in measured[0]
@@ -157,7 +157,7 @@ def compare(name: str, trials: int = TRIALS) -> list[Quantity]:
 
 
 def validate_consul(trials: int = TRIALS) -> list[Report]:
-    """Return a report for each scenario. Known misses are counted apart, and do not fail it."""
+    """Return a report for each scenario. Known misses are counted separately, and do not fail."""
     reports = []
     for name in SCENARIOS:
         facts = []

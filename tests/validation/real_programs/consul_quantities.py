@@ -63,13 +63,13 @@ class Timeline:
         spans = self._spans(name, since_s, self.end_s if until_s is None else until_s)
         return sum(end_s - start_s for start_s, end_s, value in spans if matches(value))
 
-    def settled(self, name: str, final: str) -> float:
+    def settling_time_s(self, name: str, final: str) -> float:
         """Return how long after the end of the fault a series last differed from ``final``."""
         spans = self._spans(name, self.healed_s, self.end_s)
         ends_s = (end_s for _, end_s, value in spans if value != final)
         return max(ends_s, default=self.healed_s) - self.healed_s
 
-    def renders(self, host: str) -> int:
+    def count_renders(self, host: str) -> int:
         """Return how often consul-template wrote the hosts file."""
         return sum(at_s <= self.end_s for at_s, _ in self.series[f"renders@{host}"])
 
@@ -86,7 +86,7 @@ def _has_new_master(value: str) -> bool:
     return "web2" in value
 
 
-def _failover(trial: Timeline) -> Quantities:
+def _read_failover(trial: Timeline) -> Quantities:
     promoted_s = trial.first("role@web2", _is("master"))
     named_s = trial.first("dns@web2", _has_new_master)
     return {
@@ -99,15 +99,15 @@ def _failover(trial: Timeline) -> Quantities:
         "dns_two_addresses_s": trial.total("dns@web2", _is("web1+web2")),
         "tag_writes_again_s": trial.first("tag@web2", _is("web2")),
         "file_writes_again_s": trial.first("file@web2", _is("web2")),
-        "renders": trial.renders("web2"),
+        "renders": trial.count_renders("web2"),
     }
 
 
-def _power_off(trial: Timeline) -> Quantities:
-    return _failover(trial) | {"serf_critical_s": trial.first("serf@web1", _is("critical"))}
+def _read_power_off(trial: Timeline) -> Quantities:
+    return _read_failover(trial) | {"serf_critical_s": trial.first("serf@web1", _is("critical"))}
 
 
-def _both_sides(trial: Timeline) -> Quantities:
+def _read_both_sides(trial: Timeline) -> Quantities:
     promoted_s = trial.first("role@web2", _is("master"))
     values = {
         "split_brain_s": trial.total("role@web1", _is("master"), promoted_s),
@@ -115,8 +115,8 @@ def _both_sides(trial: Timeline) -> Quantities:
     }
     for host in _WEB_HOSTS:
         values |= {
-            f"{host}_dns_right_after_heal_s": trial.settled(f"dns@{host}", "web2"),
-            f"{host}_hosts_right_after_heal_s": trial.settled(f"hosts@{host}", "web2"),
+            f"{host}_dns_right_after_heal_s": trial.settling_time_s(f"dns@{host}", "web2"),
+            f"{host}_hosts_right_after_heal_s": trial.settling_time_s(f"hosts@{host}", "web2"),
             f"{host}_tag_down_s": trial.total(f"tag@{host}", _is("none")),
             f"{host}_file_down_s": trial.total(f"file@{host}", _is("none")),
         }
@@ -124,9 +124,9 @@ def _both_sides(trial: Timeline) -> Quantities:
     return values | {"sticky_clients_stuck": stuck}
 
 
-def _partition(trial: Timeline) -> Quantities:
-    rejoined_s = max(trial.settled(f"serf@{host}", "passing") for host in _WEB_HOSTS)
-    return _both_sides(trial) | {
+def _read_partition(trial: Timeline) -> Quantities:
+    rejoined_s = max(trial.settling_time_s(f"serf@{host}", "passing") for host in _WEB_HOSTS)
+    return _read_both_sides(trial) | {
         "web1_dns_fails_s": trial.total("dns@web1", _is(*_FAILED)),
         "web2_dns_fails_s": trial.total("dns@web2", _is(*_FAILED)),
         "web2_dns_has_new_s": trial.first("dns@web2", _has_new_master),
@@ -136,74 +136,74 @@ def _partition(trial: Timeline) -> Quantities:
     }
 
 
-def _two_masters(trial: Timeline) -> Quantities:
+def _read_two_masters(trial: Timeline) -> Quantities:
     since_s = trial.first("dns@web2", _is("web1+web2"))
     answers = {"old": "web1", "new": "web2", "both": "web1+web2", "empty": "none"}
     shares = {
         f"dns_{label}_s": trial.total("dns@web2", _is(answer), since_s, trial.healed_s)
         for label, answer in answers.items()
     }
-    return _both_sides(trial) | shares | {"renders": trial.renders("web2")}
+    return _read_both_sides(trial) | shares | {"renders": trial.count_renders("web2")}
 
 
-def _agent_gone(trial: Timeline) -> Quantities:
+def _read_agent_loss(trial: Timeline) -> Quantities:
     return {
         "serf_critical_s": trial.first("serf@web1", _is("critical")),
         "dns_drops_s": trial.first("dns@web2", _is("none")),
         "hosts_drops_s": trial.first("hosts@web2", _is("none")),
         "own_hosts_file_right_s": trial.total("hosts@web1", _is("web1")),
-        "renders": trial.renders("web2"),
+        "renders": trial.count_renders("web2"),
     }
 
 
-def _template_gives_up(trial: Timeline) -> Quantities:
+def _read_template_exit(trial: Timeline) -> Quantities:
     return {"template_ends_s": trial.first("template@web1", _is("ended"))}
 
 
-def _agent_back(trial: Timeline) -> Quantities:
+def _read_agent_restart(trial: Timeline) -> Quantities:
     return {
         "dns_empty_s": trial.total("dns@web2", _is("none")),
-        "dns_right_after_start_s": trial.settled("dns@web2", "web1"),
+        "dns_right_after_start_s": trial.settling_time_s("dns@web2", "web1"),
         "hosts_empty_s": trial.total("hosts@web2", _is("none")),
-        "own_hosts_right_after_start_s": trial.settled("hosts@web1", "web1"),
+        "own_hosts_right_after_start_s": trial.settling_time_s("hosts@web1", "web1"),
     }
 
 
-def _agent_leaves(trial: Timeline) -> Quantities:
-    return _agent_back(trial) | {
+def _read_agent_leave(trial: Timeline) -> Quantities:
+    return _read_agent_restart(trial) | {
         "node_deregistered_s": trial.first("serf@web1", _is("gone")),
         "dns_drops_s": trial.first("dns@web2", _is("none")),
         "own_hosts_drops_s": trial.first("hosts@web1", _is("none")),
     }
 
 
-def _name_recovery(trial: Timeline) -> Quantities:
+def _read_name_recovery(trial: Timeline) -> Quantities:
     return {
         "dns_fails_s": trial.total("dns@web2", _is(*_FAILED)),
-        "dns_right_s": trial.settled("dns@web2", "web2"),
-        "hosts_right_s": trial.settled("hosts@web2", "web2"),
+        "dns_right_s": trial.settling_time_s("dns@web2", "web2"),
+        "hosts_right_s": trial.settling_time_s("hosts@web2", "web2"),
         "tag_writes_again_s": trial.first("tag@web2", _is("web2")) - trial.healed_s,
         "file_writes_again_s": trial.first("file@web2", _is("web2")) - trial.healed_s,
     }
 
 
-def _leader_lost(trial: Timeline) -> Quantities:
-    return _name_recovery(trial) | {
+def _read_leader_loss(trial: Timeline) -> Quantities:
+    return _read_name_recovery(trial) | {
         "new_leader_s": trial.first("leader", _is_not("c1", "none")),
         "dead_server_removed_s": trial.first("serf@c1", _is("gone")),
     }
 
 
-def _quorum(trial: Timeline) -> Quantities:
+def _read_quorum_loss(trial: Timeline) -> Quantities:
     healed_s = trial.healed_s
-    return _name_recovery(trial) | {
+    return _read_name_recovery(trial) | {
         "leader_steps_down_s": trial.first("leader", _is("none")),
         "dns_stale_s": trial.total("dns@web2", _is("web1"), until_s=healed_s),
         "leader_after_start_s": trial.first("leader", _is_not("none"), healed_s) - healed_s,
     }
 
 
-def _one_by_one(trial: Timeline) -> Quantities:
+def _read_gradual_server_loss(trial: Timeline) -> Quantities:
     return {
         "first_server_removed_s": trial.first("serf@c2", _is("gone")),
         "leader_steps_down_s": trial.first("leader", _is("none")),
@@ -212,28 +212,28 @@ def _one_by_one(trial: Timeline) -> Quantities:
     }
 
 
-def _hang(trial: Timeline) -> Quantities:
+def _read_hang(trial: Timeline) -> Quantities:
     return {
         "dns_drops_s": trial.first("dns@web2", _is("none")),
         "hosts_drops_s": trial.first("hosts@web2", _is("none")),
-        "dns_right_after_hang_s": trial.settled("dns@web2", "web1"),
+        "dns_right_after_hang_s": trial.settling_time_s("dns@web2", "web1"),
         "tag_down_s": trial.total("tag@web2", _is("none")),
     }
 
 
 _READERS: Final = {
-    "failover": _failover,
-    "power-off": _power_off,
-    "partition": _partition,
-    "two-masters": _two_masters,
-    "agent-gone": _agent_gone,
-    "template-gives-up": _template_gives_up,
-    "agent-back": _agent_back,
-    "agent-leaves": _agent_leaves,
-    "leader-lost": _leader_lost,
-    "quorum": _quorum,
-    "one-by-one": _one_by_one,
-    "hang": _hang,
+    "failover": _read_failover,
+    "power-off": _read_power_off,
+    "partition": _read_partition,
+    "two-masters": _read_two_masters,
+    "agent-gone": _read_agent_loss,
+    "template-gives-up": _read_template_exit,
+    "agent-back": _read_agent_restart,
+    "agent-leaves": _read_agent_leave,
+    "leader-lost": _read_leader_loss,
+    "quorum": _read_quorum_loss,
+    "one-by-one": _read_gradual_server_loss,
+    "hang": _read_hang,
 }
 
 

@@ -1,4 +1,7 @@
-"""The rule, fixed before the Consul trials, by which a few measurements agree with a prediction."""
+"""Decide whether a few measurements agree with a prediction.
+
+The rule was fixed before the Consul trials were run.
+"""
 
 from __future__ import annotations
 
@@ -17,7 +20,7 @@ def is_hit(predicted: Sequence[float], measured: Sequence[float], tolerance: flo
     """Return whether the measured values agree with the simulated ones.
 
     At least 80 % must lie within ``tolerance`` of the simulated range. Their mean must lie within
-    half of it of the central 99 % of the means of equally many simulated trials.
+    ``tolerance / 2`` of the central 99 % interval for the mean of equally many simulated trials.
     """
     low, high = min(predicted) - tolerance, max(predicted) + tolerance
     if sum(low <= value <= high for value in measured) < _P_IN_RANGE * len(measured):

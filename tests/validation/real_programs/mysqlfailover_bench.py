@@ -27,10 +27,10 @@ from sengu.sim.state import Entity, state
 from sengu.sim.tcp import SYNS_DOUBLING_NS, SYNS_LINEAR_NS
 from sengu.sim.trace import Trace
 
-Trouble = Literal["crash", "host-loss", "silence"]
+FaultKind = Literal["crash", "host-loss", "silence"]
 
 # Longer than any detection: an open connection blocks for at most 924.6 s, and connects follow.
-_PATIENCE_S: Final = 3000.0
+_MAX_TRIAL_S: Final = 3000.0
 _CHUNK: Final = 200
 
 
@@ -39,12 +39,12 @@ class Bench:
     """A setup: the tool's options, the distance of the servers, and the fault.
 
     ``lasts_s`` is the fault's duration, or None if it is permanent. ``delay_s`` is the one-way
-    network delay. ``real`` selects a Linux of 2026 with the servers in its ARP table; the stub
-    servers were in none.
+    network delay. ``real`` selects a 2026 Linux kernel with the servers in its ARP table; the stub
+    runs had no ARP.
     """
 
     spec: MysqlFailoverSpec
-    trouble: Trouble
+    trouble: FaultKind
     routed: bool = False
     lasts_s: float | None = None
     delay_s: float = 0.0
@@ -52,25 +52,25 @@ class Bench:
 
 
 class Outcome(NamedTuple):
-    """The result of a trial: seconds from the fault to the verdict, or None without one."""
+    """A trial's detection time in seconds (None if not detected), and whether the tool exited."""
 
     detected_s: float | None
     exited: bool
 
 
-def stratified(bench: Bench, trials: int, pool: Executor | None = None) -> list[Outcome]:
+def run_stratified_trials(bench: Bench, trials: int, pool: Executor | None = None) -> list[Outcome]:
     """Return the outcomes of faults at ``trials`` times spread evenly over one cycle."""
     chunks = [range(at, min(at + _CHUNK, trials)) for at in range(0, trials, _CHUNK)]
-    work = partial(_outcomes, bench, trials)
+    work = partial(_run_chunk, bench, trials)
     parts = map(work, chunks) if pool is None else map_in_order(pool, work, chunks)
     return [outcome for part in parts for outcome in part]
 
 
-def _outcomes(bench: Bench, trials: int, numbers: Sequence[int]) -> list[Outcome]:
-    return [trial(bench, (number + 0.5) / trials, number) for number in numbers]
+def _run_chunk(bench: Bench, trials: int, numbers: Sequence[int]) -> list[Outcome]:
+    return [run_bench_trial(bench, (number + 0.5) / trials, number) for number in numbers]
 
 
-def trial(bench: Bench, phase_share: float, number: int = 0) -> Outcome:
+def run_bench_trial(bench: Bench, phase_share: float, number: int = 0) -> Outcome:
     """Run one trial with the fault at this share of the cycle; ``number`` seeds it."""
     kernel, trace = Kernel(replication=number), Trace()
     hosts = {name: Host(kernel, name, trace, 0) for name in ("admin", "master", "slave")}
@@ -97,7 +97,7 @@ def trial(bench: Bench, phase_share: float, number: int = 0) -> Outcome:
     if bench.lasts_s is not None:
         until_ns = 1 + from_seconds(bench.lasts_s)
         kernel.call_at(until_ns, rank, lambda: _apply_fault(bench, network, master, -1))
-    kernel.run_until(from_seconds(_PATIENCE_S))
+    kernel.run_until(from_seconds(_MAX_TRIAL_S))
     confirmed_ns = [
         record.time_ns for record in trace.records if record.event == "master-is-confirmed-down"
     ]

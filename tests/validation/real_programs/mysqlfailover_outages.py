@@ -1,4 +1,4 @@
-"""Reference probabilities of a needless failover, by length of the outage.
+"""Reference probabilities of a false failover, by length of the outage.
 
 The first tables come from runs of the tool's own loop (console, interval 15 s). ``DECK`` comes from
 a simulation of the 1.5.3 daemon, with immediate errors and queries of 0.05 s.
@@ -11,7 +11,7 @@ from typing import Final
 
 from sengu.models.mysqlfailover.spec import MysqlFailoverSpec, QueryTimes
 from sengu.sim.clock import from_seconds
-from tests.validation.real_programs.mysqlfailover_bench import Bench, Trouble
+from tests.validation.real_programs.mysqlfailover_bench import Bench, FaultKind
 
 
 @dataclass(frozen=True)
@@ -23,7 +23,7 @@ class Outages:
 
     title: str
     spec: MysqlFailoverSpec
-    trouble: Trouble
+    trouble: FaultKind
     false_percent: tuple[tuple[float, float], ...]
     delay_s: float = 0.0
     rounding_share: float = 0.0
@@ -34,7 +34,7 @@ class Outages:
         return Bench(self.spec, self.trouble, routed=routed, lasts_s=lasts_s, delay_s=self.delay_s)
 
 
-def _spec(retries: int = 6) -> MysqlFailoverSpec:
+def _make_spec(retries: int = 6) -> MysqlFailoverSpec:
     return MysqlFailoverSpec(
         master="master", slaves=("slave",), failover_mode="fail", tcp_syn_retries=retries
     )
@@ -44,8 +44,8 @@ def _spec(retries: int = 6) -> MysqlFailoverSpec:
 # not ARP, whose third request comes 1 s after the last SYN.
 OUTAGES: Final = (
     Outages(
-        "mysqld restarts, its port refuses meanwhile",
-        _spec(),
+        "mysqld restarts, and refuses connections meanwhile",
+        _make_spec(),
         "crash",
         (
             *((5, 0), (9, 16), (15, 16), (20, 16), (24, 34), (26, 44), (28, 56)),
@@ -53,20 +53,20 @@ OUTAGES: Final = (
         ),
     ),
     Outages(
-        "the network is cut, a connect fails after 3 s",
-        _spec(1),
+        "network partition, a connect fails after 3 s",
+        _make_spec(1),
         "silence",
         ((35, 0), (42, 12), (45, 28), (48, 44), (50, 56), (55, 83), (60, 83)),
     ),
     Outages(
-        "the network is cut, a connect fails after 63 s",
-        _spec(5),
+        "network partition, a connect fails after 63 s",
+        _make_spec(5),
         "silence",
         ((400, 0), (440, 56), (465, 83)),
     ),
     Outages(
-        "the network is cut, a connect fails after 127 s",
-        _spec(6),
+        "network partition, a connect fails after 127 s",
+        _make_spec(6),
         "silence",
         ((800, 0), (880, 83)),
     ),
@@ -90,7 +90,7 @@ DECK_SPEC: Final = MysqlFailoverSpec(
 )
 
 DECK: Final = Outages(
-    "the talk's 1.5.3 daemon, errors at once",
+    "the talk's 1.5.3 daemon, immediate errors",
     DECK_SPEC,
     "crash",
     ((5, 0), (8, 9), (10, 15), (15, 16), (20, 16), (22, 19), (24, 31), (26, 43), (30, 67)),
@@ -100,4 +100,4 @@ DECK: Final = Outages(
 )
 
 DECK_DETECTION: Final = (9.2, 28.4, 39.5)
-"""The minimum, mean and maximum seconds from a killed mysqld to the verdict."""
+"""The minimum, mean and maximum seconds until a killed mysqld is declared down."""

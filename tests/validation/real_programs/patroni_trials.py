@@ -78,13 +78,13 @@ _CRASH_RECOVERY: Final = {
 }
 # The time for which a dead process remained a zombie, because the lab's init reaped once a second.
 # Patroni treats such a PostgreSQL as running (README, "Doubts").
-_STILL_THERE: Final = Uniform(1.0, 2.0)
+_ZOMBIE_TIME: Final = Uniform(1.0, 2.0)
 # The variation of Patroni's own step times between trials, from the steps of a switchover.
 _SLOWNESS: Final = Lognormal(median_s=1.0, log_sd=0.35)
 
 
 @cache
-def measured() -> dict[tuple[Setting, str], list[Row]]:
+def read_measurements() -> dict[tuple[Setting, str], list[Row]]:
     """Return the measured trials by setting and fault."""
     trials: dict[tuple[Setting, str], list[Row]] = {}
     with DATA.open(newline="", encoding="utf-8") as file:
@@ -94,11 +94,11 @@ def measured() -> dict[tuple[Setting, str], list[Row]]:
     return trials
 
 
-def _silent(host: str, lasts_s: float) -> tuple[str, ...]:
+def _make_isolation(host: str, lasts_s: float) -> tuple[str, ...]:
     return (f"isolate {host} at 1s for {lasts_s * 1000:.0f}ms",)
 
 
-def _etcd_leader(fault: str, row: Row, replication: int) -> str:
+def _choose_etcd_leader(fault: str, row: Row, replication: int) -> str:
     """Return the host of etcd's leader: the measured one, or any that is consistent with it."""
     if fault == "etcd-leader-silent":
         return _STANDBY if row["sync_standby_hit"] == "1" else "c"
@@ -107,15 +107,15 @@ def _etcd_leader(fault: str, row: Row, replication: int) -> str:
     return target if row["etcd_leader_hit"] == "1" else others[replication % 2]
 
 
-def _script(fault: str, row: Row, etcd_leader: str) -> tuple[str, ...]:
+def _make_script(fault: str, row: Row, etcd_leader: str) -> tuple[str, ...]:
     """Return the faults of a trial. A switchover and a late restart are scheduled separately."""
     if fault == "host-silent":
-        return _silent(_LEADER, float(row["returned"]))
+        return _make_isolation(_LEADER, float(row["returned"]))
     if fault == "blip":
-        return _silent(_LEADER, float(row["silence"]))
+        return _make_isolation(_LEADER, float(row["silence"]))
     if fault in ("etcd-leader-silent", "standby-silent"):
         host = etcd_leader if fault == "etcd-leader-silent" else _STANDBY
-        return _silent(host, float(row["returned"]))
+        return _make_isolation(host, float(row["returned"]))
     if fault == "partition":
         others = ("b", "c")
         lasts_ms = round(float(row["returned"]) * 1000)
@@ -127,30 +127,32 @@ def _script(fault: str, row: Row, etcd_leader: str) -> tuple[str, ...]:
     return ("kill patroni@a at 1s",) if fault == "patroni-killed" else ()
 
 
-def simulated(setting: Setting, fault: str, replications: range, seed: int = 0) -> list[Milestones]:
+def simulate_trials(
+    setting: Setting, fault: str, replications: range, seed: int = 0
+) -> list[Milestones]:
     """Simulate trials, and return a row with the measured columns for each replication."""
-    rows = measured()[setting, fault]
+    rows = read_measurements()[setting, fault]
     _, design = load_design("patroni-3-hosts", setting.overrides)
     return [_simulate(design, fault, rows[n % len(rows)], n, seed) for n in replications]
 
 
 def _simulate(design: DesignSpec, fault: str, row: Row, replication: int, seed: int) -> Milestones:
-    etcd_leader = _etcd_leader(fault, row, replication)
-    faults = parse_script(design, _script(fault, row, etcd_leader))
+    etcd_leader = _choose_etcd_leader(fault, row, replication)
+    faults = parse_script(design, _make_script(fault, row, etcd_leader))
     until_ns = from_seconds(FAULT_S + _OBSERVED_S)
     order = TrialConfig(design, faults, until_ns, seed, replication)
     trial = run_trial(order, lambda trial: _prepare(trial, fault, row, etcd_leader))
-    return _milestones(trial, fault, faults)
+    return _find_milestones(trial, fault, faults)
 
 
-def _cluster(trial: Trial) -> PatroniCluster:
+def _get_cluster(trial: Trial) -> PatroniCluster:
     (cluster,) = trial.world.managers.values()
     assert isinstance(cluster, PatroniCluster)
     return cluster
 
 
 def _prepare(trial: Trial, fault: str, row: Row, etcd_leader: str) -> None:
-    cluster, kernel = _cluster(trial), trial.world.kernel
+    cluster, kernel = _get_cluster(trial), trial.world.kernel
     _move_etcd(trial.world.clusters["etcd"], etcd_leader)
     slowness = _SLOWNESS.sample_ns(kernel.stream("inject", "harness")) / NS_PER_S
     for host in trial.world.hosts.values():
@@ -171,14 +173,14 @@ def _prepare(trial: Trial, fault: str, row: Row, etcd_leader: str) -> None:
             old.process.enabled = True
             old.process.start()
 
-        def on_takeover(moved: bool) -> None:
-            if moved:
+        def on_takeover(has_failed_over: bool) -> None:
+            if has_failed_over:
                 kernel.call_at(kernel.now + wait_ns, rank, restart)
 
-        def moved() -> bool:
+        def has_failed_over() -> bool:
             return any(server.process.host.name != _LEADER for server in cluster.store.accepting)
 
-        Watch(kernel, "inject/harness/moved", moved, on_takeover, False)
+        Watch(kernel, "inject/harness/moved", has_failed_over, on_takeover, False)
 
 
 def _move_etcd(etcd: EtcdCluster, host: str) -> None:
@@ -190,7 +192,7 @@ def _move_etcd(etcd: EtcdCluster, host: str) -> None:
         chosen.lead()
 
 
-# Observations - -------------------------------------------------------------------------------
+# Observations ---------------------------------------------------------------------------------
 
 
 class _Writes:
@@ -202,7 +204,9 @@ class _Writes:
             address.partition("@")[2]: [
                 part
                 for start_ns, end_ns in meter.accepting
-                for part in self._reached(address.partition("@")[2], start_ns, end_ns, faults)
+                for part in self._clip_to_reachable(
+                    address.partition("@")[2], start_ns, end_ns, faults
+                )
             ]
             for address, meter in trial.servers.items()
         }
@@ -210,10 +214,10 @@ class _Writes:
     def _since_fault_s(self, at_ns: int) -> float:
         return (at_ns - self._trial.start_ns) / NS_PER_S - FAULT_S
 
-    def _reached(
+    def _clip_to_reachable(
         self, host: str, start_ns: int, end_ns: int, faults: Sequence[FaultCommand]
     ) -> list[tuple[float, float]]:
-        """Remove the time during which the host was silent."""
+        """Return the parts of an interval during which the host was not isolated."""
         start_s, end_s = self._since_fault_s(start_ns), self._since_fault_s(end_ns)
         for fault in faults:
             if fault.kind == "isolate" and fault.target == host:
@@ -222,7 +226,7 @@ class _Writes:
                 return [(begin, end) for begin, end in parts if end > begin]
         return [(start_s, end_s)]
 
-    def longest_gap(self) -> tuple[float, float]:
+    def find_longest_gap(self) -> tuple[float, float]:
         """Return the longest write gap that ends after the fault, and its end."""
         spans = sorted(span for spans in self.by_host.values() for span in spans)
         gaps, until_s = [(0.0, 0.0)], -FAULT_S
@@ -233,7 +237,7 @@ class _Writes:
         return max(gaps)
 
 
-def _milestones(trial: Trial, fault: str, faults: Sequence[FaultCommand]) -> Milestones:
+def _find_milestones(trial: Trial, fault: str, faults: Sequence[FaultCommand]) -> Milestones:
     zero_ns = trial.start_ns + from_seconds(FAULT_S)
     log, writes = EventLog(trial.world.trace.records, zero_ns), _Writes(trial, faults)
     acquisitions = [
@@ -248,11 +252,11 @@ def _milestones(trial: Trial, fault: str, faults: Sequence[FaultCommand]) -> Mil
         "key_taken": next(iter(acquisitions), None),
     }
     row: Milestones = {column: event.at_s for column, event in events.items() if event is not None}
-    gap_s, back_s = writes.longest_gap()
+    gap_s, back_s = writes.find_longest_gap()
     row |= {
         "moved": int(bool(acquisitions)),
         "gap_direct": gap_s,
-        "lost_direct": _cluster(trial).store.lost,
+        "lost_direct": _get_cluster(trial).store.lost,
     }
     if acquisitions:
         new = acquisitions[0].entity.partition("@")[2]
@@ -271,9 +275,9 @@ def _milestones(trial: Trial, fault: str, faults: Sequence[FaultCommand]) -> Mil
             row["promoted"] = repromotion.at_s
     if fault == "postgres-killed":
         draws = trial.world.kernel.stream("inject", "still-there")
-        late_s = _STILL_THERE.sample_ns(draws) / NS_PER_S
+        late_s = _ZOMBIE_TIME.sample_ns(draws) / NS_PER_S
         row |= {name: float(row[name]) + late_s for name in ("gap_direct", "first_write")}
-    if fault == "switchover" and WAITS_FOR_REPLICAS.applies_to(_cluster(trial).spec.version):
+    if fault == "switchover" and WAITS_FOR_REPLICAS.applies_to(_get_cluster(trial).spec.version):
         # Patroni then waits a second for replicas before it releases the key.
         late = ("key_gone", "key_taken", "promoted", "first_write", "gap_direct")
         row |= {name: float(row[name]) + 1.0 for name in late}

@@ -22,8 +22,8 @@ from tests.validation.real_programs.redis_measurements import (
     OF_2015,
     OWN,
     Measured,
-    info_after_settling,
-    restarter,
+    make_info_phase_hook,
+    make_restart_hook,
 )
 
 
@@ -138,7 +138,7 @@ _KILLED: Final = replace(
 )
 _LOGGED: Final = Setup(role_poll_s=0.01)
 """Role changes are read from the server's own log."""
-_APART: Final = ("sentinel.foo.started-apart=null", "sentinel.foo.started-ago=0s")
+_STARTED_APART: Final = ("sentinel.foo.started-apart=null", "sentinel.foo.started-ago=0s")
 
 OWN_CONFIGURATIONS: Final[dict[str, Configuration]] = {
     configuration.name: configuration
@@ -156,7 +156,7 @@ OWN_CONFIGURATIONS: Final[dict[str, Configuration]] = {
             name="C6, 6 s, started apart",
             table="C6_stop6_started_apart",
             title=f"{_STOPPED.title}; Sentinels started a random time after each other",
-            overrides=_APART,
+            overrides=_STARTED_APART,
         ),
         *(
             replace(
@@ -164,7 +164,7 @@ OWN_CONFIGURATIONS: Final[dict[str, Configuration]] = {
                 name=f"C1, down-after {seconds} s",
                 table=f"C1_kill_da{seconds}",
                 title="3 hosts, the master's process killed, no restart",
-                overrides=(*_APART, f"sentinel.foo.down-after-milliseconds={seconds}s"),
+                overrides=(*_STARTED_APART, f"sentinel.foo.down-after-milliseconds={seconds}s"),
             )
             for seconds in (1, 30)
         ),
@@ -175,7 +175,7 @@ OWN_CONFIGURATIONS: Final[dict[str, Configuration]] = {
             "sentinel-3-hosts",
             ("down a at 1s",),
             observed_s=20,
-            overrides=(*_APART, _SLOW_WRITER),
+            overrides=(*_STARTED_APART, _SLOW_WRITER),
         ),
         Configuration(
             "M2",
@@ -185,7 +185,7 @@ OWN_CONFIGURATIONS: Final[dict[str, Configuration]] = {
             ("isolate a at 1s for 30s",),
             observed_s=60,
             setup=_LOGGED,
-            overrides=(*_APART, "redis.foo.min-replicas-to-write=1"),
+            overrides=(*_STARTED_APART, "redis.foo.min-replicas-to-write=1"),
         ),
         Configuration(
             "M3",
@@ -195,7 +195,7 @@ OWN_CONFIGURATIONS: Final[dict[str, Configuration]] = {
             ("hang redis@a at 1s for 20s",),
             observed_s=50,
             setup=_LOGGED,
-            overrides=_APART,
+            overrides=_STARTED_APART,
         ),
         Configuration(
             "M7",
@@ -215,7 +215,7 @@ _OF_2015: Final = (
     'redis.foo.version="2015"',
     'sentinel.foo.version="2015"',
     "applications.app.stores.foo.write-rate=25/s",
-    *_APART,
+    *_STARTED_APART,
 )
 _THIRD_HOST: Final = ("hosts.c={site: lan, boot: 30s}", "sentinel.foo.processes.s3=c")
 
@@ -273,7 +273,7 @@ _FAULT_S: Final = 1.0
 """The time of the first fault in all scripts above."""
 
 
-def simulated(
+def simulate_trials(
     configuration: Configuration, measured: Measured, replications: range, seed: int = 0
 ) -> list[Milestones]:
     """Simulate a configuration, and return a row of milestones for each replication."""
@@ -282,9 +282,9 @@ def simulated(
     until_ns = from_seconds(_FAULT_S + configuration.observed_s)
     harness: list[Attach] = []
     if configuration.settled_briefly:
-        harness.append(info_after_settling(measured))
+        harness.append(make_info_phase_hook(measured))
     if configuration.restarts:
-        harness.append(restarter(measured))
+        harness.append(make_restart_hook(measured))
     return [
         milestones(
             run_trial(TrialConfig(design, faults, until_ns, seed, replication), *harness),

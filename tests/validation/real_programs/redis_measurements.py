@@ -29,7 +29,7 @@ OF_2015: Final = DATA.parent / "redis-2.8-real"
 
 
 class MeasurementsMissing(Exception):
-    """The measurements are not at the path that the message names."""
+    """Raised when a file of measurements cannot be read."""
 
 
 def read_measured(directory: Path, table: str) -> list[dict[str, str]]:
@@ -40,7 +40,7 @@ def read_measured(directory: Path, table: str) -> list[dict[str, str]]:
             return list(csv.DictReader(file))
     except OSError:
         raise MeasurementsMissing(
-            f"no measurements at {path}; give the folder with --data"
+            f"no measurements at {path}; pass their directory with --data"
         ) from None
 
 
@@ -48,13 +48,13 @@ Rows = Sequence[Mapping[str, str]] | Sequence[Mapping[str, Value]]
 """Measured or simulated rows. An empty or absent value means that the event did not occur."""
 
 
-def numbers(rows: Rows, column: str) -> list[float]:
+def read_numbers(rows: Rows, column: str) -> list[float]:
     """Return the non-empty values of a column."""
     values = (row.get(column, "") for row in rows)
     return [float(value) for value in values if value != ""]
 
 
-def lapses(rows: Rows, later: str, earlier: str) -> list[float]:
+def compute_intervals(rows: Rows, later: str, earlier: str) -> list[float]:
     """Return the differences of two columns where both have a value."""
     pairs = ((row.get(later, ""), row.get(earlier, "")) for row in rows)
     return [float(end) - float(start) for end, start in pairs if end != "" and start != ""]
@@ -80,8 +80,8 @@ writer's.
 """
 
 
-def restarter(measured: Measured) -> Attach:
-    """Restart the old master as the harness did, following the measured trials in turn.
+def make_restart_hook(measured: Measured) -> Attach:
+    """Return a hook that restarts the old master with the delays of the measured trials.
 
     The delay after the switch was 4 s in trials 0 to 99, and random in trials 100 to 159 (README,
     "Caveats"). The same delay is applied after the simulated run's first switch.
@@ -92,7 +92,7 @@ def restarter(measured: Measured) -> Attach:
         (store,) = trial.world.stores.values()
         old = store.first_master
         rank = kernel.claim_rank("inject/harness/restart")
-        row = _row_of(trial, measured)
+        row = _get_measured_row(trial, measured)
         wait_ns = from_seconds(float(row["t_restart"]) - float(row["switch_first"]))
 
         def has_switched() -> bool:
@@ -106,14 +106,14 @@ def restarter(measured: Measured) -> Attach:
     return attach
 
 
-def info_after_settling(measured: Measured) -> Attach:
-    """Set the phase of INFO at the fault from the measured trial's settling time."""
+def make_info_phase_hook(measured: Measured) -> Attach:
+    """Return a hook that sets the phase of INFO from the measured trial's settling time."""
 
     def attach(trial: Trial) -> None:
         stream = trial.world.kernel.stream("inject", "harness", "info")
         low_s, high_s = _INFO_AFTER_S
         after_s = stream.uniform() * (high_s - low_s) + low_s
-        due_s = after_s - float(_row_of(trial, measured)["settle"])
+        due_s = after_s - float(_get_measured_row(trial, measured)["settle"])
         first_ns = (trial.fault_ns + from_seconds(due_s)) % INFO_CYCLE_NS
         for sentinel in sentinels_of(trial):
             for view in sentinel.views:
@@ -122,5 +122,5 @@ def info_after_settling(measured: Measured) -> Attach:
     return attach
 
 
-def _row_of(trial: Trial, measured: Measured) -> Mapping[str, str]:
+def _get_measured_row(trial: Trial, measured: Measured) -> Mapping[str, str]:
     return measured[trial.config.replication * _STRIDE % len(measured)]

@@ -1,4 +1,4 @@
-"""Redis Sentinel against measured failovers, for each configuration."""
+"""Validate the Redis and Sentinel models against measured failovers, for each configuration."""
 
 from __future__ import annotations
 
@@ -16,20 +16,20 @@ from tests.validation.real_programs.redis_configurations import (
     CONFIGURATIONS,
     MEASURED,
     Configuration,
-    simulated,
+    simulate_trials,
 )
 from tests.validation.real_programs.redis_measurements import (
     DATA,
-    lapses,
-    numbers,
+    compute_intervals,
     read_measured,
+    read_numbers,
 )
 from tests.validation.report import Fact, Report
 
 TRIALS: Final = 1000
 _CHUNK: Final = 50
 
-_ONCE: Final = (
+_PER_TRIAL: Final = (
     "sdown_first",
     "sdown_last",
     "odown_first",
@@ -82,7 +82,7 @@ _STAGES: Final = (
 )
 
 _COLUMNS: Final = (
-    *_ONCE,
+    *_PER_TRIAL,
     *(f"S{number}_{column}" for number in (1, 2, 3) for column in _BY_SENTINEL),
     *_WRITES,
 )
@@ -104,7 +104,9 @@ def validate_redis_sentinel(
     if workers <= 1:
         return [
             compare(
-                configuration, measured, simulated(configuration, measured, range(trials), seed)
+                configuration,
+                measured,
+                simulate_trials(configuration, measured, range(trials), seed),
             )
             for configuration, measured in cases
         ]
@@ -123,7 +125,7 @@ def _submit(
     seed: int,
 ) -> list[Milestones]:
     chunks = [range(at, min(at + _CHUNK, trials)) for at in range(0, trials, _CHUNK)]
-    parts = map_in_order(pool, partial(simulated, configuration, measured, seed=seed), chunks)
+    parts = map_in_order(pool, partial(simulate_trials, configuration, measured, seed=seed), chunks)
     return [row for part in parts for row in part]
 
 
@@ -133,23 +135,29 @@ def compare(
     """Return the comparison of one configuration."""
     comparisons = []
     for column in _COLUMNS:
-        real, own = numbers(measured, column), numbers(rows, column)
+        real, simulated = read_numbers(measured, column), read_numbers(rows, column)
         if real:
-            comparisons.append(Comparison(column, real, own, column in _WRITES))
+            comparisons.append(Comparison(column, real, simulated, column in _WRITES))
     for later, earlier in _STAGES:
-        real, own = lapses(measured, later, earlier), lapses(rows, later, earlier)
+        real, simulated = (
+            compute_intervals(measured, later, earlier),
+            compute_intervals(rows, later, earlier),
+        )
         if real:
-            comparisons.append(Comparison(f"{later} - {earlier}", real, own))
+            comparisons.append(Comparison(f"{later} - {earlier}", real, simulated))
     title = f"{configuration.name} ({configuration.table}): {configuration.title}"
-    facts = [_failover_share(measured, rows), *_stated_facts(configuration, measured, rows)]
+    facts = [
+        _compare_failover_share(measured, rows),
+        *_check_outcomes(configuration, measured, rows),
+    ]
     return Report(title, comparisons, facts)
 
 
-def _failover_share(measured: list[dict[str, str]], rows: Sequence[Milestones]) -> Fact:
-    failed_over = len(numbers(measured, "switch_first"))
-    known = proportion(failed_over, len(measured), confidence=0.99)
-    share = len(numbers(list(rows), "switch_first")) / len(rows)
-    low, high = known.low or 0.0, 1.0 if known.high is None else known.high
+def _compare_failover_share(measured: list[dict[str, str]], rows: Sequence[Milestones]) -> Fact:
+    failed_over = len(read_numbers(measured, "switch_first"))
+    interval = proportion(failed_over, len(measured), confidence=0.99)
+    share = len(read_numbers(list(rows), "switch_first")) / len(rows)
+    low, high = interval.low or 0.0, 1.0 if interval.high is None else interval.high
     text = (
         f"failovers: measured {failed_over} of {len(measured)} "
         f"(99 % interval {low:.3f} to {high:.3f}), simulated {share:.3f}"
@@ -157,10 +165,10 @@ def _failover_share(measured: list[dict[str, str]], rows: Sequence[Milestones]) 
     return Fact(text, low <= share <= high)
 
 
-def _stated_facts(
+def _check_outcomes(
     configuration: Configuration, measured: list[dict[str, str]], rows: list[Milestones]
 ) -> list[Fact]:
-    """Return the facts that are stated in words: C9 loses everything, and C10 never writes."""
+    """Check qualitative outcomes: C9 loses all writes, and C10's new master accepts none."""
     if configuration.name == "C9":
         lost_all = [
             abs(float(row["lost_before_fault"]) - float(row["w_acked_before_fault"])) < 0.5
@@ -180,17 +188,17 @@ def _stated_facts(
             ),
         ]
     if configuration.name == "C10":
-        real_writable = len(numbers(measured, "new_master_first_write"))
-        writable = len(numbers(rows, "new_master_first_write"))
+        real_writable = len(read_numbers(measured, "new_master_first_write"))
+        writable = len(read_numbers(rows, "new_master_first_write"))
         text = (
             f"the new master becomes writable: measured in {real_writable} of {len(measured)}, "
             f"simulated in {writable} of {len(rows)}"
         )
         return [Fact(text, writable == 0)]
-    lost = numbers(measured, "lost_before_fault")
+    lost = read_numbers(measured, "lost_before_fault")
     if lost:
         # Up to 3 in C7 are an artefact of the harness (README "Set-up").
-        own = max(numbers(rows, "lost_before_fault"))
+        simulated = max(read_numbers(rows, "lost_before_fault"))
         text = f"acknowledged before the fault and lost: at most {max(lost):.0f} measured"
-        return [Fact(f"{text}, {own:.2f} simulated", own < 1)]
+        return [Fact(f"{text}, {simulated:.2f} simulated", simulated < 1)]
     return []

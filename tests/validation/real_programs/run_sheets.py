@@ -25,19 +25,19 @@ DATA: Final = Path(__file__).parents[2] / "fidelity" / "data" / "run-sheets"
 TABLE: Final = DATA / "rounds.csv"
 ADVICE_TABLE: Final = DATA / "advice.csv"
 _MEASURED: Final = DATA.parent / "planned-real"
-_PATIENCE_S: Final = 900
+_TIMEOUT_S: Final = 900
 
 
 class Round(NamedTuple):
     """A runbook to execute: its lab setup (``stands.py``), its design, and the planned work."""
 
-    stands: str
+    test_bed: str
     design: Path
-    asks: Mapping[str, Any]
+    options: Mapping[str, Any]
 
     def plan(self, trials: int = 8) -> Plan:
         """Return sengu's plan."""
-        return sengu.plan(str(self.design), trials=trials, **self.asks)
+        return sengu.plan(str(self.design), trials=trials, **self.options)
 
 
 _DBS: Final = ("db1", "db2", "db3")
@@ -104,10 +104,10 @@ def validate_run_sheets() -> list[Report]:
             continue
         plan = ROUNDS[name].plan()
         (DATA / f"{name}.md").write_text(plan.sheet(), encoding="utf-8")
-        steps = _run_script(cache, "follow.py", ROUNDS[name].stands, DATA / f"{name}.md")
+        steps = _run_script(cache, "follow.py", ROUNDS[name].test_bed, DATA / f"{name}.md")
         _replace_rows(TABLE, COLUMNS, name, [{"round": name, **step} for step in steps[-1:]])
         if not steps:
-            facts.append(Fact(f"{name}: broken off", holds=False))
+            facts.append(Fact(f"{name}: aborted", holds=False))
             continue
         spread_s = max(step.at_worst_s - step.writes_stop_s for step in plan.steps)
         allowed_s = max(1.5, 0.2 * plan.writes_stop_s, spread_s)
@@ -118,10 +118,10 @@ def validate_run_sheets() -> list[Report]:
 
 
 def _run_script(cache: Path, script: str, *words: str | Path) -> list[dict[str, Any]]:
-    """Return a script's observations; none if it aborted, as its output then shows."""
+    """Run a lab script and return its JSON lines; return an empty list if it failed."""
     command = [sys.executable, DATA / script, *words, "--work", cache]
     done = subprocess.run(
-        command, stdout=subprocess.PIPE, text=True, timeout=_PATIENCE_S, check=False
+        command, stdout=subprocess.PIPE, text=True, timeout=_TIMEOUT_S, check=False
     )
     return [] if done.returncode else [json.loads(line) for line in done.stdout.splitlines()]
 

@@ -53,10 +53,10 @@ def read_rules(program: str) -> list[SourceRule]:
 
 def validate_source_rules() -> list[Report]:
     """Count each program's functions that were compared, agree, or are left out."""
-    return [_report(program, releases) for program, releases in VERSIONS.items()]
+    return [_make_report(program, releases) for program, releases in VERSIONS.items()]
 
 
-def _report(program: str, releases: str) -> Report:
+def _make_report(program: str, releases: str) -> Report:
     rules = read_rules(program)
     modelled = [rule for rule in rules if rule.model]
     identical = [rule for rule in modelled if not rule.remark]
