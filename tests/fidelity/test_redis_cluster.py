@@ -190,7 +190,7 @@ def is_alike(comparison: Comparison) -> bool:
 def test_each_step_matches_the_measurement(setup: str, fault: str) -> None:
     """If this fails, a shard is down for longer or shorter than in a real cluster."""
     rows = [compare_column(setup, fault, column) for column in STEPS]
-    assert not [row.sampling_error() for row in rows if not is_alike(row)]
+    assert not [row.describe_intervals() for row in rows if not is_alike(row)]
 
 
 ELECTION_TRIALS: Final = 8

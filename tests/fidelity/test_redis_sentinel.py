@@ -57,7 +57,7 @@ def make_report(name: str) -> Report:
 def test_milestones_match_the_measurement(name: str) -> None:
     """If this fails, detection, election or failover is faster or slower than in real Redis."""
     missed = [
-        comparison.sampling_error()
+        comparison.describe_intervals()
         for comparison in make_report(name).comparisons
         if comparison.verdict == "MISS"
         and not comparison.column.endswith("_convert")
@@ -87,7 +87,7 @@ def test_outcomes_match_the_measurement(name: str) -> None:
 def test_large_samples_are_within_the_tolerance(name: str, large: int) -> None:
     """If this fails, a well-measured median is off by 60 ms, or a p90 by 120 ms."""
     off = [
-        comparison.sampling_error()
+        comparison.describe_intervals()
         for comparison in make_report(name).comparisons
         if len(comparison.real) >= large
         and not comparison.passes
@@ -111,4 +111,4 @@ def test_large_samples_are_within_the_tolerance(name: str, large: int) -> None:
 def test_lost_writes_match_the_measurement(name: str, column: str) -> None:
     """If this fails, the loss from a split brain or a restarted master is off by over 3 %."""
     (comparison,) = (row for row in make_report(name).comparisons if row.column == column)
-    assert comparison.passes, comparison.sampling_error()
+    assert comparison.passes, comparison.describe_intervals()

@@ -92,7 +92,7 @@ class NamesWorld:
             host_addresses.setdefault(name, f"192.0.2.{11 + index}/24")
         self.names: Names = build_names(
             self.kernel,
-            spec_of(hosts, names or {}),
+            make_names_spec(hosts, names or {}),
             self.hosts,
             self.table,
             self.consul,
@@ -151,7 +151,7 @@ class NamesWorld:
         return history
 
 
-def spec_of(hosts: Sequence[str], overrides: Mapping[str, object]) -> NamesSpec:
+def make_names_spec(hosts: Sequence[str], overrides: Mapping[str, object]) -> NamesSpec:
     """Return a spec as if parsed from a file; by default, unsupervised programs as in the talk."""
     programs = {"dnsmasq": {"init": "bare"}, "consul-template": {"version": "0.10"}}
     blocks = {"hosts": list(hosts), **programs, **overrides}

@@ -139,7 +139,7 @@ class Comparison(NamedTuple):
         below_simulated = np.searchsorted(simulated, points, side="right") / len(simulated)
         return float(np.max(np.abs(below_real - below_simulated)))
 
-    def sampling_error(self) -> str:
+    def describe_intervals(self) -> str:
         """Describe in one line how the simulated quantiles relate to the measured intervals."""
         if not self.simulated:
             return f"{self.column}: measured in {len(self.real)} trials, but never simulated"

@@ -55,7 +55,7 @@ class Report:
     def missed(self) -> list[str]:
         """Descriptions of the failures, excluding sampling error and known differences."""
         rows = [
-            comparison.sampling_error()
+            comparison.describe_intervals()
             for comparison in self.comparisons
             if comparison.verdict == "MISS"
         ]
@@ -78,7 +78,7 @@ class Report:
         if deviating:
             parts.append("  99 % confidence intervals of the measured quantiles:")
             parts += [
-                f"    {comparison.verdict:6}  {comparison.sampling_error()}"
+                f"    {comparison.verdict:6}  {comparison.describe_intervals()}"
                 for comparison in deviating
             ]
         return Group(*parts, "")

@@ -21,7 +21,7 @@ from pathlib import Path
 from typing import Any, Final
 
 from tests.validation.chains.consul import PROGRAMS as CONSUL_PROGRAMS
-from tests.validation.chains.name_metrics import name_columns
+from tests.validation.chains.name_metrics import list_name_columns
 from tests.validation.chains.outcomes import (
     Chain,
     Outcome,
@@ -143,7 +143,7 @@ def main() -> int:
         parser.error(str(error))
     out: Path = arguments.out
     out.mkdir(parents=True, exist_ok=True)
-    names = name_columns(sorted({host for chain in chains.values() for host in chain.lookups}))
+    names = list_name_columns(sorted({host for chain in chains.values() for host in chain.lookups}))
     if not (out / "predicted.csv").exists():
         predictions = [
             {"chain": name, **predict(chain, replication)}

@@ -10,7 +10,7 @@ _FAILURES: Final = ("servfail", "timeout", "refused")
 _METRICS: Final = ("dns_failed_s", "dns_empty_s", "dns_settled_s", "hosts_settled_s")
 
 
-def name_columns(hosts: Iterable[str]) -> list[str]:
+def list_name_columns(hosts: Iterable[str]) -> list[str]:
     """Return the keys of ``name_metrics`` for these hosts."""
     return [f"{host}_{metric}" for host in hosts for metric in _METRICS]
 
@@ -42,7 +42,9 @@ def name_metrics(
             _find_last_change_s(answered, master),
             _find_last_change_s(entries, master),
         )
-        metrics |= zip(name_columns([host]), (round(value, 1) for value in values), strict=True)
+        metrics |= zip(
+            list_name_columns([host]), (round(value, 1) for value in values), strict=True
+        )
     return metrics
 
 

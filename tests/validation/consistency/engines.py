@@ -192,7 +192,10 @@ def validate_engines(*, workers: int) -> list[Report]:
         f"{len(differing)} of {len(comparisons)} runs of {designs} designs differ "
         f"({faults} faults, {lines} lines of trace each under naive, fast and audit)"
     )
-    facts = [Fact(text, not differing), *(_difference_fact(comparison) for comparison in differing)]
+    facts = [
+        Fact(text, not differing),
+        *(_describe_difference(comparison) for comparison in differing),
+    ]
     return [
         Report("Traces of the naive, fast and audit engines, compared line by line", facts=facts)
     ]
@@ -204,5 +207,5 @@ def _make_orders() -> Iterator[RunOrder]:
         yield stressed_order(design, PROFILE, replication, factor=factor, horizon_s=horizon_s)
 
 
-def _difference_fact(comparison: Comparison) -> Fact:
+def _describe_difference(comparison: Comparison) -> Fact:
     return Fact(f"{describe_run(comparison.order)}\n{comparison.difference}", holds=False)

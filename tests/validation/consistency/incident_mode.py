@@ -221,8 +221,9 @@ def _compare(studies: Sequence[IncidentStudy], years: Years, cpu_ratio: float) -
         f"{result.expected:.1f} were expected"
     )
     return Fact(
-        f"{metric.label}: {_format(float(years.values.mean()), years.variance**0.5, metric)} by "
-        f"years, {_format(estimate, math.sqrt(mean_variance / len(studies)), metric)} by "
+        f"{metric.label}: "
+        f"{_format_mean(float(years.values.mean()), years.variance**0.5, metric)} by "
+        f"years, {_format_mean(estimate, math.sqrt(mean_variance / len(studies)), metric)} by "
         f"incidents (a "
         f"study: +- {min_error} to {max_error}), z {result.errors:+.1f}"
         f"{large if result.expected else ''}; "
@@ -233,5 +234,5 @@ def _compare(studies: Sequence[IncidentStudy], years: Years, cpu_ratio: float) -
     )
 
 
-def _format(mean: float, error: float, metric: Metric) -> str:
+def _format_mean(mean: float, error: float, metric: Metric) -> str:
     return f"{short_number(mean / metric.scale)} +- {short_number(error / metric.scale)}"

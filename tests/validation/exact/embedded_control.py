@@ -292,7 +292,7 @@ def _make_share_row(name: str, happened: NDArray[np.bool_]) -> Row:
     return Row(name, value, *share, printed=PRINTED[name])
 
 
-def _rows(samples: Samples) -> list[Row]:
+def _make_rows(samples: Samples) -> list[Row]:
     up_h, danger_h, cause = samples.T
     shares = [
         _make_share_row(f"P(shut down by {name})", cause == number)
@@ -305,7 +305,7 @@ def _rows(samples: Samples) -> list[Row]:
     return [*shares, *times]
 
 
-def _time_bounded_rows(samples: Samples) -> list[Row]:
+def _make_time_bounded_rows(samples: Samples) -> list[Row]:
     cause = samples[:, -1]
     rows = [_make_share_row(f"P(any, in {BOUND_H:g} h)", cause >= 0)]
     for number, name in enumerate(DOWN):
@@ -316,7 +316,9 @@ def _time_bounded_rows(samples: Samples) -> list[Row]:
 FAMILY: Final = Family(
     f"PRISM embedded control system, MAX_COUNT {MAX_COUNT}",
     (
-        Model("embedded-control", partial(_run, 1e6), _rows, 10_000, 150),
-        Model("embedded-control/soon", partial(_run, BOUND_H), _time_bounded_rows, 75_000, 1500),
+        Model("embedded-control", partial(_run, 1e6), _make_rows, 10_000, 150),
+        Model(
+            "embedded-control/soon", partial(_run, BOUND_H), _make_time_bounded_rows, 75_000, 1500
+        ),
     ),
 )

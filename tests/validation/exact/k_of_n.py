@@ -105,7 +105,7 @@ def _compute_standard_error(design: Design, replications: int) -> float:
     return math.sqrt(chain.variance_rate(failed) / (_measured_h(design) * replications))
 
 
-def _rows(design: Design, samples: Samples) -> list[Row]:
+def _make_rows(design: Design, samples: Samples) -> list[Row]:
     probabilities = compute_failed_distribution(design.units, design.crew, design.mttf_h, MTTR_H)
     spare = design.units - design.needed
     down = float(probabilities[spare + 1 :].sum())
@@ -143,7 +143,7 @@ FAMILY: Final = Family(
         Model(
             f"k-of-n/{design.name}",
             partial(_run, design),
-            partial(_rows, design),
+            partial(_make_rows, design),
             500,
             30,
         )

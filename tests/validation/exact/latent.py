@@ -70,7 +70,7 @@ def _run(test_every_h: float, kernel: Kernel) -> tuple[float]:
     return (outages.down_h() / _MEASURED_H,)
 
 
-def _rows(test_every_h: float, printed: str, samples: Samples) -> list[Row]:
+def _make_rows(test_every_h: float, printed: str, samples: Samples) -> list[Row]:
     exact = unavailability(test_every_h)
     name = f"tested every {test_every_h:g} h: unavailability"
     return [Row(name, exact, *mean_of(samples[:, 0]), printed=printed)]
@@ -82,7 +82,7 @@ FAMILY: Final = Family(
         Model(
             f"latent/{every_h:g}",
             partial(_run, every_h),
-            partial(_rows, every_h, printed),
+            partial(_make_rows, every_h, printed),
             1000,
             50,
         )

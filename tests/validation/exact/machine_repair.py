@@ -54,7 +54,7 @@ def _run(size: int, kernel: Kernel) -> list[float]:
     return [meter.totals_ns.get(down, 0) / hours(_MEASURED_H) for down in range(MACHINES + 1)]
 
 
-def _rows(crew: Crew, samples: Samples) -> list[Row]:
+def _make_rows(crew: Crew, samples: Samples) -> list[Row]:
     probabilities = compute_failed_distribution(MACHINES, crew.size, MTTF_H, MTTR_H)
     down = np.arange(MACHINES + 1)
     figures = (
@@ -80,7 +80,7 @@ FAMILY: Final = Family(
         Model(
             f"machine-repair/{crew.size}",
             partial(_run, crew.size),
-            partial(_rows, crew),
+            partial(_make_rows, crew),
             500,
             30,
         )

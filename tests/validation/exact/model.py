@@ -123,14 +123,16 @@ def share_of(happened: Column, exact: float) -> Estimate:
     return share, math.sqrt(exact * (1 - exact) / len(happened))
 
 
-def variance_of(values: Column) -> Estimate:
+def estimate_variance(values: Column) -> Estimate:
     """Return the variance of independent values and its standard error (fourth moment)."""
     variance = float(np.var(values, ddof=1))
     fourth = float(np.mean((values - np.mean(values)) ** 4))
     return variance, math.sqrt(max(fourth - variance**2, 0.0) / len(values))
 
 
-def quantile_of(values: Column, p: float, exact: float, cdf: Callable[[float], float]) -> Estimate:
+def estimate_quantile(
+    values: Column, p: float, exact: float, cdf: Callable[[float], float]
+) -> Estimate:
     """Return the p-quantile, and its standard error from the exact density at ``exact``."""
     step = 1e-4 * exact
     density = (cdf(exact + step) - cdf(exact - step)) / (2 * step)

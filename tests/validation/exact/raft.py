@@ -168,7 +168,7 @@ def _run(cluster: Cluster, kernel: Kernel) -> list[float]:
     ]
 
 
-def _rows(cluster: Cluster, samples: Samples) -> list[Row]:
+def _make_rows(cluster: Cluster, samples: Samples) -> list[Row]:
     rounds, splits, timeouts, elections, leaderless = samples.T
     first = 1 + 1 / (cluster.alive + 1)
     name = f"{cluster.servers} servers, {cluster.alive} alive, latency {cluster.latency:g}"
@@ -192,7 +192,7 @@ FAMILY: Final = Family(
         Model(
             f"raft/{cluster.servers}/{cluster.alive}/{cluster.latency:g}",
             partial(_run, cluster),
-            partial(_rows, cluster),
+            partial(_make_rows, cluster),
             500,
             30,
         )

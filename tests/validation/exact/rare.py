@@ -141,7 +141,7 @@ def _run(rates: Rates, kernel: Kernel) -> list[float]:
     ]
 
 
-def _unavailability_error(rates: Rates, replications: int) -> float:
+def _compute_standard_error(rates: Rates, replications: int) -> float:
     """Return the exact standard error, which a sample with few outages underestimates."""
     chain = Chain[Down]((0, 0, 0), partial(_list_transitions, rates))
     return math.sqrt(
@@ -149,7 +149,7 @@ def _unavailability_error(rates: Rates, replications: int) -> float:
     )
 
 
-def _rows(rates: Rates, samples: Samples) -> list[Row]:
+def _make_rows(rates: Rates, samples: Samples) -> list[Row]:
     down, cycles, failed, before_h = samples.T
     exact = p_failure_in_cycle(rates)
     return [
@@ -157,7 +157,7 @@ def _rows(rates: Rates, samples: Samples) -> list[Row]:
             f"{rates.name} an hour: unavailability",
             unavailability(rates),
             float(np.mean(down)),
-            _unavailability_error(rates, len(down)),
+            _compute_standard_error(rates, len(down)),
             printed=rates.printed_unavailability,
         ),
         Row(
@@ -173,7 +173,7 @@ def _rows(rates: Rates, samples: Samples) -> list[Row]:
 FAMILY: Final = Family(
     "Rare events: three types of two units, rates 100 : 10 : 1, repair 1 h",
     tuple(
-        Model(f"rare/{case.name}", partial(_run, case), partial(_rows, case), 1000, 20)
+        Model(f"rare/{case.name}", partial(_run, case), partial(_make_rows, case), 1000, 20)
         for case in CASES
     ),
 )

@@ -14,7 +14,7 @@ from typing import Final, NamedTuple
 from sengu.sim.distributions import Distribution, Exponential, Fixed, Gamma, Lognormal, Weibull
 from sengu.sim.engine import Kernel
 from sengu.sim.faults import Effect, FaultBoard
-from tests.validation.exact.model import Family, Model, Row, Samples, mean_of, variance_of
+from tests.validation.exact.model import Family, Model, Row, Samples, estimate_variance, mean_of
 from tests.validation.exact.parts import HOUR_S, Outages, Unit, board_of, hours, wear
 
 MTTF_H, MTTR_H = 1000.0, 4.0
@@ -94,11 +94,11 @@ def _count_first_lifetime_failures(kernel: Kernel, every: Distribution) -> float
     return failures / _UNITS_IN_SERVICE
 
 
-def _rows(up: UpTimes, samples: Samples) -> list[Row]:
+def _make_rows(up: UpTimes, samples: Samples) -> list[Row]:
     share = samples[:, 0] / _MEASURED_H
     exact = MTTR_H / (MTTF_H + MTTR_H)
     rate_h = variance_rate_h(up.variation, 1 / math.sqrt(DOWN_SHAPE))
-    variance, error = variance_of(samples[:, 0])
+    variance, error = estimate_variance(samples[:, 0])
     return [
         Row(f"{up.name}: unavailability", exact, *mean_of(share), printed="0.00398406"),
         Row(
@@ -112,14 +112,14 @@ def _rows(up: UpTimes, samples: Samples) -> list[Row]:
     ]
 
 
-def _run_printed(kernel: Kernel) -> tuple[float]:
+def _run_published_case(kernel: Kernel) -> tuple[float]:
     distribution = Lognormal(MTTR_H * HOUR_S * math.exp(-(DOWN_LOG_SD**2) / 2), DOWN_LOG_SD)
     return (_simulate_downtime_h(kernel, UP_TIMES[1].distribution, distribution),)
 
 
-def _printed_rows(samples: Samples) -> list[Row]:
+def _make_published_rows(samples: Samples) -> list[Row]:
     rate_h = variance_rate_h(UP_TIMES[1].variation, math.sqrt(math.expm1(DOWN_LOG_SD**2)))
-    variance, error = variance_of(samples[:, 0])
+    variance, error = estimate_variance(samples[:, 0])
     return [
         Row(
             "Weibull 0.7, repairs lognormal 1.4: variance over T",
@@ -137,10 +137,14 @@ FAMILY: Final = Family(
     (
         *(
             Model(
-                f"renewal/{up.name}", partial(_run, up.distribution), partial(_rows, up), 1000, 25
+                f"renewal/{up.name}",
+                partial(_run, up.distribution),
+                partial(_make_rows, up),
+                1000,
+                25,
             )
             for up in UP_TIMES
         ),
-        Model("renewal/printed", _run_printed, _printed_rows, 1000, 30),
+        Model("renewal/printed", _run_published_case, _make_published_rows, 1000, 30),
     ),
 )

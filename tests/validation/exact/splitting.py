@@ -87,7 +87,7 @@ def down_h(units: Units) -> float:
     return float(quad(all_down, 0, MEASURED_H, limit=200, epsabs=0)[0])
 
 
-def _rows(units: Units, samples: Samples) -> list[Row]:
+def _make_rows(units: Units, samples: Samples) -> list[Row]:
     return [Row(units.name, down_h(units), *mean_of(samples[:, 0]), f"h in {MEASURED_H:g} h")]
 
 
@@ -96,7 +96,9 @@ def model_of(units: Units) -> Model:
 
     With all splitting factors 1, a replication is a plain run.
     """
-    return Model(f"splitting/{units.name}", partial(_run, units), partial(_rows, units), 400, 8)
+    return Model(
+        f"splitting/{units.name}", partial(_run, units), partial(_make_rows, units), 400, 8
+    )
 
 
 FAMILY: Final = Family(

@@ -188,7 +188,7 @@ def _run(design: Design, kernel: Kernel) -> list[float]:
 _CONDITIONS: Final = (AUTOMATIC, MANUAL, NONE)
 
 
-def _rows(design: Design, samples: Samples) -> list[Row]:
+def _make_rows(design: Design, samples: Samples) -> list[Row]:
     probabilities = long_run(design)
     minutes_per_year = 60 * YEAR_H
     rows = [
@@ -218,7 +218,7 @@ def _rows(design: Design, samples: Samples) -> list[Row]:
 FAMILY: Final = Family(
     "Two units, coverage, failover 1 min or 1 h if manual, MTTF 1000 h, MTTR 4 h",
     tuple(
-        Model(f"standby/{design.name}", partial(_run, design), partial(_rows, design), 700, 30)
+        Model(f"standby/{design.name}", partial(_run, design), partial(_make_rows, design), 700, 30)
         for design in DESIGNS
     ),
 )

@@ -15,7 +15,15 @@ from scipy.special import gammainc, gammaln
 
 from sengu.sim.engine import Kernel
 from sengu.sim.metering import Integral
-from tests.validation.exact.model import Family, Model, Row, Samples, mean_of, quantile_of, share_of
+from tests.validation.exact.model import (
+    Family,
+    Model,
+    Row,
+    Samples,
+    estimate_quantile,
+    mean_of,
+    share_of,
+)
 from tests.validation.exact.parts import (
     HOUR_S,
     YEAR_H,
@@ -84,7 +92,7 @@ def _run_first_hours(kernel: Kernel) -> list[float]:
     return [*shares, 1 - down.total() / (_UNITS * observed_h * HOUR_S)]
 
 
-def _first_hours_rows(samples: Samples) -> list[Row]:
+def _make_first_hours_rows(samples: Samples) -> list[Row]:
     rows = []
     for column, (observed_h, printed) in enumerate(OBSERVED_AT_H):
         exact = availability_at(observed_h, MTTF_H, MTTR_H)
@@ -109,7 +117,7 @@ def _run_year(kernel: Kernel) -> list[float]:
     return [60 * meter.down_h() for meter in outages]
 
 
-def _year_rows(samples: Samples) -> list[Row]:
+def _make_year_rows(samples: Samples) -> list[Row]:
     minutes = samples.ravel()
 
     def cdf(down_min: float) -> float:
@@ -122,7 +130,7 @@ def _year_rows(samples: Samples) -> list[Row]:
     rows.append(Row("mean annual downtime", mean, *mean_of(minutes), "min", "479.344"))
     for p, printed in PERCENTILES:
         exact = float(brentq(lambda x, p=p: cdf(x) - p, 1e-6, 60 * YEAR_H / 2))
-        quantile = quantile_of(minutes, p, exact, cdf)
+        quantile = estimate_quantile(minutes, p, exact, cdf)
         rows.append(Row(f"p{100 * p:g} of annual downtime", exact, *quantile, "min", printed))
     return rows
 
@@ -130,7 +138,7 @@ def _year_rows(samples: Samples) -> list[Row]:
 FAMILY: Final = Family(
     "One unit, constant rates: MTTF 1000 h and MTTR 2 h; a year's downtime with 4383 h and 4 h",
     (
-        Model("two-state/first-hours", _run_first_hours, _first_hours_rows, 400, 20),
-        Model("two-state/year", _run_year, _year_rows, 500, 20),
+        Model("two-state/first-hours", _run_first_hours, _make_first_hours_rows, 400, 20),
+        Model("two-state/year", _run_year, _make_year_rows, 500, 20),
     ),
 )

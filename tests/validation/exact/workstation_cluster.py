@@ -281,7 +281,7 @@ def _run_first_hours(case: Case, kernel: Kernel) -> list[float]:
     return [below_h, below_h > 0, up_percent, cluster.repairman.fixes]
 
 
-def _first_hours_rows(case: Case, samples: Samples) -> list[Row]:
+def _make_first_hours_rows(case: Case, samples: Samples) -> list[Row]:
     below_h, any_below, up_percent, repairs = samples.T
     value, printed = exact(case), case.printed
     name, span = case.name, f"in {case.span_h:g} h"
@@ -309,7 +309,7 @@ def _run_steady_state(case: Case, kernel: Kernel) -> tuple[float]:
     return (1 - meter.totals_ns.get(PREMIUM, 0) / hours(measured_h),)
 
 
-def _long_run_rows(case: Case, samples: Samples) -> list[Row]:
+def _make_steady_state_rows(case: Case, samples: Samples) -> list[Row]:
     name = f"{case.name}: below premium, long run"
     estimate = mean_of(samples[:, 0])
     return [Row(name, exact(case).below_premium, *estimate, printed=case.printed_below_premium)]
@@ -318,11 +318,13 @@ def _long_run_rows(case: Case, samples: Samples) -> list[Row]:
 def _make_models(case: Case, first: int, long: int) -> tuple[Model, Model]:
     path = f"workstation-cluster/{case.size}/{case.rate_factor:g}"
     return (
-        Model(path, partial(_run_first_hours, case), partial(_first_hours_rows, case), first, 100),
+        Model(
+            path, partial(_run_first_hours, case), partial(_make_first_hours_rows, case), first, 100
+        ),
         Model(
             f"{path}/long",
             partial(_run_steady_state, case),
-            partial(_long_run_rows, case),
+            partial(_make_steady_state_rows, case),
             long,
             30,
         ),

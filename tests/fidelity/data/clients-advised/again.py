@@ -64,9 +64,9 @@ In `frozen` the old server's processes are stopped, but its kernel still acknowl
 def import_lab_module(name):
     """Import a script from ../clients-real."""
     spec = importlib.util.spec_from_file_location(name, REAL / f"{name}.py")
-    made = importlib.util.module_from_spec(spec)
-    spec.loader.exec_module(made)
-    return made
+    result = importlib.util.module_from_spec(spec)
+    spec.loader.exec_module(result)
+    return result
 
 
 lab, table = import_lab_module("lab"), import_lab_module("table")
@@ -109,17 +109,17 @@ def prepare(work, advice):
 class Trial(lab.Trial):
     """A trial of ../clients-real, run with the advised clients."""
 
-    def clients(self):
+    def start_clients(self):
         self.start("writer-python", [sys.executable, REAL / "writer.py", HERE / "clients", self.writer])
         self.start("writer-node", ["node", "writer.mjs", ".", self.writer], cwd=self.work / "node")
 
-    def servers(self):
+    def start_servers(self):
         """Start the servers, and add an address that never responds."""
         subprocess.run(["ip", "address", "add", f"{SILENT}/32", "dev", "lo"], check=True)
-        self.rules(f"add rule ip lab received ip daddr {SILENT} drop\n")
-        super().servers()
+        self.apply_rules(f"add rule ip lab received ip daddr {SILENT} drop\n")
+        super().start_servers()
 
-    def fault(self):
+    def inject_fault(self):
         began = time.time()
         if self.situation == "frozen":
             for name, process in self.processes.items():
@@ -129,7 +129,7 @@ class Trial(lab.Trial):
                         os.kill(pid, signal.SIGSTOP)
             time.sleep(5)
             self.route_to("new")
-        return began if self.situation in ("idle", "frozen") else super().fault()
+        return began if self.situation in ("idle", "frozen") else super().inject_fault()
 
 
 def run_in_namespace(work, name):
@@ -177,12 +177,12 @@ def collect_results(work, advice):
         facts, name = json.loads(path.read_text()), path.parent.name.partition("-")[0]
         names, writes = table.writes(path.parent)
         for key, (program, _) in names.items():
-            made = table.row(writes.get(key, []), [], facts)
+            result = table.row(writes.get(key, []), [], facts)
             rows[key]["program"] = program
             if name == "idle":
-                rows[key]["idle_failed"] = made["failed"] + made["waiting"] if made else "never connected"
+                rows[key]["idle_failed"] = result["failed"] + result["waiting"] if result else "never connected"
             else:
-                rows[key][f"{name}_s"] = made["back"] or made["at_end"] if made else "never connected"
+                rows[key][f"{name}_s"] = result["back"] or result["at_end"] if result else "never connected"
     return list(rows.values())
 
 

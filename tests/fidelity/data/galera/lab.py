@@ -111,7 +111,7 @@ class Cluster(Site):
         self.start("a", "--wsrep-new-cluster")
         for size, node in enumerate(NODES[1:], 1):
             before = NODES[size - 1]
-            if not self.wait_until(lambda well=f"{size} Primary Synced ON", node=before: self.views.get(node) == well, 60):
+            if not self.wait_until(lambda is_serving=f"{size} Primary Synced ON", node=before: self.views.get(node) == is_serving, 60):
                 raise TimeoutError(f"{before} did not start")
             self.start(node)
         self.threads.append(self.thread("k", self.monitor_timer_lag))
@@ -203,7 +203,7 @@ class Cluster(Site):
         def has_failed_over() -> bool:
             return self.views[second].startswith("2 Primary") and self.are_writing(second, third, "proxy")
 
-        def well() -> bool:
+        def is_serving() -> bool:
             return self.is_cluster_healthy() and self.are_writing(*NODES, "proxy")
 
         if fault == "control":
@@ -217,7 +217,7 @@ class Cluster(Site):
             wait(parse_duration_s(fault))
             self.start(old)
             record["undone"] = time.time()
-            self.wait_until(well, 90, steady=3)
+            self.wait_until(is_serving, 90, steady=3)
         elif fault in ("host-silent", "partition", "two-silent"):
             if fault == "host-silent":
                 record["t0"] = self.cut(old, second + third + "k")
@@ -227,7 +227,7 @@ class Cluster(Site):
                 record["t0"] = self.cut(second, third, old + "k")
             wait(30)
             record["undone"] = self.heal_partition()
-            self.wait_until(well, 90, steady=3)
+            self.wait_until(is_serving, 90, steady=3)
         elif fault.startswith("hung"):
             self.processes[old].send_signal(signal.SIGSTOP)
             record["t0"] = time.time()
@@ -235,14 +235,14 @@ class Cluster(Site):
             self.processes[old].send_signal(signal.SIGCONT)
             record["undone"] = time.time()
             time.sleep(5)
-            self.wait_until(well, 60, steady=3)
+            self.wait_until(is_serving, 60, steady=3)
         elif fault == "pair-started":
             record["t0"] = time.time()
             for node in (old, second):
                 self.stop(node)
             self.start_together(old, second)
             record["undone"] = time.time()
-            self.wait_until(well, 90, steady=3)
+            self.wait_until(is_serving, 90, steady=3)
         elif fault == "two-killed":
             record["t0"] = self.kill(second, third)
             wait(20)
@@ -280,7 +280,7 @@ class Cluster(Site):
                 if not self.wait_until(self.is_cluster_healthy, 90, steady=1):
                     raise TimeoutError(f"{node} did not come back")
             record["undone"] = time.time()
-            self.wait_until(well, 30, steady=3)
+            self.wait_until(is_serving, 30, steady=3)
 
     def stop(self, node: str) -> None:
         process = self.processes.pop(node)

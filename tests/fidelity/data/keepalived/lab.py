@@ -90,7 +90,7 @@ class Lab:
             if b"keepalived" in Path(f"/proc/{pid}/cmdline").read_bytes():
                 os.kill(int(pid), signal.SIGKILL)
 
-    def ask(self) -> None:
+    def poll_address(self) -> None:
         with open(f"/run/netns/{self.spaces['c']}") as file:
             ctypes.CDLL(None).setns(file.fileno(), 0x40000000)
         while True:
@@ -100,7 +100,7 @@ class Lab:
             self.answers.append((sent, who))
             time.sleep(max(0.0, sent + 0.1 - time.time()))
 
-    def adverts(self, dropped: bool) -> None:
+    def filter_adverts(self, dropped: bool) -> None:
         for host in "ab":
             nft = f"ip netns exec {self.spaces[host]} nft"
             if dropped:
@@ -115,7 +115,7 @@ class Lab:
         if fault == "silent":
             sh(f"ip -n {self.switch} link set port-a nomaster")
         elif fault == "adverts-cut":
-            self.adverts(dropped=True)
+            self.filter_adverts(dropped=True)
         elif fault == "killed":
             self.kill("a")
         else:
@@ -125,7 +125,7 @@ class Lab:
         if fault == "silent":
             sh(f"ip -n {self.switch} link set port-a master br0")
         elif fault == "adverts-cut":
-            self.adverts(dropped=False)
+            self.filter_adverts(dropped=False)
         else:
             self.start("a")
         while time.time() < undone + 70 and (time.time() < undone + 8 or self.answers[-1][1] != "a"):
@@ -151,7 +151,7 @@ def main() -> None:
             lab.start(host)
             command = ["ip", "netns", "exec", lab.spaces[host], sys.executable, "-c", SERVER, host]
             subprocess.Popen(command)
-        threading.Thread(target=lab.ask, daemon=True).start()
+        threading.Thread(target=lab.poll_address, daemon=True).start()
         print(COLUMNS, flush=True)
         for _ in range(args.rounds):
             for fault in random.sample(["silent", "adverts-cut", "killed", "stopped"], 4):

@@ -149,7 +149,7 @@ class Cluster(Site):
         for node in NODES:
             self.run_sql(node, f"SET PERSIST group_replication_member_expel_timeout={self.expel}",
                       f"SET PERSIST group_replication_consistency={consistency}")  # fmt: skip
-        if stack != self.stack:  # a new group
+        if stack != self.stack:  # changing the stack requires a new group
             self.stack, port, first = stack, 3306 if stack == "MYSQL" else 33061, self.primary()
             nodes = sorted(NODES, key=lambda node: node == first)
             for node in nodes:

@@ -6,7 +6,7 @@ set -eu; R=$(realpath -m "$1")/image; next=$R/opt/next
 [ -e "$R/opt/mysql-8.0" ] || micromamba create -qy -p "$R/opt/mysql-8.0" -c conda-forge mysql-server=8.0
 install "$2/orchestrator" "$2/resources/bin/orchestrator-client" "$R/usr/local/bin/"
 cd "$(mktemp -d)"; mkdir -p older/partial
-# Debian's own archive has the older MariaDB, and that of its security updates the newer one.
+# Debian's main archive has the older MariaDB, and its security archive the newer one.
 read -r newer older < <(apt-cache madison mariadb-server | awk '{print $3}' | xargs)
 ours="mariadb-server mariadb-server-core mariadb-client mariadb-client-core mariadb-common libmariadb3"
 apt-get -qy --download-only --no-install-recommends -o Dir::State::status="$R/var/lib/dpkg/status" \
@@ -14,7 +14,7 @@ apt-get -qy --download-only --no-install-recommends -o Dir::State::status="$R/va
 mkdir -p "$R/tmp/older"; cp older/*.deb "$R/tmp/older/"
 printf '#!/bin/sh\nexit 101\n' >"$R/usr/sbin/policy-rc.d"; chmod +x "$R/usr/sbin/policy-rc.d"
 (cd "$next" && apt-get -q download $(printf "%s=$newer " $ours))
-# Debian has no MySQL. This package only says which of the two is in use.
+# Debian has no MySQL. This package only selects which of the two versions is in use.
 mkdir -p made/DEBIAN made/opt
 for version in 8.0:mysql-8.0 8.4:mysql; do
   ln -sfn "/opt/${version#*:}" made/opt/mysql-in-use

@@ -32,7 +32,7 @@ class ExtraFaultsLab(Lab):
             await self.wait_until(writes_resumed, limit)
             return t0
         if fault in ("paused-without-etcd", "paused-postgres-killed", "failsafe-dead-replica", "no-rewind"):
-            return await self.special(record)
+            return await self.inject_special_fault(record)
         # disk-full
         with contextlib.suppress(OSError), open(pg / "filler", "wb", buffering=0) as file:
             while True:
@@ -85,7 +85,7 @@ async def get_status_codes(self, page):
             codes[name] = type(error).__name__
     return codes
 
-async def special(self, record):
+async def inject_special_fault(self, record):
     fault, leader = record["fault"], record["leader"]
     others = [name for name in NODES if name != leader]
     if fault == "paused-without-etcd":
@@ -136,7 +136,7 @@ async def special(self, record):
         await asyncio.sleep(20)
     return t0
 
-ExtraFaultsLab.special = special
+ExtraFaultsLab.inject_special_fault = inject_special_fault
 parser = argparse.ArgumentParser()
 parser.add_argument("--group", type=int, default=0); parser.add_argument("--rounds", type=int, default=1)
 parser.add_argument("--faults", nargs="+"); parser.add_argument("--patroni", default="patroni"); parser.add_argument("--work", type=Path)

@@ -54,7 +54,7 @@ async def try_sentinel_move(lab: Redis, with_prerequisites: bool) -> bool:
 
     async def is_promoted() -> bool:
         for one in (second, new):
-            await redis(one.address, "SENTINEL CKQUORUM shop", 26379)  # an error if it cannot win
+            await redis(one.address, "SENTINEL CKQUORUM shop", 26379)  # raises if this Sentinel cannot reach a quorum
         return "master" in [(await redis(one.address, "ROLE"))[0] for one in (second, old)]
 
     return await succeeds_within(40, is_promoted)

@@ -9,12 +9,12 @@ apt-get -q download patroni postgresql-15 etcd-server haproxy keepalived redis-s
 for package in *.deb; do
   dpkg-deb --raw-extract "$package" made
   version=$(sed -n 's/^Version: //p' made/DEBIAN/control)
-  # Redis needs its tools of the very same version, so the dependencies change with it.
+  # Redis requires redis-tools of exactly the same version, so the dependencies change too.
   sed -i "s/${version//./\\.}/&+next/" made/DEBIAN/control
   dpkg-deb -Znone --build made "$next" >/dev/null
   rm -r made
 done
-# Debian 12 has no Consul. As HashiCorp's package, this one does not restart it.
+# Debian 12 has no Consul. Like HashiCorp's package, this one does not restart the service.
 [ -e "$R/opt/consul" ] || micromamba create -qy -p "$R/opt/consul" -c conda-forge consul=1.7.3
 mkdir -p made/DEBIAN made/usr/bin; ln -s /opt/consul/bin/consul made/usr/bin/consul
 for version in 1.7.3 1.7.3+next; do

@@ -93,7 +93,7 @@ class VipLab(Lab):
         began = self.silence(name)
         pids = sh(f"ip netns pids {self.host(name)}").split()
         for pid in map(int, pids):
-            with contextlib.suppress(ProcessLookupError, FileNotFoundError):  # it has just ended
+            with contextlib.suppress(ProcessLookupError, FileNotFoundError):  # the process may have exited
                 if b"monitor" not in Path(f"/proc/{pid}/cmdline").read_bytes():
                     os.kill(pid, 9)
         with contextlib.suppress(subprocess.CalledProcessError):
@@ -145,7 +145,7 @@ class VipLab(Lab):
             await asyncio.sleep(30)
             self.start_etcd(leader)
             await asyncio.sleep(20)
-        else:  # the daemon ends, and then the leader moves
+        else:  # vip-manager exits, and then the leader moves
             t0 = time.time()
             os.kill(self.vip[leader].pid, signal.SIGKILL if fault == "vip-killed" else signal.SIGTERM)
             await asyncio.sleep(3)

@@ -9,7 +9,7 @@ import java.sql.Statement;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 
-/** HikariCP: java Advised CLIENT PLACE ADVICE. It writes once for each line that it reads. */
+/** HikariCP: java Advised CLIENT PLACE ADVICE. Writes once per line of stdin. */
 public class Advised {
     static synchronized void answer(String number, String error) {
         System.out.println(number + "\t" + error.split("\n")[0].replace('\t', ' '));

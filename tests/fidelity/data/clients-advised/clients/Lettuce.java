@@ -7,7 +7,7 @@ import java.io.InputStreamReader;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 
-/** One connection for all, as Spring has it: java Lettuce CLIENT PLACE ADVICE. It writes once for each line that it reads. */
+/** Lettuce with one shared connection, as in Spring: java Lettuce CLIENT PLACE ADVICE. Writes once per line of stdin. */
 public class Lettuce {
     static void write(RedisCommands<String, String> redis, String key, String number) {
         try {

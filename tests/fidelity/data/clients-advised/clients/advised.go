@@ -1,4 +1,4 @@
-// pgxpool, and database/sql with lib/pq and go-sql-driver: advised-go CLIENT PLACE ADVICE. It writes once for each line that it reads.
+// pgxpool, and database/sql with lib/pq and go-sql-driver: advised-go CLIENT PLACE ADVICE. Writes once per line of stdin.
 package main
 
 import (

@@ -1,4 +1,4 @@
-// Clients of Node.js, each with what `sengu check` says to write in its place, as in advised.py
+// Node.js clients, each configured as `sengu check` recommends; see advised.py
 import { readFileSync } from "node:fs";
 import { PrismaPg } from "@prisma/adapter-pg";
 import { PrismaClient } from "@prisma/client";
@@ -17,11 +17,11 @@ import version from "./version.cjs";
 const ADVICE = JSON.parse(readFileSync(process.env.ADVICE));
 const INSERT = "insert into writes default values";
 const INSERT_MYSQL = "insert into writes () values ()";
-// a silent server, one that takes no writes, and the primary; or the address that moves
+// an unresponsive server, a read-only one, and the primary; or the address that moves
 const place = (key) => (key.endsWith("_hosts") ? "10.99.0.3,10.99.0.2,10.99.0.1" : "10.99.0.9");
 const isOption = (text) => /^\w+=/.test(text);
 const url = (key) => `postgresql://${key}@${place(key)}/postgres?${ADVICE[key].filter(isOption).join("&")}`;
-const code = (key) => ADVICE[key].filter((text) => !isOption(text) && !text.startsWith("net.")).join(", "); // an option of Linux is set beside it
+const code = (key) => ADVICE[key].filter((text) => !isOption(text) && !text.startsWith("net.")).join(", "); // kernel options are set separately
 const advised = (key) => eval(`({ ${code(key)} })`);
 
 const ioredis = (Redis) => (key) => {
@@ -39,7 +39,7 @@ const nodeRedis = (createClient) => async (key) => {
 const ALL = {
   c_pg: ["pg", (key) => {
     const pool = new pg.Pool({ connectionString: url(key) });
-    pool.on("error", () => {}); // its README asks for this
+    pool.on("error", () => {}); // required by the library's README
     return () => pool.query(INSERT);
   }],
   c_postgres_js: ["postgres", (key) => {

@@ -1,4 +1,4 @@
-# ActiveRecord: ruby advised.rb CLIENT PLACE ADVICE. It writes once for each line that it reads.
+# ActiveRecord: ruby advised.rb CLIENT PLACE ADVICE. Writes once per line of stdin.
 require "active_record"
 require "yaml"
 
@@ -15,7 +15,7 @@ INSERT = mysql ? "insert into writes () values ()" : "insert into writes default
 if KEY.include?("_url")
   Store.establish_connection("#{mysql ? "mysql2" : "postgresql"}://#{KEY}@#{PLACE}/#{mysql ? "lab" : "postgres"}?#{ADVICE}")
 else
-  # as a section of database.yml, which has an option a line
+  # as a section of database.yml, with one option per line
   given = YAML.safe_load(ADVICE.gsub(", ", "\n"))
   Store.establish_connection({ "adapter" => mysql ? "mysql2" : "postgresql", "host" => PLACE, "username" => KEY, "database" => mysql ? "lab" : "postgres" }.merge(given))
 end

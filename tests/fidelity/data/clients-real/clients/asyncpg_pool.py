@@ -14,10 +14,10 @@ def pool(**options):
         async def create_pool():
             return await asyncpg.create_pool(f"postgresql://{key}@10.99.0.9/postgres", **options)
 
-        made = asyncio.run_coroutine_threadsafe(create_pool(), loop).result()
+        pool_object = asyncio.run_coroutine_threadsafe(create_pool(), loop).result()
 
         async def insert():
-            await made.execute("insert into writes default values")
+            await pool_object.execute("insert into writes default values")
 
         return lambda: asyncio.run_coroutine_threadsafe(insert(), loop).result()
 

@@ -4,7 +4,7 @@ import version from "./version.cjs";
 
 const open = (socket) => async (key) => {
   const client = createClient({ url: `redis://${key}:x@10.99.0.9`, socket });
-  client.on("error", () => {}); // its README asks for this
+  client.on("error", () => {}); // required by the library's README
   await client.connect();
   return () => client.set(key, "value");
 };

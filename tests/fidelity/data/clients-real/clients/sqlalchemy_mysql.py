@@ -8,10 +8,10 @@ NAME = f"SQLAlchemy {sqlalchemy.__version__}, PyMySQL {version('PyMySQL')}"
 
 def engine(**options):
     def open_client(key):
-        made = sqlalchemy.create_engine(f"mysql+pymysql://{key}@10.99.0.9/lab", **options)
+        database = sqlalchemy.create_engine(f"mysql+pymysql://{key}@10.99.0.9/lab", **options)
 
         def write():
-            with made.begin() as connection:
+            with database.begin() as connection:
                 connection.execute(sqlalchemy.text("insert into writes () values ()"))
 
         return write

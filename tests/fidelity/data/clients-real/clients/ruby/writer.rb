@@ -17,7 +17,7 @@ def write(key, number)
   log("S", key, number, now)
   error = ""
   begin
-    # what a request of Rails does: it takes a connection and gives it back at its end
+    # like a Rails request: check out a connection, and release it afterwards
     Postgres.connection_pool.with_connection { |connection| connection.execute("insert into writes default values") }
   rescue StandardError => caught
     error = "#{caught.class}: #{caught.message.lines.first.to_s.strip[0, 90]}".tr("\t", " ")
