@@ -203,7 +203,7 @@ def test_mysqlfailover_exits_at_the_second_failure() -> None:
     for finished, log in run_trials(mysql.TWO_FAILURES, 6):
         assert log.first("failover-complete") is not None
         end = log.first("exit")
-        assert end is not None and end.argv["reason"] == "no-candidate-found"
+        assert end is not None and end.words["reason"] == "no-candidate-found"
         assert 309 < end.at_s < 340
         assert not finished.world.managers["foo-db"].programs[0].process.running
 

@@ -111,7 +111,7 @@ class Cluster(Site):
         self.start("a", "--wsrep-new-cluster")
         for size, node in enumerate(NODES[1:], 1):
             before = NODES[size - 1]
-            if not self.wait_until(lambda is_serving=f"{size} Primary Synced ON", node=before: self.views.get(node) == is_serving, 60):
+            if not self.wait_until(lambda view=f"{size} Primary Synced ON", node=before: self.views.get(node) == view, 60):
                 raise TimeoutError(f"{before} did not start")
             self.start(node)
         self.threads.append(self.thread("k", self.monitor_timer_lag))
