@@ -12,7 +12,7 @@ progress.py        progress bars, time estimates and early output
 designs.py         `Design` and `Profile`: loading, and copies with overrides
 configs.py         static checks of configuration files, and drafts from them
 design_input.py    the input of a command: a design or configuration files, and a profile
-profile_targets.py  one profile for designs with different sites and hosts
+profile_targets.py  fits one profile to designs with different sites and hosts
 prices.py          the cost of a host and of a minute of downtime
 provenance.py      reports the values that were read from files or assumed
 evidence.py        the models behind an answer, and their levels of evidence

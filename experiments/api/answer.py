@@ -1,4 +1,4 @@
-"""Base classes of results: printed, displayed in Jupyter, exported as JSON or CSV."""
+"""Base classes for results, which can be printed, shown in Jupyter and exported as JSON or CSV."""
 
 from __future__ import annotations
 
@@ -65,7 +65,7 @@ class Answer(Renderable):
         return ()
 
     def next_steps(self, written: Mapping[str, Path]) -> Iterable[str]:
-        """Return the notes about the written files, which are keyed by their options."""
+        """Return notes about the written files; ``written`` maps each option to its path."""
         return (f"wrote {path}" for path in written.values())
 
 

@@ -91,7 +91,7 @@ def parse_pairs(
 
 @contextmanager
 def writing_to(argument: str, path: Path) -> Iterator[None]:
-    """Convert an OSError in the block to an ArgumentError for the argument that names the file."""
+    """Convert an OSError in the block to an ArgumentError for the output file's argument."""
     try:
         yield
     except OSError as error:

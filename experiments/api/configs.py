@@ -9,7 +9,7 @@ from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
 from sengu.experiments.api.arguments import ArgumentError, read_choice
-from sengu.experiments.api.display import html_table
+from sengu.experiments.api.display import render_html_table
 from sengu.experiments.spec.configs.drafts.sites import sites_of_directories
 from sengu.experiments.spec.configs.file_set import read_files
 from sengu.experiments.spec.configs.reports import as_row, as_text, format_counts
@@ -69,7 +69,7 @@ class Findings(Sequence[Finding]):
             )
             for finding in self
         ]
-        return html_table(heads, rows, title=format_counts(self))
+        return render_html_table(heads, rows, title=format_counts(self))
 
 
 @exclusive
@@ -107,7 +107,7 @@ def deployment_of(
     inputs = read_files(files).require_readable()
     for word in inputs.designs:
         is_empty = not read_bytes(Path(word), MAX_BYTES).strip()  # raises if there is no such file
-        reason = "is a design, a profile, or the file of a program that sengu does not know"
+        reason = "is a design, a profile, or a file of an unsupported program"
         inputs.skipped.append(
             ForeignFileError(word, 0, 0, "the file is empty" if is_empty else reason)
         )
@@ -134,7 +134,7 @@ def reject_unused_options(
         if isinstance(hosts, str) or not hosts or not all(map(_HOST.fullmatch, hosts)):
             raise ArgumentError("places", f"{name}: expected a list of host names or addresses")
     if clients and APPLICATION_FILES not in programs:
-        raise ArgumentError("clients", "there is no URL of a data store in these files")
+        raise ArgumentError("clients", "these files contain no data store URL")
     program_names = [*dict.fromkeys(name for program in PROGRAMS for name in program.versions)]
     for name, version in (versions or {}).items():
         read_choice("versions", name, program_names)
@@ -164,9 +164,8 @@ def check_configs(
         sites = sites or sites_of_directories(Deployment(configs))
         deployment = Deployment(configs, sites, versions or {}, places=places or {})
         findings = find(_select_rules(ignore), deployment)
-    for text in dict.fromkeys(
-        str(warning.message) for warning in caught
-    ):  # Several rules may warn about the same value.
+    # Several rules may warn about the same value.
+    for text in dict.fromkeys(str(warning.message) for warning in caught):
         warn_once(text)
     return Findings(findings)
 

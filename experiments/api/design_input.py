@@ -38,7 +38,7 @@ class DesignInput:
         copies: Sequence[Path] | None = None,
         places: Mapping[str, Sequence[str]] | None = None,
     ) -> DesignInput:
-        """Read a design or configuration files; a directory stands for all files in it.
+        """Read a design or configuration files, expanding any directories.
 
         ``copies`` are directories that each contain the files of one host; with them, hosts get the
         names that operators log in with. Raises SpecError for invalid files, and ArgumentError for

@@ -18,7 +18,7 @@ from typing import Any, ClassVar, Generic, Self, TypeVar, cast
 
 from sengu.experiments.api.argument_types import Script
 from sengu.experiments.api.arguments import as_list, expose_to_python
-from sengu.experiments.api.display import html_table
+from sengu.experiments.api.display import render_html_table
 from sengu.experiments.api.provenance import report_provenance
 from sengu.experiments.spec.catalogue import Document, find, is_path
 from sengu.experiments.spec.completion import Assumption, assumption_comments, format_assumptions
@@ -261,7 +261,7 @@ class Profile(Loaded[ProfileSpec]):
         people = self.spec.people
         note = "nobody on call" if people is None else f"a crew of {people.crew}"
         headers = ("cause", "fault", "targets", "frequency", "duration")
-        return html_table(headers, rows, title=f"{self.name}: {self.title}", note=note)
+        return render_html_table(headers, rows, title=f"{self.name}: {self.title}", note=note)
 
 
 @exclusive

@@ -27,7 +27,7 @@ WIDTH: Final = 100
 
 
 def width() -> int:
-    """Return the terminal's width, or COLUMNS; `WIDTH` for a pipe."""
+    """Return the terminal width or ``$COLUMNS``, or `WIDTH` if the output is a pipe."""
     has_width = sys.stdout.isatty() or "COLUMNS" in os.environ
     return shutil.get_terminal_size().columns if has_width else WIDTH
 
@@ -103,7 +103,7 @@ def fit_parts(parts: Iterable[Table | str], width: int) -> Iterator[Table | str]
         if isinstance(part, str):
             yield part if isinstance(part, Verbatim) else _wrap_text(part, width)
             continue
-        title, caption = _cell_text(part.title), _cell_text(part.caption)
+        title, caption = _get_cell_text(part.title), _get_cell_text(part.caption)
         if title:
             yield _wrap_text(title, width)
         yield from _narrow_table(part, width)
@@ -127,7 +127,8 @@ def _narrow_table(table: Table, width: int) -> Iterator[Table | str]:
     from rich.console import Console
 
     labels, *columns = (
-        [_cell_text(column.header), *map(_cell_text, column.cells)] for column in table.columns
+        [_get_cell_text(column.header), *map(_get_cell_text, column.cells)]
+        for column in table.columns
     )
     whole = _rebuild_table(table, [labels, *columns])
     needed = Console(width=10_000).measure(whole).maximum
@@ -230,17 +231,21 @@ def _measure_width(texts: Iterable[str]) -> int:
 
 def render_html(table: Table) -> str:
     """Render a rich table as HTML: title, header, rows and caption."""
-    heads = [_cell_text(column.header) for column in table.columns]
-    columns = [[_cell_text(cell) for cell in column.cells] for column in table.columns]
+    heads = [_get_cell_text(column.header) for column in table.columns]
+    columns = [[_get_cell_text(cell) for cell in column.cells] for column in table.columns]
     styles = [str(row.style or "") for row in table.rows]
     bold = [any(word in style for word in ("bold", "title")) for style in styles]
     rows = list(zip(*columns, strict=True))
-    return html_table(
-        heads, rows, title=_cell_text(table.title), note=_cell_text(table.caption), bold=bold
+    return render_html_table(
+        heads,
+        rows,
+        title=_get_cell_text(table.title),
+        note=_get_cell_text(table.caption),
+        bold=bold,
     )
 
 
-def html_table(
+def render_html_table(
     heads: Sequence[str],
     rows: Iterable[Sequence[str]],
     *,
@@ -277,6 +282,6 @@ def _escape_lines(text: str) -> str:
     return _INDENT * (indented // 2) + escape(text.strip()).replace("\n", "<br>")
 
 
-def _cell_text(cell: object) -> str:
+def _get_cell_text(cell: object) -> str:
     """Return the literal text of a rich cell, so that `shards=[[a, b]]` is not read as markup."""
     return "" if cell is None else str(cell)

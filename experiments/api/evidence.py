@@ -13,7 +13,7 @@ if TYPE_CHECKING:
     from sengu.models.assembly.design.design import DesignSpec
 
 
-def systems_used(designs: Iterable[DesignSpec]) -> list[System]:
+def list_systems_used(designs: Iterable[DesignSpec]) -> list[System]:
     """Return the systems that any of the designs uses, in the order of the registry."""
     used = {program.system for design in designs for program in design.programs()}
     return [system for system in SYSTEMS if system in used]
@@ -21,7 +21,7 @@ def systems_used(designs: Iterable[DesignSpec]) -> list[System]:
 
 def describe_evidence(design: DesignSpec) -> str:
     """Return a sentence that groups the models of a design by their level of evidence."""
-    models = [system.evidence for system in systems_used([design]) if system.evidence]
+    models = [system.evidence for system in list_systems_used([design]) if system.evidence]
     groups = (
         f"{', '.join(programs)} ({level})"
         for level in Level

@@ -22,7 +22,7 @@ def escape_markdown(text: str) -> str:
     return _MARKUP.sub(r"\\\g<0>", text.replace("\n", " "))
 
 
-def as_code(text: str) -> str:
+def format_code(text: str) -> str:
     """Format text as an inline code span."""
     longest = max(map(len, re.findall("`+", text)), default=0)
     fence = "`" * (longest + 1)

@@ -77,7 +77,7 @@ def _is_part_of_study(path: Path) -> bool:
 
 
 def require_replaceable(argument: str, path: Path, header: str) -> None:
-    """Raise ArgumentError if the file exists without the header that sengu would write there."""
+    """Raise ArgumentError if the file exists and does not start with sengu's header."""
     if path.is_file() and not path.read_bytes().startswith(header.encode()):
         raise ArgumentError(argument, f"{path}: was not written by sengu; choose another directory")
 
@@ -101,7 +101,8 @@ def generate_directory(
     finally:
         # Write the manifest even after an interruption, so that the command can be repeated.
         digests = {
-            _relative_name(file, directory): _digest(file) for file in _list_files(directory)
+            _get_relative_name(file, directory): _compute_digest(file)
+            for file in _list_files(directory)
         }
         (directory / MANIFEST).write_text(json.dumps(digests, indent=1) + "\n", encoding="utf-8")
 
@@ -114,8 +115,8 @@ def _list_generated(argument: str, directory: Path) -> list[Path]:
         digests = {}
     files = []
     for file in _list_files(directory):
-        name = _relative_name(file, directory)
-        if name not in digests or not file.is_file() or digests[name] != _digest(file):
+        name = _get_relative_name(file, directory)
+        if name not in digests or not file.is_file() or digests[name] != _compute_digest(file):
             raise ArgumentError(
                 argument,
                 f"{directory}: contains {name}, which sengu did not write or which was edited; "
@@ -132,9 +133,9 @@ def _list_files(directory: Path) -> Iterator[Path]:
             yield path
 
 
-def _relative_name(file: Path, directory: Path) -> str:
+def _get_relative_name(file: Path, directory: Path) -> str:
     return file.relative_to(directory).as_posix()
 
 
-def _digest(file: Path) -> str:
+def _compute_digest(file: Path) -> str:
     return sha256(file.read_bytes()).hexdigest()

@@ -71,7 +71,7 @@ ADVANCED_OPTIONS: Final = ContextVar("ways", default=_DEFAULT_OPTIONS)
 
 
 class FaultRefused(SpecError, ValueError):
-    """Raised if a profile's fault has a target that the design lacks or that it cannot affect."""
+    """Raised if a profile's fault targets something that is missing or cannot have that fault."""
 
 
 def build_study(
@@ -226,7 +226,7 @@ def _require_unique_names(kind: str, names: Sequence[str]) -> None:
         raise ArgumentError(kind, "at least one is required")
     for name in names:
         if names.count(name) > 1:
-            message = f"two {kind} are called '{name}'; results could not distinguish them"
+            message = f"two {kind} are called '{name}'; rename one of them"
             raise ArgumentError("", message)
 
 

@@ -55,7 +55,7 @@ def read_prices(host: object, minute: object) -> Prices:
     )
     if currency and other and currency != other:
         raise ArgumentError(
-            "minute_costs", f"is in {other}, and host_costs in {currency}", "host_costs"
+            "minute_costs", f"is in {other}, but host_costs is in {currency}", "host_costs"
         )
     return Prices(host_costs, minute_costs, currency or other)
 

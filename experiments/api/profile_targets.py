@@ -17,7 +17,7 @@ _Cause = TypeVar("_Cause", FaultSpec, PlannedSpec)
 def fit_profile(
     profile: ProfileSpec, design: DesignSpec, all_designs: Sequence[DesignSpec]
 ) -> ProfileSpec:
-    """Return the profile without the named targets that only other designs have.
+    """Return the profile without the targets that exist only in other designs.
 
     A name that no design has is retained, so that a typo is still an error. Each target has its own
     random stream, so the remaining targets fail at the same times in all designs.

@@ -35,7 +35,7 @@ _REFRESH_S: Final = 0.25
 
 
 class Progress:
-    """A receiver of a running study's progress reports; ``update`` displays them."""
+    """A progress tracker for a running study; ``update`` displays each report."""
 
     def __init__(self, update: Callable[..., object] = lambda **fields: None) -> None:
         self._update = update
@@ -53,7 +53,7 @@ class Progress:
             self._update(left=f"about {format_seconds(seconds)} left", left_s=seconds)
 
     def make_counter(self, total: int) -> Callable[[int], None]:
-        """Return a `finished` callback that also estimates the time left, for similar runs."""
+        """Return a callback that counts finished runs and estimates the time remaining."""
         self.expected(total)
         pace, before = Pace(), self.done
 
@@ -235,7 +235,7 @@ def _show_in_terminal(total: int) -> Iterator[Progress]:
 
 
 class _EstimatePrinter:
-    """A progress reporter for pipes: it prints an estimate, and again if that changes a lot."""
+    """A progress reporter for pipes that prints the estimate whenever it changes substantially."""
 
     def __init__(self, total: int) -> None:
         self.total = total
@@ -254,7 +254,7 @@ class _EstimatePrinter:
         print(f"sengu: {message}", file=sys.stderr)
 
     def _should_announce(self, now_s: float, left_s: float) -> bool:
-        """Return whether the estimate has changed substantially, and the last one is not recent."""
+        """Return whether the estimate has changed substantially and was not printed recently."""
         if self._end_s is None:
             return True
         least_s, most_s = sorted((left_s, max(self._end_s - now_s, 0.0)))
@@ -271,9 +271,9 @@ class _NotebookProgressBar:
         display: Any = import_module("IPython.display")
         self._fields: dict[str, Any] = {"completed": 0, "total": total, "left": "estimating"}
         self._handle: Any = display.DisplayHandle()
-        self._handle.display(self._mime_bundle(), raw=True)
+        self._handle.display(self._build_mime_bundle(), raw=True)
 
-    def _mime_bundle(self) -> dict[str, str]:
+    def _build_mime_bundle(self) -> dict[str, str]:
         done, total = self._fields["completed"], self._fields["total"]
         # The total may not be known yet.
         counted = f"{done:,} of {total:,} runs, " if total else ""
@@ -284,7 +284,7 @@ class _NotebookProgressBar:
     def update(self, **fields: object) -> None:
         """Update the bar."""
         self._fields |= fields
-        self._handle.update(self._mime_bundle(), raw=True)
+        self._handle.update(self._build_mime_bundle(), raw=True)
 
     def clear(self) -> None:
         """Remove the bar."""

@@ -37,8 +37,8 @@ def collect_provenance() -> Iterator[list[ProvenanceSpec]]:
         _COLLECTED.reset(token)
 
 
-def with_provenance(document: object, collected: Sequence[ProvenanceSpec]) -> object:
-    """Add ``provenance`` to a JSON object. A list stays a list: each row gets ``read_as``."""
+def add_provenance(document: object, collected: Sequence[ProvenanceSpec]) -> object:
+    """Add ``provenance`` to a JSON object, or ``read_as`` to each row of a list."""
     if collected and isinstance(document, dict):
         return document | {"provenance": [provenance.as_json() for provenance in collected]}
     if collected and isinstance(document, list):

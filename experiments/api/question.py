@@ -49,9 +49,9 @@ class FileOption(NamedTuple):
 
     Attributes:
         typed: its syntax, such as ``--out FILE``.
-        meaning: its help text.
-        made: the attribute of the answer to write: text, bytes, or an object with ``save``. For a
-            directory, a method that takes its path.
+        help_text: its help text.
+        attribute: the attribute of the answer to write: text, bytes, or an object with ``save``.
+            For a directory, a method that takes its path.
         kind: the kind of path.
         of_files: whether it applies only to configuration files, and not to a design.
         not_with: a parameter that it cannot be combined with, unless ``except_with`` is given.
@@ -81,8 +81,8 @@ class ViewOption(NamedTuple):
 
     Attributes:
         flag: such as ``--all``.
-        meaning: its help.
-        made: the method of the answer that returns the parts to print.
+        help_text: its help text.
+        attribute: the method of the answer that returns the parts to print.
     """
 
     flag: str
@@ -91,15 +91,15 @@ class ViewOption(NamedTuple):
 
 
 class Argument(NamedTuple):
-    """A parameter of a question, and its form on the command line.
+    """A parameter of a public function, and its form on the command line.
 
     Attributes:
         flag: such as ``--host``; empty for a positional argument.
-        meaning: its help text, from ``Args`` in the docstring.
+        help_text: its help text, from ``Args`` in the docstring.
         default: the function's default; ``inspect.Parameter.empty`` if it is required.
         type: its analysed annotation.
         is_variadic: whether the function takes it as ``*args``.
-        is_own: whether the function declares its own syntax, so that no shared option applies.
+        has_own_usage: whether the function declares its own syntax instead of a shared option's.
     """
 
     name: str
@@ -176,7 +176,7 @@ class Question(NamedTuple):
         self, parameter: inspect.Parameter, help_text: str, *, is_first: bool
     ) -> Argument:
         name = parameter.name
-        usage = self.typed.get(name, "" if is_first else usage_of(name))
+        usage = self.typed.get(name, "" if is_first else get_usage(name))
         flag, _, metavar = usage.partition(" ") if usage.startswith("-") else ("", "", usage)
         return Argument(
             name,
@@ -231,7 +231,7 @@ def _is_path(word: str) -> bool:
     return word not in (*shipped("design"), *shipped("profile"))
 
 
-def usage_of(parameter: str) -> str:
+def get_usage(parameter: str) -> str:
     """Return the default syntax of a parameter, such as ``--max-time`` or ``--repeat N``."""
     return _COMMON_USAGE.get(parameter, f"--{parameter.replace('_', '-')}")
 

@@ -114,7 +114,7 @@ def _track_progress(
     """Show the study's progress; on an interruption, note how many runs are saved."""
     with show_progress(study.runs) as progress:
 
-        def begun(saved: int, damaged: int) -> None:
+        def on_start(saved: int, damaged: int) -> None:
             if directory is not None:
                 rerun = f", {damaged} damaged files will be redone" if damaged else ""
                 at_most = "at most " if study.precision is not None else ""
@@ -124,7 +124,7 @@ def _track_progress(
             progress.finished(saved)
 
         try:
-            yield progress.attach_to(execution), begun
+            yield progress.attach_to(execution), on_start
         except (KeyboardInterrupt, StudyError) as error:
             vars(error)["place"] = directory
             # Without a directory, the saved runs are lost when the process ends.
@@ -177,7 +177,7 @@ def derive_exit_status(result: StudyResult) -> ExitStatus:
     """Return exit code 1 if runs have failed, or the stopping rule's goal was not reached."""
     failed = result.first_failure() if result.failed else None
     if failed is None:
-        return ExitStatus() if result.stopping is None else _exit_status_of_goal(result.stopping)
+        return ExitStatus() if result.stopping is None else _derive_goal_status(result.stopping)
     runs = sum(summary.runs + summary.failed for summary in result.summaries())
     path = result.directory / "runs.parquet"
     hint = f"; tracebacks: column 'error' of {path}" if result.scratch is None else ""
@@ -185,7 +185,7 @@ def derive_exit_status(result: StudyResult) -> ExitStatus:
     return ExitStatus(1, (f"{result.failed} of {runs} runs failed; {details}",))
 
 
-def _exit_status_of_goal(stopping: Stopping) -> ExitStatus:
+def _derive_goal_status(stopping: Stopping) -> ExitStatus:
     look, goal = stopping.looks[-1], stopping.precision
     within = f"within --max-{stopping.limit}"
     if isinstance(goal, Decision):

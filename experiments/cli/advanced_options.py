@@ -77,7 +77,7 @@ def _build_options(
 def add_execution_options(command: Callable[..., None]) -> Callable[..., None]:
     """Add the hidden options that control how a study is executed."""
 
-    def with_execution(*, on_error: str, chunk_runs: int | None, **options: Any) -> None:
+    def run_with_execution(*, on_error: str, chunk_runs: int | None, **options: Any) -> None:
         from sengu.experiments.api.arguments import read_choice
         from sengu.experiments.api.planning import ADVANCED_OPTIONS
         from sengu.experiments.study.execution import OnError
@@ -90,13 +90,13 @@ def add_execution_options(command: Callable[..., None]) -> Callable[..., None]:
         finally:
             ADVANCED_OPTIONS.reset(token)
 
-    return extend_options(command, with_execution, _build_options(_EXECUTION, hidden=True))
+    return extend_options(command, run_with_execution, _build_options(_EXECUTION, hidden=True))
 
 
 def add_estimator_options(command: Callable[..., None]) -> Callable[..., None]:
     """Add the options that choose another engine, or a rare-event estimator."""
 
-    def with_estimators(
+    def run_with_estimators(
         *,
         context: typer.Context,
         engine: str,
@@ -127,7 +127,7 @@ def add_estimator_options(command: Callable[..., None]) -> Callable[..., None]:
 
     return extend_options(
         command,
-        with_estimators,
+        run_with_estimators,
         _build_options(_ENGINE, hidden=True) | _build_options(_ESTIMATORS, hidden=False),
     )
 

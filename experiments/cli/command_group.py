@@ -72,7 +72,7 @@ class CommandGroup(TyperGroup):
         return _hide_python_types(super().get_params(ctx))
 
     def parse_args(self, ctx: Any, args: Any) -> Any:
-        """Print first steps if the command line is empty."""
+        """Print getting-started hints if the command line is empty."""
         if not args and not ctx.resilient_parsing:
             typer.echo(format_first_steps())
             raise typer.Exit(2)
@@ -154,7 +154,7 @@ class CommandGroup(TyperGroup):
 
 
 def format_first_steps() -> str:
-    """Return first steps, with the configuration files of this directory if there are any."""
+    """Return the getting-started hints, using any configuration files in this directory."""
     examples = dict(_EXAMPLES)
     local_files = [*islice(filter(_is_configuration, _list_config_candidates()), _MAX_NAMED)]
     if local_files:

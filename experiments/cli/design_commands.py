@@ -163,14 +163,14 @@ def _format_fault(cause: str, fault: FaultSpec, design: DesignSpec) -> Iterator[
 
 
 def _format_operators(people: PeopleSpec) -> Iterator[str]:
-    from sengu.experiments.commands.review.assumptions import operator_tasks
+    from sengu.experiments.commands.review.assumptions import list_operator_tasks
     from sengu.sim.distributions import distribution_to_text
 
     yield ""
     yield f"people: a crew of {people.crew}"
     yield from (
         f"  {task}: {distribution_to_text(distribution)}"
-        for task, distribution in operator_tasks(people).items()
+        for task, distribution in list_operator_tasks(people).items()
     )
     yield f"  source: {people.source}"
 

@@ -18,7 +18,7 @@ from typing import Any, TextIO, cast
 
 import typer
 
-from sengu.experiments.api.question import usage_of
+from sengu.experiments.api.question import get_usage
 from sengu.models.base.errors import SenguError
 
 
@@ -49,7 +49,7 @@ def _format_error(error: SenguError) -> str:
     from sengu.experiments.api.arguments import ArgumentError
 
     if isinstance(error, ArgumentError) and error.argument:
-        return f"sengu: {usage_of(error.argument).partition(' ')[0]}: {error.why}"
+        return f"sengu: {get_usage(error.argument).partition(' ')[0]}: {error.why}"
     return str(error) if error.has_location else f"sengu: {error}"
 
 
@@ -110,7 +110,7 @@ def _print_error(text: str, code: int) -> int:
 
 
 def prepare_streams() -> None:
-    """Replace closed standard streams, and escape characters that their encoding lacks.
+    """Replace closed standard streams, and escape characters that they cannot encode.
 
     Writing to a closed stdout then fails with an OSError; messages to a closed stderr are dropped.
     """
@@ -178,7 +178,7 @@ def flush_stderr() -> None:
 
 
 def _discard_buffered_output(stream: TextIO) -> None:
-    """Send buffered output to the null device, or Python would retry and complain at exit."""
+    """Send buffered output to the null device, so that Python does not retry at exit."""
     with suppress(OSError, ValueError):
         null = os.open(os.devnull, os.O_WRONLY)
         os.dup2(null, stream.fileno())

@@ -54,7 +54,7 @@ Workers = Annotated[
 ]
 
 
-def profile_option(*, multiple: bool, optional: bool) -> Any:
+def build_profile_option(*, multiple: bool, optional: bool) -> Any:
     """Build ``--profile``; if it is ``optional``, the command chooses a default."""
     option = typer.Option(
         "--profile",

@@ -12,8 +12,8 @@ from typing import TYPE_CHECKING, Annotated, Any, Final, get_args
 import typer
 
 from sengu.experiments.api.argument_types import Output, Role
-from sengu.experiments.api.provenance import collect_provenance, with_provenance
-from sengu.experiments.api.question import Argument, FileOption, Question, ViewOption, usage_of
+from sengu.experiments.api.provenance import add_provenance, collect_provenance
+from sengu.experiments.api.question import Argument, FileOption, Question, ViewOption, get_usage
 from sengu.experiments.cli.advanced_options import add_estimator_options, add_execution_options
 from sengu.experiments.cli.completion import complete_design, complete_profile
 from sengu.experiments.cli.config_options import (
@@ -26,8 +26,8 @@ from sengu.experiments.cli.errors import UsageError
 from sengu.experiments.cli.options import (
     REPEATABLE,
     AsJson,
+    build_profile_option,
     is_given,
-    profile_option,
     read_share,
     refuse_repeated_paths,
 )
@@ -107,7 +107,9 @@ def _build_command(question: Question) -> Callable[..., None]:
     def command(*, context: typer.Context, as_json: bool = False, **raw: Any) -> None:
         passed = [option for option in options if is_given(context, option.name)]
         files: Any = raw[subject.name] or []
-        outputs = {file: path for file in question.writes if (path := raw[_parameter_of(file)])}
+        outputs = {
+            file: path for file in question.writes if (path := raw[_name_file_parameter(file)])
+        }
         _check_options(options, passed, raw)
         for file in outputs:
             _check_file_option(file, files, [option.name for option in passed])
@@ -116,7 +118,7 @@ def _build_command(question: Question) -> Callable[..., None]:
         values |= {option.name: _parse_value(option, raw[option.name]) for option in passed}
         with (
             _guard_files(outputs),
-            _name_flags_in_errors(options),
+            _reword_argument_errors(options),
             collect_provenance() as provenance,
         ):
             if _accepts_configs(subject):
@@ -125,7 +127,7 @@ def _build_command(question: Question) -> Callable[..., None]:
                 answer = question.ask(*(files if subject.is_variadic else [files]), **values)
                 views = (view.attribute for view in question.prints if raw[view.attribute])
                 if as_json:
-                    show_json(with_provenance(answer.json(), provenance))
+                    show_json(add_provenance(answer.json(), provenance))
                 else:
                     _print_answer(answer, next(views, "printed"), printed)
                 _write_files(answer, outputs)
@@ -136,16 +138,16 @@ def _build_command(question: Question) -> Callable[..., None]:
             raise typer.Exit(code)
 
     parameters = [
-        _keyword_parameter("context", typer.Context, inspect.Parameter.empty),
+        _make_keyword_parameter("context", typer.Context, inspect.Parameter.empty),
         *map(_build_parameter, arguments),
         *(
-            _keyword_parameter(name, SHARED[name], None)
+            _make_keyword_parameter(name, SHARED[name], None)
             for name in _PARSERS
             if _accepts_configs(subject)
         ),
         *map(_build_file_parameter, question.writes),
         *map(_build_view_parameter, question.prints),
-        *(() if question.without_name else [_keyword_parameter("as_json", AsJson, False)]),
+        *(() if question.without_name else [_make_keyword_parameter("as_json", AsJson, False)]),
     ]
     command.__signature__ = inspect.Signature(parameters)  # type: ignore[attr-defined]
     return command
@@ -164,7 +166,7 @@ def _load_design(files: list[str], config_options: Mapping[str, list[str]]) -> o
 
     words = [*files]
     for name, values in config_options.items():
-        words += (f"{usage_of(name).partition(' ')[0]}={value}" for value in values)
+        words += (f"{get_usage(name).partition(' ')[0]}={value}" for value in values)
     if len(words) == 1:
         return files[0]
     parsed = {name: _PARSERS[name](values) for name, values in config_options.items()}
@@ -175,7 +177,7 @@ def _load_design(files: list[str], config_options: Mapping[str, list[str]]) -> o
 
 
 def _print_answer(answer: Answer, view: str, printed: Sequence[Part]) -> None:
-    """Print a view of the answer, without the parts that were printed while it was computed."""
+    """Print a view of the answer, omitting the parts that were already printed."""
     parts = [*getattr(answer, view)()]
     rest = [part for part in parts if not (isinstance(part, str) and part in printed)]
     # A blank line separates the early output, unless the rest continues it.
@@ -198,44 +200,46 @@ def _build_parameter(argument: Argument) -> inspect.Parameter:
             help=argument.help_text or _DESIGNS_HELP,
             autocompletion=_COMPLETERS.get(role),
         )
-        return _keyword_parameter(argument.name, Annotated[kind, positional], default)
+        return _make_keyword_parameter(argument.name, Annotated[kind, positional], default)
     if not argument.has_own_usage and (shared := _find_shared_option(argument)):
         is_optional = type(None) in get_args(get_args(shared)[0])
-        return _keyword_parameter(argument.name, shared, None if is_optional else default)
+        return _make_keyword_parameter(argument.name, shared, None if is_optional else default)
     option = typer.Option(
         argument.flag,
         metavar=argument.metavar or {int: "N", float: "NUMBER"}.get(scalar),
         help=f"{argument.help_text} {REPEATABLE}" if argument.is_multiple else argument.help_text,
         autocompletion=_COMPLETERS.get(role),
     )
-    return _keyword_parameter(
+    return _make_keyword_parameter(
         argument.name, Annotated[kind if is_required else kind | None, option], default
     )
 
 
 def _find_shared_option(argument: Argument) -> Any:
     if argument.type.role is Role.PROFILE:
-        return profile_option(multiple=argument.is_multiple, optional=argument.type.is_optional)
+        return build_profile_option(
+            multiple=argument.is_multiple, optional=argument.type.is_optional
+        )
     return SHARED.get(argument.name)
 
 
 def _build_file_parameter(file: FileOption) -> inspect.Parameter:
     option = typer.Option(file.flag, metavar=file.typed.partition(" ")[2], help=file.help_text)
-    return _keyword_parameter(_parameter_of(file), Annotated[Path | None, option], None)
+    return _make_keyword_parameter(_name_file_parameter(file), Annotated[Path | None, option], None)
 
 
 def _build_view_parameter(view: ViewOption) -> inspect.Parameter:
-    return _keyword_parameter(
+    return _make_keyword_parameter(
         view.attribute, Annotated[bool, typer.Option(view.flag, help=view.help_text)], False
     )
 
 
-def _parameter_of(file: FileOption) -> str:
-    """Name the parameter of a file option; the suffix avoids a clash with the question's own."""
+def _name_file_parameter(file: FileOption) -> str:
+    """Return the parameter name of a file option, with a suffix that avoids name clashes."""
     return f"{file.name.replace('-', '_')}_file"
 
 
-def _keyword_parameter(name: str, annotation: Any, default: Any) -> inspect.Parameter:
+def _make_keyword_parameter(name: str, annotation: Any, default: Any) -> inspect.Parameter:
     kind = inspect.Parameter.KEYWORD_ONLY
     return inspect.Parameter(name, kind, default=default, annotation=annotation)
 
@@ -311,8 +315,8 @@ def _write_file(answer: Answer, file: FileOption, path: Path) -> None:
 
 
 @contextmanager
-def _name_flags_in_errors(options: Sequence[Argument]) -> Iterator[None]:
-    """Reword an ArgumentError of the block with the flags that the user types."""
+def _reword_argument_errors(options: Sequence[Argument]) -> Iterator[None]:
+    """Reword an ArgumentError raised in the block to use command-line flags."""
     from sengu.experiments.api.arguments import ArgumentError
 
     try:

@@ -42,7 +42,7 @@ def stream_output(*, silent: bool = False) -> Iterator[list[Part]]:
 
 @contextmanager
 def report_early_end() -> Iterator[None]:
-    """Report a study that ends early in one line, with the command that resumes it."""
+    """Report an interrupted or failed study in one line, with the command that resumes it."""
     from sengu.experiments.study.errors import StudyError, StudyRefused
 
     try:

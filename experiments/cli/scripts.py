@@ -23,9 +23,9 @@ _Scripts = Annotated[
 
 
 def add_script_option(command: Callable[..., None]) -> Callable[..., None]:
-    """Add ``--script`` to a command; designs and studies that it loads find the code."""
+    """Add ``--script`` to a command, making the code available to the designs that it loads."""
 
-    def with_code(*words: Any, scripts: list[Path] | None, **options: Any) -> None:
+    def run_with_scripts(*words: Any, scripts: list[Path] | None, **options: Any) -> None:
         from sengu.models.script.code import Code, code_warnings, unused_code_warnings, use_code
 
         codes = [Code.read(file) for file in scripts or ()]
@@ -38,4 +38,4 @@ def add_script_option(command: Callable[..., None]) -> Callable[..., None]:
                 for remark in unused_code_warnings(codes):
                     print_note(f"note: {remark}")
 
-    return extend_options(command, with_code, {"scripts": (_Scripts, None)})
+    return extend_options(command, run_with_scripts, {"scripts": (_Scripts, None)})

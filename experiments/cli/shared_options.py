@@ -51,7 +51,7 @@ SHARED: Final = {
     "fresh_start": _build_option(
         "--fresh-start",
         bool,
-        "Start every year from the design file, instead of simulating ten-year service lives.",
+        "Start every year from the initial state, instead of simulating ten-year service lives.",
         rich_help_panel=MORE_OPTIONS_PANEL,
     ),
     "dask": _build_option(

@@ -1,7 +1,7 @@
 """The board: an interactive web page on which a design is edited and simulated.
 
 question.py    `sengu.board` and ``sengu board``
-answer.py      the result of a closed board
+answer.py      the result of a board session
 server.py      the loopback HTTP server and its access checks
 routes.py      the handlers of the page's requests
 state.py       the design file, its unsaved variants, the profile and the prices

@@ -1,4 +1,4 @@
-"""The result of a closed board."""
+"""The result of a board session."""
 
 from __future__ import annotations
 
@@ -9,7 +9,7 @@ from sengu.experiments.api.answer import Answer
 
 
 class Board(Answer):
-    """A board that was closed.
+    """The result of a board session.
 
     Attributes:
         text: the design that the page showed last.

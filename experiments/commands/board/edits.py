@@ -16,9 +16,9 @@ from sengu.experiments.api.designs import Design, parse_design
 from sengu.experiments.commands.board.rewriting import (
     Path,
     Tree,
+    apply_settings,
     edit_tree,
     locate_in_tree,
-    with_settings,
 )
 from sengu.models.base.files.errors import SpecError
 from sengu.models.base.spec.host_ranges import expand_range
@@ -49,10 +49,12 @@ def apply_edit(text: str, edit: Mapping[str, Any], parse: Parse = parse_design) 
     design = parse(text).spec
     match edit:
         case {"settings": [*settings]}:
-            return with_settings(text, [*map(str, settings)])
+            return apply_settings(text, [*map(str, settings)])
         case {"host": str(box), "site": str(site)}:
             site = read_name(site)
-            return with_settings(text, [f"hosts.{host}.site={site}" for host in _hosts_in_box(box)])
+            return apply_settings(
+                text, [f"hosts.{host}.site={site}" for host in _list_box_hosts(box)]
+            )
         case {"new": str(host), "site": str(site)}:
             return _add_host(text, _require_unused(host, design), site)
         case {"rename": str(host), "to": str(name)}:
@@ -60,32 +62,32 @@ def apply_edit(text: str, edit: Mapping[str, Any], parse: Parse = parse_design) 
         case {"store": str(kind)} if kind in NEW_STORES:
             return _add_store(text, kind, design)
         case {"program": [*place], "on": str(host), "site": str(site)}:
-            text = _add_host(text, new := _unused_name("host", design.hosts), site)
+            text = _add_host(text, new := _pick_unused_name("host", design.hosts), site)
             return _move_program(text, _find_program(design, tuple(place), host), new, parse)
         case {"program": [*place], "on": str(host), "to": str(other)}:
             return _move_program(text, _find_program(design, tuple(place), host), other, parse)
         case {"remove": [*place], "on": str(host)}:
             return _remove_program(text, _find_program(design, tuple(place), host), parse)
         case {"remove": str(box)}:
-            return _remove_hosts(text, _hosts_in_box(box), parse)
+            return _remove_hosts(text, _list_box_hosts(box), parse)
         case {"keep": int(number), "of": str(box)}:
-            return _remove_hosts(text, _hosts_in_box(box)[max(number, 1) :], parse)
+            return _remove_hosts(text, _list_box_hosts(box)[max(number, 1) :], parse)
         case {"add": [*place], "to": str(host)}:
             return edit_tree(text, partial(_add_program, tuple(place), host))
     raise ValueError("unknown edit; reload the page")
 
 
 def is_movable(program: PlacedProgram, design: DesignSpec) -> bool:
-    """Return whether a program can be moved on its own; Patroni can only move with its database."""
+    """Return whether a program can move on its own (Patroni moves only with its database)."""
     return sum(other.place == program.place for other in design.programs()) == 1
 
 
-def _hosts_in_box(box: str) -> list[str]:
+def _list_box_hosts(box: str) -> list[str]:
     """Return the hosts that a box of the drawing represents."""
     return [name for part in box.split(", ") for name in expand_range(part)]
 
 
-def _unused_name(stem: str, taken: Container[str]) -> str:
+def _pick_unused_name(stem: str, taken: Container[str]) -> str:
     return next(name for number in count(1) if (name := f"{stem}{number}") not in taken)
 
 
@@ -103,7 +105,7 @@ def _find_program(design: DesignSpec, place: Path, host: str) -> PlacedProgram:
 
 
 def _add_host(text: str, host: str, site: str) -> str:
-    return with_settings(text, [f"hosts.{host}={{site: {read_name(site)}}}"])
+    return apply_settings(text, [f"hosts.{host}={{site: {read_name(site)}}}"])
 
 
 def _rename_host(text: str, old: str, new: str) -> str:
@@ -117,7 +119,7 @@ def _rename_host(text: str, old: str, new: str) -> str:
 
 def _add_store(text: str, kind: str, design: DesignSpec) -> str:
     """Put a new store on three new hosts, spread over the sites, and let an application use it."""
-    name = _unused_name("store", design.stores)
+    name = _pick_unused_name("store", design.stores)
     servers = [_require_unused(f"{name}-{letter}", design) for letter in "abc"]
     for host, site in zip(servers, cycle(design.sites)):
         text = _add_host(text, host, site)
@@ -130,11 +132,11 @@ def _add_store(text: str, kind: str, design: DesignSpec) -> str:
         implied: dict[str, object] = {store: {} for store in block.stores}
         tree["applications"][application].setdefault("stores", implied)[name] = {}
 
-    return with_settings(edit_tree(text, use), settings)
+    return apply_settings(edit_tree(text, use), settings)
 
 
 def _move_program(text: str, program: PlacedProgram, to: str, parse: Parse) -> str:
-    """Move a program to another host; if one of its kind is there, the two swap places."""
+    """Move a program to another host, swapping it with any program of the same kind there."""
     design = parse(text).spec
     drawn = [other for other in design.programs() if other.text]
     if not is_movable(program, design):
@@ -167,7 +169,7 @@ def _move_program(text: str, program: PlacedProgram, to: str, parse: Parse) -> s
 
 
 def _remove_program(text: str, program: PlacedProgram, parse: Parse) -> str:
-    """Remove a program; a master first swaps places with its replica."""
+    """Remove a program; if it is a master, promote its replica first."""
     if _is_master(program):
         peers = (
             peer for peer in parse(text).spec.programs() if peer.place[:2] == program.place[:2]
@@ -185,7 +187,7 @@ def _remove_program(text: str, program: PlacedProgram, parse: Parse) -> str:
         del block[key]
 
     return _change_with_references(
-        text, program, remove, partial(_without_host, host=program.host), parse
+        text, program, remove, partial(_drop_host, host=program.host), parse
     )
 
 
@@ -197,7 +199,7 @@ def _remove_hosts(text: str, hosts: Sequence[str], parse: Parse) -> str:
     """Remove hosts with everything that runs on them."""
 
     def remove_host(host: str, tree: Tree) -> None:
-        remaining = _without_host(tree, host)
+        remaining = _drop_host(tree, host)
         tree.clear()
         tree.update(remaining)
 
@@ -218,7 +220,7 @@ def _add_program(place: Path, host: str, tree: Tree) -> None:
     elif all(isinstance(value, int) for value in members.values()):  # priorities by host
         members[host] = max(1, min(members.values()) - 1)
     else:
-        members[_unused_name(next(iter(members)).rstrip("0123456789") or "p", members)] = host
+        members[_pick_unused_name(next(iter(members)).rstrip("0123456789") or "p", members)] = host
 
 
 def _change_with_references(
@@ -228,7 +230,7 @@ def _change_with_references(
     update_references: Callable[[Any], Any],
     parse: Parse,
 ) -> str:
-    """Apply a change, and ``update_references`` to the blocks that refer to the program's host.
+    """Apply a change, and update the blocks that refer to the program's host.
 
     These blocks are found by trial and error: the design is invalid until they are updated.
     """
@@ -247,14 +249,14 @@ def _change_with_references(
         ),
     )
 
-    def change_with(keys: Sequence[str], tree: Tree) -> None:
+    def apply_change(keys: Sequence[str], tree: Tree) -> None:
         change(tree)
         tree.update({key: update_references(tree[key]) for key in keys})
 
     # Try the fewest blocks first: updating one unnecessarily would remove a host that it needs.
     for keys in (*combinations(other_blocks, 1), *combinations(other_blocks, 2), other_blocks):
         with suppress(SpecError):
-            parse(result := edit_tree(text, partial(change_with, keys)))
+            parse(result := edit_tree(text, partial(apply_change, keys)))
             return result
     raise first_error
 
@@ -268,11 +270,11 @@ def _replace_hosts(tree: Any, swap: Mapping[str, str]) -> Any:
     return swap.get(tree, tree) if isinstance(tree, str) else tree
 
 
-def _without_host(tree: Any, host: str) -> Any:
+def _drop_host(tree: Any, host: str) -> Any:
     """Return the tree without the list items, keys and values that equal this host."""
     if isinstance(tree, dict):
         entries = ((key, value) for key, value in tree.items() if host not in (key, value))
-        return {key: _without_host(value, host) for key, value in entries}
+        return {key: _drop_host(value, host) for key, value in entries}
     if isinstance(tree, list):
-        return [_without_host(item, host) for item in tree if item != host]
+        return [_drop_host(item, host) for item in tree if item != host]
     return tree

@@ -1,4 +1,4 @@
-"""The playback of faults: a frame for each scene of a trial, its main steps, and its lanes."""
+"""Fault playback: the animation frames, main steps and timeline lanes of a trial."""
 
 from __future__ import annotations
 
@@ -57,13 +57,13 @@ def record_playback(
     loss = f"lost writes: {short_number(lost)}" if lost else ""
     return {
         "frames": frames,
-        "steps": _main_steps(scenes),
+        "steps": _select_main_steps(scenes),
         "lanes": [*_build_lanes(scenes)],
         "lost": loss,
     }
 
 
-def _main_steps(scenes: Sequence[Scene]) -> list[dict[str, Any]]:
+def _select_main_steps(scenes: Sequence[Scene]) -> list[dict[str, Any]]:
     """Return the most important changes in time order, each with its resulting frame."""
     ends = [
         index
@@ -72,7 +72,7 @@ def _main_steps(scenes: Sequence[Scene]) -> list[dict[str, Any]]:
     ]
     steps = []
     for start, end in pairwise([0, *ends]):
-        if changes := [*_scene_changes(scenes[start], scenes[end])]:
+        if changes := [*_list_scene_changes(scenes[start], scenes[end])]:
             kind = changes[0][0]
             texts = [text for other, text in changes if other == kind or other <= _REPAIR]
             steps.append((kind, end, "; ".join(texts[:2])))
@@ -80,9 +80,9 @@ def _main_steps(scenes: Sequence[Scene]) -> list[dict[str, Any]]:
     return [{"frame": end, "text": text} for _, end, text in sorted(main, key=itemgetter(1))]
 
 
-def _scene_changes(old: Scene, new: Scene) -> Iterator[tuple[int, str]]:
+def _list_scene_changes(old: Scene, new: Scene) -> Iterator[tuple[int, str]]:
     """Yield the differences between two scenes, the most important first."""
-    if failed := sorted(_failures(new) - _failures(old)):
+    if failed := sorted(_list_failures(new) - _list_failures(old)):
         yield _FAULT, join_first(failed, 2)
     for store, masters in new.masters.items():
         gained, lost = {*masters} - {*old.masters[store]}, {*old.masters[store]} - {*masters}
@@ -91,7 +91,7 @@ def _scene_changes(old: Scene, new: Scene) -> Iterator[tuple[int, str]]:
             yield _ROLE, f"{min(gained).rpartition('@')[2]} is {role} of {store}"
         elif lost and not failed:
             yield _ROLE, f"{min(lost).rpartition('@')[2]} is no longer master"
-    if _failures(old) - _failures(new):
+    if _list_failures(old) - _list_failures(new):
         yield _REPAIR, "repaired"
     if new.service != old.service:
         yield _SERVICE, service_status(new).word
@@ -101,13 +101,13 @@ def _scene_changes(old: Scene, new: Scene) -> Iterator[tuple[int, str]]:
             yield _PROCESS, f"{address.replace('@', ' on ')}: {state.word}"
 
 
-def _failures(scene: Scene) -> set[str]:
+def _list_failures(scene: Scene) -> set[str]:
     links = {f"{'–'.join(pair)} partitioned" for pair in scene.broken_links | scene.broken_routes}
     return links | {f"{host} {state}" for host, state in scene.hosts.items()}
 
 
 def _build_lanes(scenes: Sequence[Scene]) -> Iterator[dict[str, Any]]:
-    """Yield the lane of the users, and one for each process whose state changes."""
+    """Yield a timeline lane for the users, and one for each process whose state changes."""
     yield _build_lane("users", [service_status(scene._replace(masters={})) for scene in scenes])
     absent = ProcessState("", "idle")
     for address in scenes[-1].processes:

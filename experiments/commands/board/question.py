@@ -34,8 +34,9 @@ def board(
 ) -> Board:
     """Edit a design in the browser, and watch it fail.
 
-    Drag a program or a host, and a table shows each fault before and after. Click a row, a host or
-    a link to play a failure in the drawing. Only this machine can reach the page. Ctrl-C closes it.
+    Drag a program or a host, and a table shows the impact of each fault before and after. Click a
+    row, a host or a link to play a failure in the drawing. Only this machine can reach the page.
+    Ctrl-C closes it.
 
     Args:
         files: a design, or configuration files. *Save* writes the design's file, or

@@ -39,7 +39,7 @@ _LINE_WIDTH: Final = 1_000_000
 """A line width large enough that the user's lines are never wrapped."""
 
 
-def with_settings(text: str, settings: Sequence[str]) -> str:
+def apply_settings(text: str, settings: Sequence[str]) -> str:
     """Apply settings as ``--set`` does; raises SpecError for an unknown path."""
     document = parse_document(text, "design")
     short = complete_document(document, DesignSpec).short
@@ -93,21 +93,24 @@ def _rewrite(text: str, before: Tree, after: Tree) -> str:
     """Change the text so that it expands to ``after`` instead of ``before``."""
     base = _round_trip(text, lambda node: node)
     result = _round_trip(text, lambda node: _merge(node, before, after, (DesignSpec,)))
-    if differing := _differing_blocks(result, after):
+    if differing := _find_differing_blocks(result, after):
 
         def replace_blocks(node: CommentedMap) -> CommentedMap:
             names = {known_key(str(key), (DesignSpec,)): key for key in node}
             node.update(
-                {names.get(key, key): _flow_style(after[key]) for key in differing & after.keys()}
+                {
+                    names.get(key, key): _to_flow_style(after[key])
+                    for key in differing & after.keys()
+                }
             )
             return node
 
         result = _round_trip(result, replace_blocks)
     restored = _restore_lines(text, base, result)
-    return result if _differing_blocks(restored, after) else restored
+    return result if _find_differing_blocks(restored, after) else restored
 
 
-def _differing_blocks(text: str, target: Tree) -> set[str]:
+def _find_differing_blocks(text: str, target: Tree) -> set[str]:
     """Return the top-level blocks in which a text differs from the target tree."""
     try:
         actual, expected = _normalise(_expand(parse_document(text, "design"))), _normalise(target)
@@ -185,8 +188,12 @@ def _merge(node: Any, before: Any, after: Any, shape: Shape) -> Any:
                 _merge(*row, child_shape(shape, 0)) for row in zip(node, before, after, strict=True)
             ]
             return node
-        return _flow_style(after)
-    actual, names, new_names = [*_host_names(node)], [*_host_names(before)], [*_host_names(after)]
+        return _to_flow_style(after)
+    actual, names, new_names = (
+        [*_list_host_names(node)],
+        [*_list_host_names(before)],
+        [*_list_host_names(after)],
+    )
     if _is_numbered(before) and sorted(actual) == sorted(names):
         # Expansion sorts the hosts. In the text, a new one takes the position of a removed one.
         new = [item for item in new_names if item not in actual]
@@ -195,13 +202,13 @@ def _merge(node: Any, before: Any, after: Any, shape: Shape) -> Any:
         ] + new
         names, new_names = actual, [*filter(None, new_names)]
     if not (new_names and all((*actual, *new_names)) and actual == names):
-        return _flow_style(after)
+        return _to_flow_style(after)
     has_range = any(
         is_range(unmask_ranges(str(item))) for item in (node if isinstance(node, list) else [node])
     )
     target = [mask_ranges(item) for item in compress_names(new_names)] if has_range else new_names
     if not isinstance(node, CommentedSeq):
-        return target[0] if len(target) == 1 else _flow_style(target)
+        return target[0] if len(target) == 1 else _to_flow_style(target)
     # Update the items one by one, because each may have a comment.
     for index in reversed(range(len(node))):
         if len(node) > len(target) and node[index] not in target:
@@ -223,7 +230,7 @@ def _merge_mapping(
             range_position, comment = [*node].index(key), node.ca.items.pop(key, None)
             del node[key]
             entries = compress_table(
-                {name: _short_form(after[name]) for name in names if name in after}
+                {name: _to_short_form(after[name]) for name in names if name in after}
             )
             for offset, (name, value) in enumerate(entries.items()):
                 node.insert(range_position + offset, mask_ranges(name), value)
@@ -246,36 +253,36 @@ def _merge_mapping(
             current = node[written[key]]
             node[written[key]] = _merge(current, before.get(key), value, child_shape(shape, key))
         elif key not in before or before[key] != value:
-            node[key] = _short_form(value)
+            node[key] = _to_short_form(value)
     return node
 
 
-def _short_form(value: Any) -> Any:
+def _to_short_form(value: Any) -> Any:
     """Return the short form of a value; a host that has only a site becomes ``db1: fra``."""
     if isinstance(value, dict) and [*value] == ["site"]:
         return value["site"]
-    return _flow_style(value)
+    return _to_flow_style(value)
 
 
-def _host_names(value: Any) -> Iterator[str]:
+def _list_host_names(value: Any) -> Iterator[str]:
     """Yield the strings in a value, in order, with ranges expanded."""
     if isinstance(value, dict):
         value = [*value.values()]
     if isinstance(value, list):
         for item in value:
-            yield from _host_names(item)
+            yield from _list_host_names(item)
     elif isinstance(value, str):
         yield from expand_range(unmask_ranges(str(value)))
     else:
         yield ""  # a number or null, which a list of names cannot express
 
 
-def _flow_style(value: Any) -> Any:
+def _to_flow_style(value: Any) -> Any:
     """Convert a new value to flow style, on one line."""
     if isinstance(value, dict):
-        result: Any = CommentedMap({key: _flow_style(item) for key, item in value.items()})
+        result: Any = CommentedMap({key: _to_flow_style(item) for key, item in value.items()})
     elif isinstance(value, list):
-        result = CommentedSeq(_flow_style(item) for item in value)
+        result = CommentedSeq(_to_flow_style(item) for item in value)
     else:
         return value
     result.fa.set_flow_style()

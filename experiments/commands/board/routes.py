@@ -14,9 +14,17 @@ from sengu.experiments.api.designs import Design, Profile
 from sengu.experiments.api.prices import read_prices
 from sengu.experiments.commands.board.edits import apply_edit
 from sengu.experiments.commands.board.playback import record_playback
-from sengu.experiments.commands.board.table import FaultTable, finding_key, ordered_faults
+from sengu.experiments.commands.board.table import (
+    FaultTable,
+    list_faults_in_order,
+    make_finding_key,
+)
 from sengu.experiments.commands.board.view import describe_design
-from sengu.experiments.commands.board.year import main_rates, yearly_rows, yearly_verdict
+from sengu.experiments.commands.board.year import (
+    build_yearly_rows,
+    describe_yearly_change,
+    list_main_rates,
+)
 from sengu.experiments.commands.compare.commits import describe_commit_latency
 from sengu.experiments.commands.review.differences import differences
 from sengu.experiments.commands.review.question import review
@@ -49,7 +57,7 @@ _REVIEW_YEARS: Final = 30
 """The years of an exported review: the smallest default of `sengu review`, to keep it quick."""
 
 
-def _open(board: BoardState, body: Body, send: Send) -> None:
+def _handle_open(board: BoardState, body: Body, send: Send) -> None:
     """Send the stored session or, if there is no design yet, the starter designs."""
     if not board.original:
         designs = [Design.of(name) for name in STARTERS]
@@ -62,19 +70,19 @@ def _open(board: BoardState, body: Body, send: Send) -> None:
     send({"text": board.original, "session": {"prices": prices, **board.session}})
 
 
-def _start(board: BoardState, body: Body, send: Send) -> None:
+def _handle_start(board: BoardState, body: Body, send: Send) -> None:
     if not board.original and body["name"] in STARTERS:
         board.text = board.original = Design.of(body["name"]).text
-    _open(board, body, send)
+    _handle_open(board, body, send)
 
 
-def _remember(board: BoardState, body: Body, send: Send) -> None:
+def _handle_remember(board: BoardState, body: Body, send: Send) -> None:
     if body["sent"] >= board.session.get("sent", 0):
         board.session = {**body["session"], "sent": body["sent"]}
 
 
-def _view(board: BoardState, body: Body, send: Send) -> None:
-    """Send the view of a text after an optional edit, and its changes since the baseline."""
+def _handle_view(board: BoardState, body: Body, send: Send) -> None:
+    """Apply an optional edit, and send the design's view and its changes from the baseline."""
     text = str(body["text"])
     if "edit" in body:
         text = apply_edit(text, body["edit"], board.design)
@@ -86,13 +94,13 @@ def _view(board: BoardState, body: Body, send: Send) -> None:
         describe_design(*board.parse(text))
         | {"text": text, "saved": text == board.saved, "file": board.file.name}
         | {"changes": differences(before.spec, design.spec), "diff": board.diff(before.text, text)}
-        | {"costs": [*_side_effects(before.spec, design.spec)]}
-        | {"profile": board.profile_of(design).name}
-        | {"site_kind": board.site_kind(design), "site_kinds": kinds}
+        | {"costs": [*_describe_side_effects(before.spec, design.spec)]}
+        | {"profile": board.select_profile(design).name}
+        | {"site_kind": board.select_site_kind(design), "site_kinds": kinds}
     )
 
 
-def _side_effects(before: DesignSpec, current: DesignSpec) -> Iterator[str]:
+def _describe_side_effects(before: DesignSpec, current: DesignSpec) -> Iterator[str]:
     """Yield the costs of a change that fault injection does not show: latency and capacity."""
     yield from describe_commit_latency({"before": before, "now": current})
     for name, old in before.applications.items():
@@ -101,40 +109,40 @@ def _side_effects(before: DesignSpec, current: DesignSpec) -> Iterator[str]:
             yield f"Load is not simulated: test that fewer instances of {name} can carry it."
 
 
-def _designs(board: BoardState, body: Body) -> list[Design]:
+def _load_designs(board: BoardState, body: Body) -> list[Design]:
     """Return the active design, and its baseline if the page compares them."""
     return [board.design(body[key]) for key in ("text", "before") if body.get(key)]
 
 
-def _rate_settings(body: Body) -> list[str]:
+def _read_rate_settings(body: Body) -> list[str]:
     return [f"{path}={value}" for path, value in body["rates"].items() if value]
 
 
-def _profile_with_rates(board: BoardState, body: Body, design: Design) -> ProfileSpec:
-    return Profile.of(board.profile_of(design), _rate_settings(body)).spec
+def _build_profile(board: BoardState, body: Body, design: Design) -> ProfileSpec:
+    return Profile.of(board.select_profile(design), _read_rate_settings(body)).spec
 
 
-def _faults(board: BoardState, body: Body, send: Send) -> None:
-    designs, simulator = _designs(board, body), board.simulator
-    map_over = simulator.mapper(body["sent"])
+def _handle_faults(board: BoardState, body: Body, send: Send) -> None:
+    designs, simulator = _load_designs(board, body), board.simulator
+    map_over = simulator.make_mapper(body["sent"])
     simulator.cancel_years(*(design.spec for design in designs))
-    profile = _profile_with_rates(board, body, designs[0])
+    profile = _build_profile(board, body, designs[0])
     FaultTable(designs, send).simulate(map_over, simulator.seeds, profile)
 
 
-def _remedy(board: BoardState, body: Body, send: Send) -> None:
+def _handle_remedy(board: BoardState, body: Body, send: Send) -> None:
     """Evaluate fixes for one finding; send its verified cause and the best fix, if any."""
-    design, map_over = board.design(body["text"]), board.simulator.mapper(body["sent"])
-    spec, profile = design.spec, _profile_with_rates(board, body, design)
-    outcomes = survey_with(map_over, spec, ordered_faults(spec), board.simulator.seeds)
+    design, map_over = board.design(body["text"]), board.simulator.make_mapper(body["sent"])
+    spec, profile = design.spec, _build_profile(board, body, design)
+    outcomes = survey_with(map_over, spec, list_faults_in_order(spec), board.simulator.seeds)
     evaluator = FixEvaluator(design, map_over, outcomes)
     ranked = rank_findings(spec, profile, outcomes, survey_placements(evaluator, profile))
     unranked = filter(None, (finding_of(outcome, spec) for outcome in outcomes))
     matching = (
-        finding for finding in chain(ranked, unranked) if finding_key(finding) == body["key"]
+        finding for finding in chain(ranked, unranked) if make_finding_key(finding) == body["key"]
     )
     for finding in islice(matching, 1):
-        # The other commands prefer the fixes of the findings that they have printed before.
+        # As in the other commands, prefer a fix that an earlier finding already uses.
         earlier = ranked[: ranked.index(finding)] if finding in ranked[:SHOWN] else []
         *_, complete = complete_findings([*earlier, finding], evaluator)
         remedy = complete.remedy
@@ -142,38 +150,38 @@ def _remedy(board: BoardState, body: Body, send: Send) -> None:
         send({"cause": complete.cause, **fix})
 
 
-def _year(board: BoardState, body: Body, send: Send) -> None:
-    """Send the annual figures at the page's rates and prices, and then those of the baseline."""
+def _handle_year(board: BoardState, body: Body, send: Send) -> None:
+    """Send the annual figures of the design and its baseline, at the page's rates and prices."""
     prices = read_prices(*(price or 0 for price in body["prices"]))
-    design, *baseline = _designs(board, body)
-    profile = board.profile_of(design)
-    changed = _profile_with_rates(board, body, design)
+    design, *baseline = _load_designs(board, body)
+    profile = board.select_profile(design)
+    changed = _build_profile(board, body, design)
     rates, current = [], None
     for estimate in board.simulator.year(design.spec, profile.spec):
-        rates = [*main_rates(estimate, profile.spec, body["rates"])]
+        rates = [*list_main_rates(estimate, profile.spec, body["rates"])]
         current = estimate.at_rates_of(list_sources(design.spec, changed))
-        send({"columns": [yearly_rows(design.spec, current, prices)], "rates": rates})
+        send({"columns": [build_yearly_rows(design.spec, current, prices)], "rates": rates})
     if changed != profile.spec:
         *_, current = board.simulator.year(design.spec, changed)
-        send({"columns": [yearly_rows(design.spec, current, prices)], "rates": rates})
+        send({"columns": [build_yearly_rows(design.spec, current, prices)], "rates": rates})
     assert current is not None
-    rows = yearly_rows(design.spec, current, prices)
+    rows = build_yearly_rows(design.spec, current, prices)
     for earlier in baseline:
         *_, before = board.simulator.year(earlier.spec, changed)
-        columns = [rows, yearly_rows(earlier.spec, before, prices)]
-        send({"columns": columns, "verdict": yearly_verdict(current, before)})
+        columns = [rows, build_yearly_rows(earlier.spec, before, prices)]
+        send({"columns": columns, "verdict": describe_yearly_change(current, before)})
 
 
-def _play(board: BoardState, body: Body, send: Send) -> None:
+def _handle_play(board: BoardState, body: Body, send: Send) -> None:
     trial = board.design(body["text"]).spec, tuple(body["orders"]), int(body["seed"])
     send(board.simulator.call("faults", partial(record_playback, *trial, small=body["small"])))
 
 
-def _review(board: BoardState, body: Body, send: Send) -> None:
+def _handle_review(board: BoardState, body: Body, send: Send) -> None:
     design, (host, minute) = board.design(body["text"]), body["prices"]
-    settings = [PROFILE_PREFIX + setting for setting in _rate_settings(body)]
+    settings = [PROFILE_PREFIX + setting for setting in _read_rate_settings(body)]
     options = {"settings": settings, "host_costs": host or 0, "minute_costs": minute or 0}
-    work = partial(_render_review, design, board.profile_of(design), **options)
+    work = partial(_render_review, design, board.select_profile(design), **options)
     send({"page": board.simulator.call("review", work)})
 
 
@@ -183,12 +191,23 @@ def _render_review(design: Design, profile: Profile, **options: Any) -> str:
         return review(design, profile, years=_REVIEW_YEARS, out=out, **options).read_text("utf-8")
 
 
-def _save(board: BoardState, body: Body, send: Send) -> None:
+def _handle_save(board: BoardState, body: Body, send: Send) -> None:
     send(board.save(str(body["text"]), overwrite=bool(body.get("overwrite"))))
 
 
 ROUTES: Final[Mapping[str, Route]] = {
-    f"/{handler.__name__.removeprefix('_')}": handler
-    for handler in (_open, _start, _remember, _view, _faults, _remedy, _year, _play, _review, _save)
+    f"/{handler.__name__.removeprefix('_handle_')}": handler
+    for handler in (
+        _handle_open,
+        _handle_start,
+        _handle_remember,
+        _handle_view,
+        _handle_faults,
+        _handle_remedy,
+        _handle_year,
+        _handle_play,
+        _handle_review,
+        _handle_save,
+    )
 }
 """The handlers by path."""

@@ -27,7 +27,7 @@ from sengu.experiments.api.design_input import DesignInput
 from sengu.experiments.api.designs import Design, Profile
 from sengu.experiments.api.progress import announce
 from sengu.experiments.commands.board.answer import Board
-from sengu.experiments.commands.board.rewriting import with_settings
+from sengu.experiments.commands.board.rewriting import apply_settings
 from sengu.experiments.commands.board.routes import ROUTES, Route
 from sengu.experiments.commands.board.simulator import OutdatedError
 from sengu.experiments.commands.board.state import BoardState
@@ -73,15 +73,14 @@ def open_board(
         file = Path(str(sources[0])) if sources else NEW_FILE
         return new_board(file.stem, "", file, owns_file=bool(sources))
     design = DesignInput.of(sources).design
-    Design.of(
-        design, for_design
-    )  # Validate the overrides here, so that errors name the option and not a line of the file.
-    text = with_settings(design.text, for_design) if for_design else design.text
+    # Validate the overrides here, so that errors name the option and not a line of the file.
+    Design.of(design, for_design)
+    text = apply_settings(design.text, for_design) if for_design else design.text
     owns_file = is_path(design.word) and Path(design.word).is_file()
     board = new_board(
         design.name, text, Path(design.word) if owns_file else NEW_FILE, owns_file=owns_file
     )
-    board.profile_of(design)  # Report an invalid profile before the page opens.
+    board.select_profile(design)  # Report an invalid profile before the page opens.
     return board
 
 
@@ -158,15 +157,15 @@ class _Handler(BaseHTTPRequestHandler):
         token, _, name = url.path.removeprefix("/").partition("/")
         if url.path == "/":
             token, name = parse_qs(url.query).get("key", [""])[0], "index.html"
-        if not self._is_authorised(token) or name not in _page_files():
+        if not self._is_authorised(token) or name not in _load_page_files():
             self._reject()
             return
-        content = _page_files()[name]
+        content = _load_page_files()[name]
         self._send_headers(HTTPStatus.OK, _CONTENT_TYPES[Path(name).suffix])
         self.wfile.write((content.format(token=token) if url.path == "/" else content).encode())
 
     def do_POST(self) -> None:
-        """Handle a request of the page."""
+        """Handle a request from the page."""
         route, length = ROUTES.get(self.path), self.headers.get("Content-Length", "")
         if not self._is_authorised(self.headers.get("X-Key", "")) or route is None:
             self._reject()
@@ -188,7 +187,7 @@ class _Handler(BaseHTTPRequestHandler):
         except ValueError as error:
             self._send({"error": str(error)})
         except OutdatedError:
-            self._send({"error": "The board is closing, or in use in another tab."})
+            self._send({"error": "The board is closing, or is in use in another tab."})
         except ConnectionError:
             raise
         except Exception as error:
@@ -235,7 +234,7 @@ def _parse_object(content: bytes) -> dict[str, Any] | None:
 
 
 @cache
-def _page_files() -> dict[str, str]:
+def _load_page_files() -> dict[str, str]:
     """Return the client's files by name; nothing else is served."""
     directory = files("sengu.experiments.commands.board") / "page"
     served = (file for file in directory.iterdir() if file.name.endswith((*_CONTENT_TYPES,)))

@@ -39,10 +39,10 @@ _CACHED_BATCHES: Final = 20_000
 
 
 class OutdatedError(Exception):
-    """A later request has replaced this one, or the board is closed."""
+    """Raised if a later request has superseded this one, or the board is closed."""
 
 
-def fingerprint(design: DesignSpec) -> str:
+def make_fingerprint(design: DesignSpec) -> str:
     """Return the parts of a design that affect a simulation, as JSON."""
     text_fields = dict.fromkeys(("title", "description", "provenance"), True)
     return design.model_dump_json(exclude={**text_fields, "network": {"sites": True}})
@@ -70,9 +70,9 @@ class Simulator:
 
     def call(self, pool: str, work: Callable[[], R]) -> R:
         """Run a function in the named pool, and return its result."""
-        return self._wait(pool, self._pool(pool).submit(work))
+        return self._wait(pool, self._get_pool(pool).submit(work))
 
-    def mapper(self, sent_at: float) -> MapInOrder:
+    def make_mapper(self, sent_at: float) -> MapInOrder:
         """Return a caching ``map`` over the workers for a request, and cancel earlier requests."""
         if sent_at < self._latest_sent_at:
             raise OutdatedError
@@ -80,11 +80,14 @@ class Simulator:
         return partial(self._map, sent_at)
 
     def year(self, design: DesignSpec, profile: ProfileSpec) -> Iterator[YearlyTotal]:
-        """Yield a rough annual estimate, then the precise one; only the latter if it is ready."""
-        key = fingerprint(design), profile.model_dump_json()
+        """Yield a rough annual estimate and then the precise one, or only the latter if cached."""
+        key = make_fingerprint(design), profile.model_dump_json()
         if key not in self._years:
             self.cancel_years()
-            submit, estimate = self._pool("year").submit, partial(estimate_year, design, profile)
+            submit, estimate = (
+                self._get_pool("year").submit,
+                partial(estimate_year, design, profile),
+            )
             self._years[key] = [submit(partial(estimate, rough=True)), submit(estimate)]
         futures = self._years[key]
         for future in futures[1:] if futures[1].done() else futures:
@@ -94,11 +97,11 @@ class Simulator:
         """Cancel any unfinished annual estimate, unless it is for one of the given designs."""
         for key, futures in [*self._years.items()]:
             is_running = not all(future.done() for future in futures)
-            if is_running and key[0] not in map(fingerprint, exempt):
+            if is_running and key[0] not in map(make_fingerprint, exempt):
                 del self._years[key]
                 self._stop_pool("year")
 
-    def _pool(self, name: str) -> Pool:
+    def _get_pool(self, name: str) -> Pool:
         if self._is_closed:
             raise OutdatedError
         if name not in self._pools:
@@ -135,10 +138,10 @@ class Simulator:
         for item in items:
             if sent_at != self._latest_sent_at:
                 raise OutdatedError
-            submit = partial(self._pool("faults").submit, partial(work, item))
+            submit = partial(self._get_pool("faults").submit, partial(work, item))
             if isinstance(item, TrialBatch):
                 if item.design is not design:
-                    design, design_key = item.design, fingerprint(item.design)
+                    design, design_key = item.design, make_fingerprint(item.design)
                 pending.append(self._submit_cached((design_key, item.seeds, item.fault), submit))
             else:
                 pending.append(submit())

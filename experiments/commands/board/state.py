@@ -23,7 +23,7 @@ if TYPE_CHECKING:
     from sengu.experiments.api.argument_types import ProfileLike
 
 _CACHED_DESIGNS: Final = 32
-"""Chosen: the parser's cache size. Each edit needs a design repeatedly, and *Undo* recent ones."""
+"""Chosen: the parser's cache size. Edits and *Undo* parse the same texts repeatedly."""
 
 
 @dataclass
@@ -33,7 +33,7 @@ class BoardState:
     Attributes:
         text: the last text that the page sent; it may be invalid. Empty until a design is chosen.
         profile: the failure profile; None selects the one that matches the design's sites.
-        is_own: whether ``file`` holds this design, and may be overwritten without asking.
+        owns_file: whether ``file`` holds this design, and may be overwritten without asking.
         settings: overrides of the profile.
         session: the page's variants, undo history, rates and prices, stored for a reload.
     """
@@ -61,10 +61,10 @@ class BoardState:
         return design, [*dict.fromkeys(str(warning.message) for warning in caught)]
 
     def design(self, text: str) -> Design:
-        """Return the design in a text; raises SpecError."""
+        """Parse a design from its text; raise SpecError if it is invalid."""
         return self.parse(text)[0]
 
-    def site_kind(self, design: Design) -> str | None:
+    def select_site_kind(self, design: Design) -> str | None:
         """Return the kind of the sites, a key of `KINDS`; None if the user chose a profile.
 
         It is inferred from the original, so that a new site called "office" changes no rate.
@@ -73,9 +73,9 @@ class BoardState:
             return None
         return design.spec.network.sites or infer_site_kind(self.design(self.original).spec).kind
 
-    def profile_of(self, design: Design) -> Profile:
+    def select_profile(self, design: Design) -> Profile:
         """Return the fault profile of a design."""
-        kind = self.site_kind(design)
+        kind = self.select_site_kind(design)
         return self._load_profile(kind and KINDS[kind].profile)
 
     def save_drafts(self) -> Iterator[Path]:
@@ -89,7 +89,7 @@ class BoardState:
                 yield path
 
     def save(self, text: str, *, overwrite: bool = False) -> dict[str, str]:
-        """Write the file; if it has changed on disk, return the conflict unless ``overwrite``."""
+        """Write the file, or report a conflict if it changed on disk (unless ``overwrite``)."""
         on_disk = self._read_file()
         if on_disk != self.saved and not overwrite:
             conflict = f"{self.file} has changed on disk, or contains another design."

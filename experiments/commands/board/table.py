@@ -51,7 +51,7 @@ _VERDICTS: Final = {(-1,): "better", (1,): "worse", (-1, 1): "trade-off", (): ""
 """The verdict for each set of directions in which a fault's harms have changed."""
 
 
-def ordered_faults(design: DesignSpec) -> list[FailureMode]:
+def list_faults_in_order(design: DesignSpec) -> list[FailureMode]:
     """Return all single faults in the order of simulation: masters, sites, links, the rest."""
     masters = {f"down {host}" for host in hosts_of_masters(design)}
     sites = {f"down {site}" for site in design.sites}
@@ -77,7 +77,7 @@ class FaultTable:
         sides = range(len(self._designs))
         for side in sides:
             self._simulate_faults(side, map_over, range(1), ("down ", "cut "))
-        self._send_table(findings=[*map(_finding_json, self._rank(profile)[:SHOWN])])
+        self._send_table(findings=[*map(_serialise_finding, self._rank(profile)[:SHOWN])])
         for side in reversed(sides):  # The baseline's results are usually in the cache.
             self._simulate_faults(side, map_over, seeds, ("",))
         outcomes = [*self._outcomes[0].values()]
@@ -85,7 +85,7 @@ class FaultTable:
         findings = self._rank(profile, placements)
         verdict = design_verdict(self._designs[0], outcomes, findings).text
         self._send_table(
-            findings=[*map(_finding_json, findings[:SHOWN])], verdict=verdict, complete=True
+            findings=[*map(_serialise_finding, findings[:SHOWN])], verdict=verdict, complete=True
         )
 
     def _simulate_faults(
@@ -97,14 +97,14 @@ class FaultTable:
                 self._send_table()
 
         design = self._designs[side]
-        faults = [fault for fault in ordered_faults(design) if fault.name.startswith(kinds)]
+        faults = [fault for fault in list_faults_in_order(design) if fault.name.startswith(kinds)]
         survey_with(map_over, design, faults, seeds, on_outcome=add)
 
     def _rank(self, profile: ProfileSpec, placements: Sequence[PlacedTable] = ()) -> list[Finding]:
         return rank_findings(self._designs[0], profile, self._outcomes[0].values(), placements)
 
     def _send_table(self, *, complete: bool = False, **extra: object) -> None:
-        rows = sorted(self._rows(complete=complete), key=itemgetter(0), reverse=True)
+        rows = sorted(self._build_rows(complete=complete), key=itemgetter(0), reverse=True)
         self._send(
             {
                 "rows": [row for _, row in rows],
@@ -115,8 +115,8 @@ class FaultTable:
         )
         self._sent_s = time.monotonic()
 
-    def _rows(self, *, complete: bool) -> Iterator[tuple[tuple[float, ...], Json]]:
-        """Yield (sort key, row) for each harmful fault; the key is the worse of its impacts.
+    def _build_rows(self, *, complete: bool) -> Iterator[tuple[tuple[float, ...], Json]]:
+        """Yield (sort key, row) for each harmful fault, keyed by its worst impact.
 
         Until the table is complete, the outcome in one of the designs may still be pending.
         """
@@ -124,7 +124,7 @@ class FaultTable:
         seen = set()
         for name, outcomes in match_faults([*zip(self._designs, results, strict=True)]):
             current, before = (*outcomes, None)[:2]
-            harms = tuple(outcome and tuple(_harms(outcome)) for outcome in outcomes)
+            harms = tuple(outcome and tuple(_list_harms(outcome)) for outcome in outcomes)
             if not any(harms) or not (current or complete):
                 continue
             design, target = self._designs[0 if current else -1], name.partition(" ")[2]
@@ -140,14 +140,14 @@ class FaultTable:
                 "label": clause_of(name, design).text,
                 "target": host,
                 "assumed": host in design.assumed_hosts,
-                "cells": [outcome and _cell_json(outcome) for outcome in outcomes],
-                "verdict": _verdict(before, current) if is_compared else "",
-                "finding": finding and _finding_json(finding),
+                "cells": [outcome and _serialise_cell(outcome) for outcome in outcomes],
+                "verdict": _judge_change(before, current) if is_compared else "",
+                "finding": finding and _serialise_finding(finding),
             }
             yield harm, row
 
 
-def _harms(outcome: FaultOutcome) -> Iterator[tuple[str, str]]:
+def _list_harms(outcome: FaultOutcome) -> Iterator[tuple[str, str]]:
     """Yield each impact of a fault as (CSS classes, text)."""
     row = fault_row(outcome)
     is_blip = row.share and row.worst.is_brief and row.worst.seconds <= _BLIP_S
@@ -165,22 +165,22 @@ def _harms(outcome: FaultOutcome) -> Iterator[tuple[str, str]]:
         yield "at-risk", "no redundancy"
 
 
-def _cell_json(outcome: FaultOutcome) -> Json:
-    return {"harms": [*_harms(outcome)], "orders": outcome.orders, "seed": outcome.worst_seed}
+def _serialise_cell(outcome: FaultOutcome) -> Json:
+    return {"harms": [*_list_harms(outcome)], "orders": outcome.orders, "seed": outcome.worst_seed}
 
 
-def finding_key(finding: Finding) -> str:
+def make_finding_key(finding: Finding) -> str:
     """Return the key by which the page identifies a finding."""
     return "/".join((finding.outcome.fault, finding.harm, *finding.placement))
 
 
-def _finding_json(finding: Finding) -> Json:
+def _serialise_finding(finding: Finding) -> Json:
     fields = ("when", "effect", "cause", "frequency")
-    return {"key": finding_key(finding)} | {name: getattr(finding, name) for name in fields}
+    return {"key": make_finding_key(finding)} | {name: getattr(finding, name) for name in fields}
 
 
-def _verdict(before: FaultOutcome | None, current: FaultOutcome | None) -> str:
-    """Return "better", "worse", "trade-off" or "". A fault that no longer exists is not better."""
+def _judge_change(before: FaultOutcome | None, current: FaultOutcome | None) -> str:
+    """Return "better", "worse", "trade-off", or "" if the fault is unchanged or gone."""
     if current is None:
         return ""
     directions = {*Change(current.fault, before, current).columns}

@@ -24,7 +24,7 @@ _MAX_SUGGESTIONS: Final = 8
 
 
 def describe_design(design: Design, warnings: Sequence[str] = ()) -> Json:
-    """Return the view of a design; ``warnings`` are those that parsing it raised."""
+    """Return the page's view of a design, including any ``warnings`` from parsing it."""
     spec, timeouts = design.spec, list_timeouts(design.spec)
     full, small = (draw(spec, small=flag) for flag in (False, True))
     topology, provenance = full.topology, spec.provenance
@@ -49,20 +49,20 @@ def describe_design(design: Design, warnings: Sequence[str] = ()) -> Json:
             for site, boxes in topology.sites.items()
             for box in boxes
         },
-        "groups": _extensible_groups(spec),
+        "groups": _list_extensible_groups(spec),
         "stores": [*NEW_STORES],
         "settings": [
             {"name": f"{timeout.system} {timeout.key}", "value": timeout.today}
             | {"values": timeout.tried, "paths": [*map(".".join, timeout.paths)]}
             for timeout in timeouts
         ],
-        "problems": [*_problems(design, timeouts, warnings)],
-        "ideas": [*_suggestions(spec)][:_MAX_SUGGESTIONS],
+        "problems": [*_list_problems(design, timeouts, warnings)],
+        "ideas": [*_list_suggestions(spec)][:_MAX_SUGGESTIONS],
         "provenance": provenance and provenance.as_json(),
     }
 
 
-def _problems(
+def _list_problems(
     design: Design, timeouts: Sequence[TimeOut], warnings: Sequence[str]
 ) -> Iterator[Json]:
     """Yield the findings of `sengu check` and the warnings, each with the affected setting."""
@@ -91,7 +91,7 @@ def _problems(
         }
 
 
-def _suggestions(design: DesignSpec) -> Iterator[Json]:
+def _list_suggestions(design: DesignSpec) -> Iterator[Json]:
     """Yield the changes that the models suggest, except moving a single application host."""
     servers = {
         f"hosts.{program.host}.site"
@@ -104,7 +104,7 @@ def _suggestions(design: DesignSpec) -> Iterator[Json]:
             yield {"text": change.text, "settings": change.settings}
 
 
-def _extensible_groups(design: DesignSpec) -> list[Json]:
+def _list_extensible_groups(design: DesignSpec) -> list[Json]:
     """Return the groups to which a program can be added, each with its name, place and hosts."""
     groups: dict[str, Json] = {}
     for program in (program for program in design.programs() if program.text):

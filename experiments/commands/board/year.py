@@ -47,7 +47,7 @@ _DIFFERENCES: Final[dict[str, tuple[Formatter, str, str]]] = {
 }
 
 
-def yearly_rows(
+def build_yearly_rows(
     design: DesignSpec, year: YearlyTotal, prices: Prices
 ) -> dict[str, tuple[str, str]]:
     """Return each estimate and its 95 % confidence interval, by the name of the row."""
@@ -74,7 +74,7 @@ def yearly_rows(
     return rows
 
 
-def yearly_verdict(current: YearlyTotal, before: YearlyTotal) -> str:
+def describe_yearly_change(current: YearlyTotal, before: YearlyTotal) -> str:
     """Return the recommendation of `sengu compare`, with each annual difference that matters."""
     advice = recommend_by_year({"Better": current, "Worse": before})
     differences = []
@@ -83,11 +83,11 @@ def yearly_verdict(current: YearlyTotal, before: YearlyTotal) -> str:
         saved = before.mean_of(harm) - current.mean_of(harm)
         differences.append(f"{number(abs(saved))} {less if saved > 0 else more}")
     if not differences:
-        return "No relevant annual difference."
+        return "No meaningful annual difference."
     return f"{advice.design or 'Trade-off'}: {', '.join(differences)} a year."
 
 
-def main_rates(
+def list_main_rates(
     year: YearlyTotal, profile: ProfileSpec, changed: Collection[str]
 ) -> Iterator[dict[str, Any]]:
     """Yield the fault rates that cause the most harm, and those that the user has changed."""

@@ -88,8 +88,8 @@ class Checked(Findings, Answer):
         """Yield notes on unread files and unsimulated options, and suggest the next command."""
         for word, (_, findings) in self.designs.items():
             if findings:
-                exit_note = "" if self.strict else "; they change no exit code without --strict"
-                yield f"to see what they cost: sengu faults {quote(word)}{exit_note}"
+                exit_note = "" if self.strict else "; they affect the exit code only with --strict"
+                yield f"to see the impact of these findings: sengu faults {quote(word)}{exit_note}"
         yield from self.deployment.notes
         if self.deployment.configs:
             yield from self.deployment.unread
@@ -111,7 +111,7 @@ def check_files(
     file_set = read_files(files)
     configs, named = file_set.configs, {*files}
     named |= {"/dev/stdin"} if "-" in named else set()
-    refused = [
+    errors = [
         *file_set.errors,
         *(error for error in file_set.skipped if error.file in {*named, URL}),
     ]
@@ -121,15 +121,15 @@ def check_files(
             designs[word] = _check_design_file(word, ignore)
         except SpecError as error:
             if word in named or not isinstance(error, ForeignFileError):
-                refused.append(error)
-    for refusal in refused:
+                errors.append(error)
+    for file_error in errors:
         if not is_command_line():
-            raise refusal
-        print(refusal, file=sys.stderr)
-    if not refused:
+            raise file_error
+        print(file_error, file=sys.stderr)
+    if not errors:
         file_set.require_readable()
         reject_unused_options(configs, sites, versions, clients, places)
-    file_set.skipped = [error for error in file_set.skipped if error not in refused]
+    file_set.skipped = [error for error in file_set.skipped if error not in errors]
     deployment = file_set.deployment(sites, versions, clients, places)
     config_findings = check_configs(deployment.configs, sites, versions, ignore, places)
     require_places(deployment)
@@ -137,8 +137,8 @@ def check_files(
     answer = Checked(
         config_findings, deployment, designs, clients, strict=strict, typed=directories
     )
-    unknown = [error for error in refused if isinstance(error, ForeignFileError)]
-    if len(unknown) < len(refused) or len(unknown) == len(files):
+    unknown = [error for error in errors if isinstance(error, ForeignFileError)]
+    if len(unknown) < len(errors) or len(unknown) == len(files):
         answer.ending = ExitStatus(2)
     # A design may break a rule on purpose, to measure the cost of doing so.
     elif config_findings.at_least("notice" if strict else "warning") or (

@@ -41,7 +41,7 @@ if TYPE_CHECKING:
     from sengu.experiments.results.summary import DesignSummary
 
 
-_SINGLE_FAULTS = "Single faults, before weighing how often each occurs:"
+_SINGLE_FAULTS = "Single faults, not weighted by how often they occur:"
 """The heading of the single faults, which may favour a different design than the years do."""
 
 
@@ -118,12 +118,12 @@ class Comparison(Answer):
         result._stored, result.summaries = stored, summaries
         decided = stored.stopping.decided if stored.stopping else None
         result.recommendations = {
-            profile: recommend_by_years(runs.runs, result._summaries_under(profile), decided)
+            profile: recommend_by_years(runs.runs, result._select_summaries(profile), decided)
             for profile in dict.fromkeys(summary.profile for summary in summaries)
         }
         return result
 
-    def _summaries_under(self, profile: str) -> list[DesignSummary]:
+    def _select_summaries(self, profile: str) -> list[DesignSummary]:
         return [summary for summary in self.summaries if summary.profile == profile]
 
     @property
@@ -184,7 +184,7 @@ class Comparison(Answer):
 
     def parts(self) -> Iterable[Table | str]:
         """Yield the single faults, then each profile's recommendation and headline metrics."""
-        return self._parts(complete=False)
+        return self._build_parts(complete=False)
 
     def printed(self) -> Iterable[Table | str]:
         yield from self.parts()
@@ -192,13 +192,13 @@ class Comparison(Answer):
 
     def details(self) -> Iterable[Table | str]:
         """Yield the output of ``--all``: the paired differences in every metric."""
-        return self._parts(complete=True)
+        return self._build_parts(complete=True)
 
-    def _parts(self, *, complete: bool) -> Iterable[Table | str]:
+    def _build_parts(self, *, complete: bool) -> Iterable[Table | str]:
         yield from _format_single_faults(self.faults)
         yield from format_paragraph(self.decisions)
         for profile in dict.fromkeys(ranking.profile for ranking in self.rankings):
-            summaries, advice = self._summaries_under(profile), self.recommendations.get(profile)
+            summaries, advice = self._select_summaries(profile), self.recommendations.get(profile)
             if advice is not None:
                 under = f"Under {profile}. " * (len(self.recommendations) > 1)
                 typical = describe_typical_years(self.rankings, profile)

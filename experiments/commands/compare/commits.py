@@ -18,11 +18,11 @@ if TYPE_CHECKING:
 
 
 def describe_commit_latency(designs: Mapping[str, DesignSpec]) -> Iterator[str]:
-    """Yield a sentence for each design that waits for a replica on commit while another does not.
+    """Yield the extra write latency of each design that, unlike another, commits synchronously.
 
     Also yield the limitation of Patroni's non-strict synchronous mode.
     """
-    optional_waits = {name: _optional_waits_ns(design) for name, design in designs.items()}
+    optional_waits = {name: _find_optional_waits_ns(design) for name, design in designs.items()}
     for name, design in designs.items():
         longer_ns = [
             slower_ns
@@ -43,7 +43,7 @@ def describe_commit_latency(designs: Mapping[str, DesignSpec]) -> Iterator[str]:
                 break
 
 
-def _optional_waits_ns(design: DesignSpec) -> dict[str, int]:
+def _find_optional_waits_ns(design: DesignSpec) -> dict[str, int]:
     """Return the latency that each synchronous-commit setting would add, by the setting's path."""
     return {
         change.settings[0].partition("=")[0]: change.slower_ns

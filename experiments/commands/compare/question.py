@@ -59,7 +59,7 @@ def compare(
     from sengu.experiments.commands.compare.answer import Comparison, print_fault_contrast
 
     if len(as_list(designs)) < 2:
-        raise ArgumentError("", "a comparison needs two designs; sengu run is for one")
+        raise ArgumentError("", "a comparison needs two designs; use sengu run for a single one")
     if profile is None:
         profile = choose_profile_name(designs, settings)
     sentences: list[str] = []

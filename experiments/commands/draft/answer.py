@@ -30,6 +30,6 @@ class Drafted(Answer):
         return {"design": self.text}
 
 
-def template_design(name: str) -> Drafted:
+def load_template(name: str) -> Drafted:
     """Return a template design by name."""
     return Drafted(template(read_choice("template", name, templates())))

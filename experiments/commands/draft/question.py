@@ -42,14 +42,14 @@ def design(
     """
     from sengu.experiments.api.arguments import ArgumentError
     from sengu.experiments.api.configs import draft
-    from sengu.experiments.commands.draft.answer import Drafted, template_design
+    from sengu.experiments.commands.draft.answer import Drafted, load_template
 
     if bool(files) == bool(template):
-        raise ArgumentError("", "design: name configuration files, or --template")
+        raise ArgumentError("", "design: specify either configuration files or --template")
     if template is None:
         return Drafted(
             draft(*files, sites=sites, versions=versions, clients=clients, places=places)
         )
     if sites or versions or clients or places:
-        raise ArgumentError("template", "an example takes no other options")
-    return template_design(template)
+        raise ArgumentError("template", "cannot be combined with other options")
+    return load_template(template)

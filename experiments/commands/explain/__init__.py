@@ -1,6 +1,6 @@
-"""Outage analysis: what real logs show, and separately what can be inferred from them.
+"""Outage analysis: facts observed in real logs, reported separately from inferred causes.
 
-question.py, answer.py  `sengu.explain` and its result; incident_report.py: one incident of it
+question.py, answer.py  `sengu.explain` and its result; incident_report.py: one incident's report
 
 Reading
   log_files.py          opening files; line_parser.py, timestamps.py: parsing a line
@@ -17,7 +17,7 @@ Observed
 Inferred
   diagnosis.py          finding faults, with stated_faults.py and restarts.py
   faults.py             a fault with its hypotheses; causes.py: the kinds of cause
-  incidents.py          both parts grouped into incidents
+  incidents.py          grouping observations and faults into incidents
   simulation_check.py   dropping hypotheses that simulation contradicts, with hypotheses.py,
                         hypothesis_runner.py and inferred_design.py
   typical_outage.py     the simulated length of such an outage; advice.py: settings that help

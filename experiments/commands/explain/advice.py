@@ -82,15 +82,18 @@ class Advice(NamedTuple):
         return "writes" if self.lost is not None else "seconds"
 
 
-def advice_for(incident: Incident, seed: int = 0) -> list[Advice]:
-    """Return the changes that help, best first. They are simulated only for a likely cause."""
-    logged = {advice.setting: advice for advice in _advice_from_logs(incident)}
+def find_advice(incident: Incident, seed: int = 0) -> list[Advice]:
+    """Return helpful changes, best first, simulating them only if the cause is likely."""
+    logged = {advice.setting: advice for advice in _find_advice_in_logs(incident)}
     if incident.fit is None or incident.stood is None or incident.cause.sure < LIKELY:
         return [*logged.values()]
     design, outcome = incident.stood, incident.fit.played
     before = _simulate(design, outcome, Advice("", "", "", "", ""), seed)
     helpful: list[tuple[float, Advice]] = []
-    for advice in (*_general_changes(design.spec), *_changes_for_cause(design.spec, outcome)):
+    for advice in (
+        *_propose_general_changes(design.spec),
+        *_propose_changes_for_cause(design.spec, outcome),
+    ):
         after = _simulate(design, outcome, advice, seed)
         if not before or not after:
             continue
@@ -128,8 +131,8 @@ def _simulate(
         return []
 
 
-def _advice_from_logs(incident: Incident) -> Iterator[Advice]:
-    """Yield the settings that the logs show to have blocked a program."""
+def _find_advice_in_logs(incident: Incident) -> Iterator[Advice]:
+    """Yield advice for each setting that, according to the logs, delayed recovery."""
     until_s = incident.moments.get("promoted", incident.end_s) - _MIN_WAIT_S
     for event in incident.events:
         if event.line.setting and incident.start_s - 1.0 <= event.at_s <= until_s:
@@ -137,12 +140,12 @@ def _advice_from_logs(incident: Incident) -> Iterator[Advice]:
             yield Advice(event.line.setting, event.program, "", "", reason)
 
 
-def _general_changes(design: DesignSpec) -> Iterator[Advice]:
+def _propose_general_changes(design: DesignSpec) -> Iterator[Advice]:
     """Yield the changes that could help against any fault."""
     for name, patroni in design.patroni.items():
-        yield from _patroni_changes(f"patroni.{name}", patroni)
+        yield from _propose_patroni_changes(f"patroni.{name}", patroni)
     for name, sentinel in design.sentinel.items():
-        yield from _sentinel_changes(f"sentinel.{name}", sentinel)
+        yield from _propose_sentinel_changes(f"sentinel.{name}", sentinel)
     for name, redis in design.redis.items():
         if not redis.appendonly:
             yield Advice(
@@ -169,9 +172,9 @@ def _general_changes(design: DesignSpec) -> Iterator[Advice]:
                 (f"redis.{name}.min-replicas-to-write=0",),
             )  # fmt: skip
     for name, haproxy in design.haproxy.items():
-        yield from _haproxy_changes(f"haproxy.{name}", haproxy)
+        yield from _propose_haproxy_changes(f"haproxy.{name}", haproxy)
     for name, address in design.keepalived.items():
-        yield from _keepalived_changes(f"keepalived.{name}", address)
+        yield from _propose_keepalived_changes(f"keepalived.{name}", address)
         for proxy in design.haproxy if not address.track_script else ():
             yield Advice(
                 "track_script", "keepalived.conf", "not set", "for HAProxy",
@@ -190,10 +193,10 @@ def _general_changes(design: DesignSpec) -> Iterator[Advice]:
                 )  # fmt: skip
 
 
-def _patroni_changes(path: str, patroni: Any) -> Iterator[Advice]:
+def _propose_patroni_changes(path: str, patroni: Any) -> Iterator[Advice]:
     file = "Patroni's dynamic configuration"
     if patroni.ttl > 20 * NS_PER_S:
-        # Patroni's minimum (`validator.py`); the other two must fit within it.
+        # Patroni's minimum (`validator.py`); loop_wait and retry_timeout must fit within it.
         yield Advice(
             "ttl", file, format_duration(patroni.ttl), "20s",
             "Patroni waits for the old leader key to expire",
@@ -231,7 +234,7 @@ def _patroni_changes(path: str, patroni: Any) -> Iterator[Advice]:
         )  # fmt: skip
 
 
-def _sentinel_changes(path: str, sentinel: Any) -> Iterator[Advice]:
+def _propose_sentinel_changes(path: str, sentinel: Any) -> Iterator[Advice]:
     if sentinel.down_after_milliseconds > 5 * NS_PER_S:
         yield Advice(
             "down-after-milliseconds", "sentinel.conf",
@@ -248,7 +251,7 @@ def _sentinel_changes(path: str, sentinel: Any) -> Iterator[Advice]:
         )  # fmt: skip
 
 
-def _haproxy_changes(path: str, haproxy: Any) -> Iterator[Advice]:
+def _propose_haproxy_changes(path: str, haproxy: Any) -> Iterator[Advice]:
     for name, section in haproxy.listen.items():
         section_path = f"{path}.listen.{name}"
         if section.on_marked_down != "shutdown-sessions":
@@ -257,7 +260,7 @@ def _haproxy_changes(path: str, haproxy: Any) -> Iterator[Advice]:
                 "HAProxy closes the connections to the old primary",
                 (f"{section_path}.on-marked-down=shutdown-sessions",),
             )  # fmt: skip
-        if section.inter > 2 * NS_PER_S:  # HAProxy's own value, configuration manual, "inter"
+        if section.inter > 2 * NS_PER_S:  # HAProxy's default, configuration manual, "inter"
             yield Advice(
                 "inter", "haproxy.cfg", format_duration(section.inter), "2s",
                 "HAProxy checks the new primary at this interval",
@@ -271,7 +274,7 @@ def _haproxy_changes(path: str, haproxy: Any) -> Iterator[Advice]:
             )  # fmt: skip
 
 
-def _keepalived_changes(path: str, address: Any) -> Iterator[Advice]:
+def _propose_keepalived_changes(path: str, address: Any) -> Iterator[Advice]:
     if address.nopreempt:
         yield Advice(
             "nopreempt", "keepalived.conf", "set", "not set",
@@ -286,7 +289,7 @@ def _keepalived_changes(path: str, address: Any) -> Iterator[Advice]:
         )  # fmt: skip
 
 
-def _changes_for_cause(design: DesignSpec, outcome: SimulatedOutcome) -> Iterator[Advice]:
+def _propose_changes_for_cause(design: DesignSpec, outcome: SimulatedOutcome) -> Iterator[Advice]:
     """Yield the changes that are specific to the cause of a simulated outcome."""
     hypothesis = outcome.suspect
     program = hypothesis.program.replace("_", "-")

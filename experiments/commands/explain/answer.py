@@ -18,15 +18,15 @@ from sengu.experiments.api.designs import Design
 from sengu.experiments.api.display import format_notes
 from sengu.experiments.api.outputs import MANIFEST
 from sengu.experiments.api.progress import print_status
-from sengu.experiments.commands.explain.causes import host_name
-from sengu.experiments.commands.explain.incident_report import IncidentReport, format_rows, utc
+from sengu.experiments.commands.explain.causes import format_host
+from sengu.experiments.commands.explain.incident_report import IncidentReport, format_rows, to_utc
 from sengu.experiments.commands.explain.incidents import Incident, IncidentFinder
-from sengu.experiments.commands.explain.inferred_design import adapt_design, missing_managers
-from sengu.experiments.commands.explain.local_time import LOCAL_TIME, LocalTime, local_time
+from sengu.experiments.commands.explain.inferred_design import adapt_design, find_missing_managers
+from sengu.experiments.commands.explain.local_time import LOCAL_TIME, LocalTime, make_local_time
 from sengu.experiments.commands.explain.log_files import is_log
 from sengu.experiments.commands.explain.log_merge import Logs, read_logs
-from sengu.experiments.commands.explain.observed import NO_ERRORS_CAVEAT, notable_rows
-from sengu.experiments.commands.explain.primaries import primary_at
+from sengu.experiments.commands.explain.observed import NO_ERRORS_CAVEAT, select_notable_rows
+from sengu.experiments.commands.explain.primaries import find_primary_at
 from sengu.experiments.commands.explain.simulation_check import check_by_simulation
 from sengu.experiments.commands.learn.outage import Outage
 from sengu.experiments.results.formatting import format_elapsed
@@ -72,10 +72,12 @@ def explain_files(
     loaded, design_note = None if design is None else Design.of(design), ""
     if loaded is None and configs:
         loaded, design_note = _draft_design(configs)
-        if loaded is not None and (missing := missing_managers(loaded, logs)):
-            loaded, design_note = None, f"those of {join_words(missing)} are missing"
+        if loaded is not None and (missing := find_missing_managers(loaded, logs)):
+            loaded, design_note = None, f"the files for {join_words(missing)} are missing"
     design_note = design_note and f"the configuration files were not used: {design_note}"
-    return Explanation(logs, loaded, design_note, trials=trials, seed=seed, clock=local_time(zone))
+    return Explanation(
+        logs, loaded, design_note, trials=trials, seed=seed, clock=make_local_time(zone)
+    )
 
 
 def _separate_logs(files: Iterable[str | Path]) -> tuple[list[Path], list[Path]]:
@@ -140,7 +142,7 @@ class Explanation(Rows):
 
         def report(incident: Incident) -> IncidentReport:
             if design is not None and incident.affects_writes:
-                primary = primary_at(finder.tenures, incident.window[0])
+                primary = find_primary_at(finder.tenures, incident.window[0])
                 adapted = adapt_design(design, logs, finder.peers, primary, incident.window[0])
                 incident = check_by_simulation(incident, adapted, seed)
             return IncidentReport(incident, finder, trials, seed, clock)
@@ -154,11 +156,11 @@ class Explanation(Rows):
         self.incidents = [report for report in reports if report.incident.affects_writes]
         self.other_faults = [report for report in reports if not report.incident.affects_writes]
         self.notes = (
-            *_clock_notes(logs),
-            *self._input_notes(len(incidents) - len(reports), why_not),
+            *_list_clock_notes(logs),
+            *self._list_input_notes(len(incidents) - len(reports), why_not),
         )
 
-    def _input_notes(self, omitted: int, why_not: str) -> Iterator[str]:
+    def _list_input_notes(self, omitted: int, design_note: str) -> Iterator[str]:
         finder, clock = self._finder, self._clock
         for periods, reason in (
             (finder.start_up_errors, "the cluster was starting"),
@@ -175,8 +177,8 @@ class Explanation(Rows):
             yield f"{files[0]}{suffix} left out: {reason}"
         if omitted:
             yield f"{pluralise(omitted, 'shorter incident')} not shown"
-        if why_not:
-            yield why_not
+        if design_note:
+            yield design_note
         elif self.incidents and self.design is None:
             yield "add configuration files or --design to simulate the hypotheses and get advice"
 
@@ -223,7 +225,7 @@ class Explanation(Rows):
         import pandas as pd
 
         rows = [
-            (utc(at_s), host, program, line.event, line.means, *position)
+            (to_utc(at_s), host, program, line.event, line.means, *position)
             for at_s, _, host, program, line, _, position in self.logs.events
         ]
         columns = ["time", "host", "program", "event", "means", "file", "line"]
@@ -236,7 +238,7 @@ class Explanation(Rows):
         ax: Axes | None = None,
         size: str | tuple[float, float] = "slide",
     ) -> Picture:
-        """Draw the timeline of the incident with this index; by default, of the worst.
+        """Draw the timeline of the incident with this index (default: the worst incident).
 
         ``ax`` and ``size`` are as in :meth:`sengu.Results.figure`.
         """
@@ -248,7 +250,7 @@ class Explanation(Rows):
         )
 
     def post_mortem(self, incident: int | None = None) -> str:
-        """Return the post-mortem of the incident with this index; by default, of the worst."""
+        """Return the post-mortem of the incident with this index (default: the worst)."""
         from sengu.experiments.commands.explain.post_mortem import write_post_mortem
 
         report = self._select_report(incident)
@@ -269,7 +271,9 @@ class Explanation(Rows):
             yield from (report.headline(),) if self.incidents else (*report.parts(), "")
         if not self.incidents and not self.other_faults:
             yield f"These logs show no outage. {NO_ERRORS_CAVEAT}"
-            yield from format_rows(notable_rows(self.logs.events, self._finder.peers, self._clock))
+            yield from format_rows(
+                select_notable_rows(self.logs.events, self._finder.peers, self._clock)
+            )
             if not self.logs.events:
                 yield "No server log line was recognised. For a list of outages: sengu learn FILE"
         yield from format_notes(self.notes)
@@ -278,7 +282,7 @@ class Explanation(Rows):
         return f"<{len(self.incidents)} incidents in {self.logs.size_bytes / 1e6:.0f} MB of logs>"
 
 
-def _clock_notes(logs: Logs) -> Iterator[str]:
+def _list_clock_notes(logs: Logs) -> Iterator[str]:
     clocks = logs.clocks
     if logs.zones:
         label, zone_s = next(iter(logs.zones.items()))
@@ -289,12 +293,13 @@ def _clock_notes(logs: Logs) -> Iterator[str]:
     if clocks.uncertain:
         yield (
             f"the order of lines is uncertain for {join_words(sorted(clocks.uncertain))}: another "
-            "host logs the same event at a different time, which is too little to correct a clock"
+            "host logs the same event at a different time, but there is not enough evidence to "
+            "correct the clock"
         )
     hosts = {source.host for source in logs.activity}
     unchecked = (
         hosts - clocks.uncertain - (clocks.verified[0] if len(clocks.verified[0]) > 1 else set())
     )
     if len(hosts) > 1 and unchecked:
-        names = join_words(sorted(map(host_name, unchecked)))
+        names = join_words(sorted(map(format_host, unchecked)))
         yield f"no shared event confirms the clock of {names}; its timestamps are not corrected"

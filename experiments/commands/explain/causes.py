@@ -70,19 +70,19 @@ class Cause(NamedTuple):
     sure: float = LOGGED
 
 
-def host_name(host: str) -> str:
+def format_host(host: str) -> str:
     """Return a host's display name, with a fallback for logs that name no host."""
     return host or "this host"
 
 
-def program_name(program: str) -> str:
+def format_program(program: str) -> str:
     """Return a program's official spelling."""
     return _PROGRAM_NAMES.get(program, program)
 
 
 def describe_cause(cause: Cause) -> str:
     """Return a cause as a clause, such as ``db1 went down without a shutdown``."""
-    hosts = join_words([*map(host_name, cause.where)]) if cause.where else "a server"
+    hosts = join_words([*map(format_host, cause.where)]) if cause.where else "a server"
     if cause.program == "dcs":
         return "Patroni's DCS (the store of its leader key) did not answer"
     if cause.program == "store":
@@ -90,7 +90,7 @@ def describe_cause(cause: Cause) -> str:
     if cause.kind == "network cut" and len(cause.where) > 1:
         return f"the network between {hosts} failed"
     program = {"host": hosts, "": f"{hosts}, or a program on it,"}.get(cause.program)
-    program = program or f"{program_name(cause.program)} on {hosts}"
+    program = program or f"{format_program(cause.program)} on {hosts}"
     if (cause.kind, cause.program) == ("planned work", "host"):
         return f"{hosts} or its services were shut down on purpose"
     return _WORDING[cause.kind].format(where=hosts, program=program if cause.where else hosts)

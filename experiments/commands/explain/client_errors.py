@@ -94,7 +94,7 @@ def classify_error(host: str, tag: str, text: str, words: str) -> ErrorKind | No
     return ErrorKind(host, tag, template, words, generic, bool(_TIMEOUT.search(text)))
 
 
-def stated_wait_s(text: str) -> float:
+def parse_wait_s(text: str) -> float:
     """Return the duration in a message such as ``not saved after 5.0 s``, or 0."""
     match = _WAITED.search(text)
     return float(match[1]) / (1000 if match[2].startswith("m") else 1) if match else 0.0
@@ -108,7 +108,7 @@ def find_error_periods(
     Generic errors count only if they occur near specific errors or near ``fault_times``, the times
     of the faults in server logs. ``fault_times`` is None if there are no server logs.
     """
-    bursts = [*_unusual_bursts(runs)]
+    bursts = [*_find_unusual_bursts(runs)]
     specific = [
         (run.start_s, run.end_s) for burst in bursts for run in burst if not run.kind.generic
     ]
@@ -135,7 +135,7 @@ def _split_at_gaps(runs: Sequence[ErrorRun], gap_s: float) -> Iterator[list[Erro
         yield burst
 
 
-def _unusual_bursts(runs: Sequence[ErrorRun]) -> Iterator[list[ErrorRun]]:
+def _find_unusual_bursts(runs: Sequence[ErrorRun]) -> Iterator[list[ErrorRun]]:
     """Yield the bursts of each kind of error, without routine background noise."""
     by_kind: dict[ErrorKind, list[ErrorRun]] = defaultdict(list)
     for run in sorted(runs):
@@ -152,12 +152,12 @@ def _group_into_periods(runs: Sequence[ErrorRun]) -> Iterator[ErrorPeriod]:
         by_application[run.kind.host, run.kind.tag].append(run)
     for application_runs in by_application.values():
         for burst in _split_at_gaps(application_runs, _MAX_TIMEOUT_S):
-            for period in _split_at_gaps(burst, _retry_pause_s(burst)):
+            for period in _split_at_gaps(burst, _estimate_retry_pause_s(burst)):
                 yield ErrorPeriod(period[0].start_s, max(run.end_s for run in period), period)
 
 
-def _retry_pause_s(burst: Sequence[ErrorRun]) -> float:
-    """Return the longest pause between errors that a retry loop explains.
+def _estimate_retry_pause_s(burst: Sequence[ErrorRun]) -> float:
+    """Return the longest pause between errors that is consistent with a retry loop.
 
     A retry loop has similar pauses before and after an attempt. In any other pause, requests may
     have succeeded.

@@ -1,4 +1,4 @@
-"""Compare the clocks of hosts by events that two of them log at the same moment.
+"""Estimate clock skew from events that two hosts both log.
 
 A clock is corrected only if two independent pairs of such events agree on its offset, and only
 towards a majority of hosts that agree with each other. Weaker evidence of skew changes no time:
@@ -64,7 +64,7 @@ class Clocks(NamedTuple):
 
 
 class _EventPair(NamedTuple):
-    """An event that two hosts log: its time on the first, and how far that is ahead."""
+    """An event that two hosts both log, with its time on the first host and the clock offset."""
 
     name: str
     at_s: float
@@ -79,14 +79,14 @@ def compare_clocks(events: Mapping[str, SharedEvents]) -> Clocks:
     }
     groups = {host: frozenset({host}) for host in events}
     for (host, other), matches in pairs.items():
-        if _pairs_near_offset(matches, 0.0) and _confirmed_offset(matches) is None:
+        if _select_pairs_near(matches, 0.0) and _estimate_offset(matches) is None:
             groups |= dict.fromkeys(joined := groups[host] | groups[other], joined)
     majority = max(groups.values(), key=len, default=frozenset())
     ahead_s, uncertain = dict[str, float](), set[str]()
     for host in sorted(events.keys() - majority):
         matches = [pair for other in majority for pair in pairs[host, other]]
         outvoted = len(groups[host]) < len(majority)
-        if outvoted and (offset_s := _confirmed_offset(matches)) is not None:
+        if outvoted and (offset_s := _estimate_offset(matches)) is not None:
             ahead_s[host] = offset_s
     verified = majority | ahead_s.keys()
     for (host, other), matches in pairs.items():
@@ -105,7 +105,7 @@ def _match_events(events: SharedEvents, other: SharedEvents) -> list[_EventPair]
     return pairs
 
 
-def _pairs_near_offset(pairs: Iterable[_EventPair], ahead_s: float) -> list[_EventPair]:
+def _select_pairs_near(pairs: Iterable[_EventPair], ahead_s: float) -> list[_EventPair]:
     return [pair for pair in pairs if abs(pair.ahead_s - ahead_s) < TOLERANCE_S]
 
 
@@ -122,17 +122,17 @@ def _count_independent(pairs: Sequence[_EventPair]) -> int:
     return len(names)
 
 
-def _confirmed_offset(pairs: Sequence[_EventPair]) -> float | None:
+def _estimate_offset(pairs: Sequence[_EventPair]) -> float | None:
     """Return the clock offset that most independent pairs support, or None.
 
-    It needs at least two pairs, and more than support an offset of zero.
+    The offset needs at least two pairs, and more support than an offset of zero has.
     """
     offsets = {round(pair.ahead_s) for pair in pairs if abs(pair.ahead_s) >= TOLERANCE_S}
     best = max(
-        (_pairs_near_offset(pairs, offset) for offset in sorted(offsets)),
+        (_select_pairs_near(pairs, offset) for offset in sorted(offsets)),
         key=_count_independent,
         default=[],
     )
-    if _count_independent(best) <= max(1, _count_independent(_pairs_near_offset(pairs, 0.0))):
+    if _count_independent(best) <= max(1, _count_independent(_select_pairs_near(pairs, 0.0))):
         return None
     return median(pair.ahead_s for pair in best)

@@ -1,4 +1,4 @@
-"""Infer faults from log lines: each with its hypotheses, and the evidence for and against them.
+"""Infer faults from log lines, with hypotheses and the evidence for and against each.
 
 Each fault is diagnosed on its own, so overlapping faults need no special case. In order:
 
@@ -21,7 +21,7 @@ from sengu.experiments.commands.explain.causes import (
     LOGGED,
     POSSIBLE,
     UNLIKELY,
-    host_name,
+    format_host,
 )
 from sengu.experiments.commands.explain.faults import (
     LAG_S,
@@ -31,17 +31,21 @@ from sengu.experiments.commands.explain.faults import (
     CandidateCause,
     Clue,
     Fault,
-    clues_from_reports,
     find_refusal,
     make_fault,
+    make_report_clues,
     merge_hosts,
 )
-from sengu.experiments.commands.explain.log_events import Event, LogSource, program_of
+from sengu.experiments.commands.explain.log_events import Event, LogSource, identify_program
 from sengu.experiments.commands.explain.log_merge import Logs
 from sengu.experiments.commands.explain.peers import Report
 from sengu.experiments.commands.explain.primaries import is_crash_recovery
-from sengu.experiments.commands.explain.restarts import diagnose_restart, is_start, unclean_restarts
-from sengu.experiments.commands.explain.stated_faults import stated_faults
+from sengu.experiments.commands.explain.restarts import (
+    diagnose_restart,
+    find_unclean_restarts,
+    is_start,
+)
+from sengu.experiments.commands.explain.stated_faults import find_stated_faults
 from sengu.experiments.spec.phrases import join_words
 
 _MISSED_LOOPS: Final = 3
@@ -50,7 +54,7 @@ _MISSED_LOOPS: Final = 3
 
 def diagnose(logs: Logs, reports: Sequence[Report]) -> list[Fault]:
     """Return the faults that the logs show, in order."""
-    faults = merge_hosts(stated_faults(logs))
+    faults = merge_hosts(find_stated_faults(logs))
     reports = [
         report
         for report in reports
@@ -59,10 +63,10 @@ def diagnose(logs: Logs, reports: Sequence[Report]) -> list[Fault]:
     faults += _find_partitions(
         logs, [report for report in reports if _indicates_link_failure(report, faults)]
     )
-    reports = sorted([*reports, *_patroni_pauses(logs)], key=lambda report: report.at_s)
+    reports = sorted([*reports, *_find_patroni_pauses(logs)], key=lambda report: report.at_s)
     partitions = [fault for fault in faults if fault.cause.kind == "network cut"]
     reports = [report for report in reports if not any(cut.explains(report) for cut in partitions)]
-    faults += merge_hosts(unclean_restarts(logs, reports, faults))
+    faults += merge_hosts(find_unclean_restarts(logs, reports, faults))
     for report in reports:
         # With an uncertain clock, a known fault of that host may be the same one at another time.
         is_skewed = not logs.clocks.uncertain.isdisjoint((report.subject, report.event.host))
@@ -70,7 +74,7 @@ def diagnose(logs: Logs, reports: Sequence[Report]) -> list[Fault]:
         is_new = not is_known and not any(fault.explains(report) for fault in faults)
         if is_new and report.subject in logs.by_host:
             faults.append(_diagnose_report(logs, report, reports))
-    for report in reports:  # last, as a name without a log may be another name of a known host
+    for report in reports:  # Done last: a name without a log may be an alias of a known host.
         ongoing = any(fault.at_s - LAG_S < report.at_s < fault.until_s + LAG_S for fault in faults)
         if report.subject not in logs.by_host and not ongoing:
             faults.append(_diagnose_without_log(report))
@@ -98,7 +102,7 @@ def _is_joining(logs: Logs, report: Report) -> bool:
         )
         if [name for name in earlier if name in ("starts", "synced")][-1:] == ["starts"]:
             return True
-    first_s = logs.activity.around(LogSource(report.subject), -inf)[1]
+    first_s = logs.activity.find_adjacent_times(LogSource(report.subject), -inf)[1]
     early = [line for line in logs.by_host.get(report.subject, ()) if line.at_s < first_s + LAG_S]
     is_first_start = any(event.line.means == "starts" for event in early) and not any(
         event.line.means == "boots" or (event.program != "postgresql" and is_crash_recovery(event))
@@ -132,7 +136,7 @@ def _is_reporter_resuming(logs: Logs, report: Report) -> bool:
 
 
 def _find_partitions(logs: Logs, reports: Sequence[Report]) -> Iterator[Fault]:
-    """Yield partitions: two hosts report each other as unreachable at the same time."""
+    """Yield a partition wherever two hosts report each other as unreachable at once."""
     groups: list[list[tuple[Report, Report]]] = []
     for report in reports:
         reporter, window = (
@@ -158,7 +162,7 @@ def _find_partitions(logs: Logs, reports: Sequence[Report]) -> Iterator[Fault]:
         until_s = max((line.until_s for line in lines if line.until_s < inf), default=inf)
         first, mutual = group[0]
         clues = [
-            *clues_from_reports([first]),
+            *make_report_clues([first]),
             Clue(
                 f"{first.subject} was running, and reported an unreachable peer at the same time",
                 mutual.event,
@@ -169,9 +173,9 @@ def _find_partitions(logs: Logs, reports: Sequence[Report]) -> Iterator[Fault]:
         )
 
 
-def _patroni_pauses(logs: Logs) -> Iterator[Report]:
-    """Yield each gap in Patroni's periodic log lines as a report that it was unreachable."""
-    for host in logs.hosts_with("patroni"):
+def _find_patroni_pauses(logs: Logs) -> Iterator[Report]:
+    """Yield an "unreachable" report for each gap in Patroni's periodic log lines."""
+    for host in logs.find_hosts_running("patroni"):
         times = logs.activity.times(LogSource(host, "patroni"))
         loops = [later - earlier for earlier, later in pairwise(times) if later - earlier > 1.0]
         if len(loops) < _MISSED_LOOPS or (loop_s := median(loops)) > 1.5 * LAG_S:
@@ -189,11 +193,11 @@ def _diagnose_report(logs: Logs, report: Report, reports: Sequence[Report]) -> F
     host, at_s = report.subject, report.at_s
     last_s = min(report.until_s, at_s + 2 * LAG_S)
     related = [other for other in reports if other.subject == host and at_s <= other.at_s < last_s]
-    clues = clues_from_reports(related)
+    clues = make_report_clues(related)
     if all(other.event.fields.get("layer") == "Layer4" for other in related):
         option = CandidateCause("network cut", "network", POSSIBLE)
         return make_fault({host, report.event.host}, at_s, report.until_s, clues, option)
-    resumed_s = logs.activity.around(LogSource(host), at_s + 1.0)[1]
+    resumed_s = logs.activity.find_adjacent_times(LogSource(host), at_s + 1.0)[1]
     next_events = (event for event in logs.by_host[host] if 0 <= event.at_s - resumed_s < LAG_S)
     steps = [event for event in next_events if is_start(event) or event.line.event == "stops"]
     if steps and is_start(steps[0]):  # its earlier lines were rotated away
@@ -219,7 +223,7 @@ def _diagnose_permanent_loss(
     if refusal := find_refusal(logs, host, reports[0].at_s):
         return refusal, [killed._replace(score=LIKELY)]
     clue = Clue("no program on that host logged anything afterwards")
-    if len(programs) > 1 or host in logs.hosts_with("patroni"):
+    if len(programs) > 1 or host in logs.find_hosts_running("patroni"):
         hung = hung._replace(score=UNLIKELY, against="it never resumed")
         return clue, [lost._replace(score=LIKELY), hung]
     return clue, [lost, killed, hung]
@@ -238,12 +242,14 @@ def _diagnose_temporary_loss(
         return Clue("it later logged that it had been paused", pause), [hung]
     nearby_events = (event for event in logs.by_host[host] if abs(event.at_s - until_s) < LAG_S)
     if start := next((event for event in nearby_events if event.line.means == "starts"), None):
-        killed = CandidateCause("program killed", program_of(start), POSSIBLE)
+        killed = CandidateCause("program killed", identify_program(start), POSSIBLE)
         return Clue("a program on that host started afterwards", start), [
             killed,
             hung._replace(score=POSSIBLE),
         ]
-    resumed = all(logs.activity.around(LogSource(host, name), at_s)[1] < inf for name in programs)
+    resumed = all(
+        logs.activity.find_adjacent_times(LogSource(host, name), at_s)[1] < inf for name in programs
+    )
     if not resumed and all(report.until_s == inf for report in reports):
         options = [
             hung._replace(score=POSSIBLE),
@@ -254,7 +260,7 @@ def _diagnose_temporary_loss(
     if host in reporters:
         return clue, [hung]
     cut = CandidateCause(
-        "network cut", "network", UNLIKELY, "it reported no unreachable peer itself"
+        "network cut", "network", UNLIKELY, "the host itself did not report an unreachable peer"
     )
     if len(reporters) > 1 and all(logs.clocks.agree(host, other) for other in reporters):
         return clue, [hung, cut]
@@ -263,7 +269,7 @@ def _diagnose_temporary_loss(
 
 def _diagnose_without_log(report: Report) -> Fault:
     """Diagnose a host that has no log; its peers cannot distinguish crash, hang and partition."""
-    clues = [*clues_from_reports([report]), Clue(f"no log could be matched to {report.subject}")]
+    clues = [*make_report_clues([report]), Clue(f"no log could be matched to {report.subject}")]
     options = [
         CandidateCause("host lost", "host", POSSIBLE),
         CandidateCause("program killed", report.program, POSSIBLE),
@@ -286,7 +292,7 @@ def _find_dcs_outages(logs: Logs, known_faults: Sequence[Fault]) -> Iterator[Fau
                 series.append([])
             series[-1].append(event)
     for lines in series:
-        hosts = sorted({host_name(event.host) for event in lines})
+        hosts = sorted({format_host(event.host) for event in lines})
         clues = [Clue(f"Patroni on {join_words(hosts)} could not reach the DCS", lines[0])]
         at_s, until_s, option = (
             lines[0].at_s,
@@ -295,7 +301,7 @@ def _find_dcs_outages(logs: Logs, known_faults: Sequence[Fault]) -> Iterator[Fau
         )
         late = (
             _find_pause(logs, host, at_s, until_s + LAG_S)
-            for host in sorted(logs.hosts_with("etcd"))
+            for host in sorted(logs.find_hosts_running("etcd"))
         )
         if heartbeat := next(filter(None, late), None):
             clues.append(

@@ -10,7 +10,7 @@ from sengu.experiments.commands.explain.causes import (
     POSSIBLE,
     Cause,
     Kind,
-    host_name,
+    format_host,
 )
 from sengu.experiments.commands.explain.log_events import Event
 from sengu.experiments.commands.explain.log_merge import Logs
@@ -131,12 +131,12 @@ def merge_hosts(faults: Iterable[Fault]) -> list[Fault]:
     return merged
 
 
-def clues_from_reports(reports: Sequence[Report]) -> list[Clue]:
+def make_report_clues(reports: Sequence[Report]) -> list[Clue]:
     """Return the evidence that peers reported a host as unreachable."""
     lines = [report for report in reports if report.event.line is not PAUSE]
     clues = [Clue("Patroni on that host stopped logging for a while")] * (len(lines) < len(reports))
     if lines:
-        reporters = join_words(sorted({host_name(report.event.host) for report in lines}))
+        reporters = join_words(sorted({format_host(report.event.host) for report in lines}))
         clues.insert(
             0, Clue(f"{reporters} reported {lines[0].subject} unreachable", lines[0].event)
         )
@@ -144,7 +144,7 @@ def clues_from_reports(reports: Sequence[Report]) -> list[Clue]:
 
 
 def find_refusal(logs: Logs, host: str, at_s: float) -> Clue | None:
-    """Return evidence that a host was up, and refused connections because a program was dead."""
+    """Return a refused connection as evidence that the host was up but a program was down."""
     lines = (event for event in logs.events if event.line.event in _REFUSALS and event.host != host)
     line = next((event for event in lines if -LAG_S < event.at_s - at_s < SIMULTANEOUS_S), None)
     return line and Clue("a peer's connection was closed or refused, so the host was up", line)

@@ -45,7 +45,7 @@ def extract_host(name: str) -> str:
     return "" if remainder.isdecimal() else remainder
 
 
-def host_of_container(container: str, containers: Collection[str]) -> str:
+def infer_container_host(container: str, containers: Collection[str]) -> str:
     """Return the host of a container: its pod, or its Compose service.
 
     ``redis-db1`` and ``sentinel-db1`` are both on ``db1``.
@@ -94,17 +94,17 @@ def infer_hosts_from_paths(paths: Sequence[Path]) -> dict[Path, str]:
     return hosts
 
 
-def container_name(path: Path) -> str:
+def infer_container_name(path: Path) -> str:
     """Return a log's container name, from its kubelet path or else from its file name."""
     pod = _POD_PATH.search(path.absolute().as_posix())
     return pod["container"] or pod["called"] if pod else _SUFFIXES.sub("", path.name)
 
 
-def short_host(host: str) -> str:
+def strip_domain(host: str) -> str:
     """Return a host name without its domain; an IP address stays whole."""
     return host if host.replace(".", "").isdecimal() else host.partition(".")[0]
 
 
-def host_of_address(address: str) -> str:
+def parse_address_host(address: str) -> str:
     """Return the host of ``tcp://user@host:port``, without its domain."""
-    return short_host(address.rpartition("//")[2].rpartition("@")[2].partition(":")[0])
+    return strip_domain(address.rpartition("//")[2].rpartition("@")[2].partition(":")[0])

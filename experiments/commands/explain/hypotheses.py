@@ -71,12 +71,14 @@ def build_fault_hypotheses(
     when = f"at {at_s:.1f}s"
     return [
         FaultHypothesis(cause.kind, hosts, cause.program, orders, rare=1 - cause.sure)
-        for variant in _fault_variants(cause, design, hosts)
+        for variant in _list_fault_variants(cause, design, hosts)
         if (orders := tuple(order.replace("{when}", when) for order in variant))
     ]
 
 
-def _fault_variants(cause: Cause, design: InferredDesign, hosts: Sequence[str]) -> list[list[str]]:
+def _list_fault_variants(
+    cause: Cause, design: InferredDesign, hosts: Sequence[str]
+) -> list[list[str]]:
     programs = [program for program in design.spec.programs() if program.system.log]
     if cause.program == "store":
         return [[f"switchover {store} {{when}}" for store in design.spec.stores]]

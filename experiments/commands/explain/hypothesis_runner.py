@@ -128,8 +128,8 @@ class HypothesisRunner:
         return SimulatedOutcome(
             hypothesis,
             lasts_s if hypothesis.lasts else 0.0,
-            dict(self._first_log_events(entries)),
-            [*self._silent_periods(trial, entries, end_of_trial_s)],
+            dict(self._find_first_log_events(entries)),
+            [*self._find_silent_periods(trial, entries, end_of_trial_s)],
             merge_spans(down, 0.5),
             masterless,
             stages,
@@ -137,7 +137,7 @@ class HypothesisRunner:
             sum(store.lost for store in harm),
         )
 
-    def _first_log_events(
+    def _find_first_log_events(
         self, entries: Sequence[Entry]
     ) -> Iterator[tuple[EventKey, tuple[float, LogLine]]]:
         for entry in reversed(entries):
@@ -145,7 +145,7 @@ class HypothesisRunner:
                 key = EventKey(self.design.name(entry.host), entry.program.name, entry.line.event)
                 yield key, (entry.at_s - FAULT_START_S, entry.line)
 
-    def _silent_periods(
+    def _find_silent_periods(
         self, trial: Trial, entries: Sequence[Entry], end_of_trial_s: float
     ) -> Iterator[tuple[LogSource, Span]]:
         programs = programs_of(trial)

@@ -1,4 +1,4 @@
-"""The report on one incident, as text and as JSON: first what was observed, then inferred."""
+"""The report on one incident, as text and as JSON: observations first, then inferences."""
 
 from __future__ import annotations
 
@@ -8,7 +8,7 @@ from functools import cached_property
 from typing import TYPE_CHECKING, Any, Final
 
 from sengu.experiments.api.display import Verbatim
-from sengu.experiments.commands.explain.advice import Advice, advice_for
+from sengu.experiments.commands.explain.advice import Advice, find_advice
 from sengu.experiments.commands.explain.causes import LIKELY, Cause
 from sengu.experiments.commands.explain.incidents import MIN_OUTAGE_S, Incident, IncidentFinder
 from sengu.experiments.commands.explain.inferred import (
@@ -54,12 +54,14 @@ class IncidentReport:
         """The incident as input for `sengu learn`; an uncertain cause is given as unknown."""
         incident, cause = self.incident, self.incident.cause
         kind = cause.kind if cause.sure >= LIKELY else "unknown"
-        return Outage(utc(incident.start_s), utc(incident.end_s), kind, ", ".join(cause.where))
+        return Outage(
+            to_utc(incident.start_s), to_utc(incident.end_s), kind, ", ".join(cause.where)
+        )
 
     @cached_property
     def advice(self) -> list[Advice]:
         """The changes that help against the inferred cause in simulation, the best first."""
-        return advice_for(self.incident, self._seed)[:_MAX_ADVICE]
+        return find_advice(self.incident, self._seed)[:_MAX_ADVICE]
 
     @property
     def would_be_s(self) -> list[float | None]:
@@ -123,29 +125,29 @@ class IncidentReport:
         incident, usual = self.incident, self.usual
         second = incident.others[0][0] if incident.others else None
         return {
-            "from": _iso(incident.start_s),
-            "until": None if incident.goes_on else _iso(incident.end_s),
+            "from": _format_iso(incident.start_s),
+            "until": None if incident.goes_on else _format_iso(incident.end_s),
             "down_s": round(incident.down_s, 3),
             "length": "at least" if incident.down_s >= MIN_OUTAGE_S else "unknown",
-            **_cause_row(incident.cause),
-            "second": second and _cause_row(second),
-            "before": [*map(_fault_row, incident.before)],
-            "then": [*map(_fault_row, incident.then)],
-            "stages": {step: _iso(at_s) for step, at_s in incident.moments.items()},
+            **_serialise_cause(incident.cause),
+            "second": second and _serialise_cause(second),
+            "before": [*map(_serialise_fault, incident.before)],
+            "then": [*map(_serialise_fault, incident.then)],
+            "stages": {step: _format_iso(at_s) for step, at_s in incident.moments.items()},
             "stages_s": {stage: round(seconds, 3) for stage, seconds in incident.stages.items()},
             "setting": self.advice[0].setting if self.advice else None,
-            "advice": [*map(_advice_row, self.advice)],
-            "interruptions": [[*map(_iso, span)] for span in incident.interruptions],
+            "advice": [*map(_serialise_advice, self.advice)],
+            "interruptions": [[*map(_format_iso, span)] for span in incident.interruptions],
             "masters": [
                 {
                     "host": reign.host,
-                    "from": _iso(reign.start_s),
-                    "until": _iso(reign.end_s),
+                    "from": _format_iso(reign.start_s),
+                    "until": _format_iso(reign.end_s),
                     "demoted": reign.gave_up,
                 }
                 for reign in incident.reigns
             ],
-            "two_masters": [[*map(_iso, span)] for span in incident.two_masters],
+            "two_masters": [[*map(_format_iso, span)] for span in incident.two_masters],
             "usual_s": usual and [round(seconds, 1) for seconds in usual.range_s],
             "simulated": usual and usual.order,
             "observed": self.observations(),
@@ -167,23 +169,23 @@ def format_rows(rows: Sequence[TimelineRow]) -> Iterator[str]:
     yield from map(Verbatim, lines)
 
 
-def _cause_row(cause: Cause) -> dict[str, Any]:
+def _serialise_cause(cause: Cause) -> dict[str, Any]:
     return {"kind": cause.kind, "where": list(cause.where), "sure": cause.sure}
 
 
-def _fault_row(cause: Cause) -> dict[str, Any]:
-    return _cause_row(cause) | {"at": cause.at_s and _iso(cause.at_s)}
+def _serialise_fault(cause: Cause) -> dict[str, Any]:
+    return _serialise_cause(cause) | {"at": cause.at_s and _format_iso(cause.at_s)}
 
 
-def _advice_row(advice: Advice) -> dict[str, Any]:
+def _serialise_advice(advice: Advice) -> dict[str, Any]:
     row = {name: getattr(advice, name) for name in ("setting", "file", "was", "better", "why")}
     return row | {"down_s": advice.down_s and round(advice.down_s, 1)}
 
 
-def _iso(at_s: float) -> str:
-    return utc(at_s).isoformat(timespec="milliseconds")
+def _format_iso(at_s: float) -> str:
+    return to_utc(at_s).isoformat(timespec="milliseconds")
 
 
-def utc(at_s: float) -> datetime:
+def to_utc(at_s: float) -> datetime:
     """Convert seconds since 1970 to a time in UTC."""
     return datetime.fromtimestamp(at_s, UTC)

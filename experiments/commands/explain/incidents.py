@@ -1,4 +1,4 @@
-"""Group what the logs show into incidents, and pick the fault that best explains each."""
+"""Group log events into incidents, and pick the fault that best explains each one."""
 
 from __future__ import annotations
 
@@ -20,7 +20,7 @@ from sengu.experiments.commands.explain.faults import Clue, Fault, Hypothesis
 from sengu.experiments.commands.explain.interruptions import (
     Interruption,
     find_interruptions,
-    synchronous_replica,
+    find_synchronous_replica,
 )
 from sengu.experiments.commands.explain.log_events import (
     PROGRAMS,
@@ -33,11 +33,11 @@ from sengu.experiments.commands.explain.log_merge import Logs
 from sengu.experiments.commands.explain.peers import PRIMARY, Peers
 from sengu.experiments.commands.explain.primaries import (
     PrimaryTenure,
+    find_primary_at,
     find_tenures,
     is_unlock_without_promotion,
-    primary_at,
 )
-from sengu.experiments.commands.explain.stages import find_failover_steps, stage_lengths
+from sengu.experiments.commands.explain.stages import compute_stage_lengths, find_failover_steps
 from sengu.models.application.log_lines import CAUSE_MESSAGES
 from sengu.models.base.stores.stages import Stage
 
@@ -112,7 +112,7 @@ class Incident:
     unseen: Sequence[str] = ()
 
     by_defaults = False
-    """Always false: no length rests on assumed settings. Kept for scripts written for 0.4.0."""
+    """Always false: lengths never use assumed settings. Kept for compatibility with 0.4.0."""
 
     @property
     def _client_spans(self) -> list[Span]:
@@ -126,14 +126,15 @@ class Incident:
     @property
     def inferred(self) -> bool:
         """Whether the outage length comes from server logs rather than client logs."""
-        return not self.errors or _total_s(self._server_spans) > _total_s(self._client_spans)
+        server_s = _sum_durations_s(self._server_spans)
+        return not self.errors or server_s > _sum_durations_s(self._client_spans)
 
     @property
     def interruptions(self) -> list[Span]:
-        """The periods in which requests failed, by client or server logs, whichever show more.
+        """The periods in which requests failed, according to client or server logs.
 
-        The two are not added: with skew between their clocks, one period would count twice. But
-        where one of them covers a pause in the other, there was a single outage.
+        The source that shows more downtime is used. The two are not added: with clock skew, one
+        period would count twice. If one source covers a gap in the other, it is a single outage.
         """
         servers, clients = self._server_spans, self._client_spans
         spans, others = (servers, clients) if self.inferred else (clients, servers)
@@ -148,8 +149,8 @@ class Incident:
 
     @property
     def down_s(self) -> float:
-        """A lower bound of the outage, in seconds; 0 if no two lines bound it."""
-        return _total_s(self.interruptions)
+        """A lower bound on the outage, in seconds; 0 if the logs do not show its length."""
+        return _sum_durations_s(self.interruptions)
 
     @property
     def start_s(self) -> float:
@@ -168,7 +169,7 @@ class Incident:
 
     @property
     def began_earlier(self) -> bool:
-        """Whether the outage may have begun before its first error, which reports no wait time."""
+        """Whether the outage may have begun before the first error, as no wait time is logged."""
         first = (period for period in self.errors if period.start_s == self.start_s)
         return not any(period.runs[0].waited_s for period in first)
 
@@ -180,7 +181,9 @@ class Incident:
     @property
     def stages(self) -> dict[Stage, float]:
         """The seconds between the logged steps of the first failover."""
-        return stage_lengths(self.moments, _errors_around(self.errors, self.moments))
+        return compute_stage_lengths(
+            self.moments, _find_errors_at_failover(self.errors, self.moments)
+        )
 
     @property
     def drivers(self) -> list[str]:
@@ -255,11 +258,13 @@ class Incident:
         return merge_spans(spans, 0.0)
 
 
-def _total_s(spans: Sequence[Span]) -> float:
+def _sum_durations_s(spans: Sequence[Span]) -> float:
     return sum(end_s - start_s for start_s, end_s in spans)
 
 
-def _errors_around(errors: Sequence[ErrorPeriod], moments: dict[str, float]) -> Span | None:
+def _find_errors_at_failover(
+    errors: Sequence[ErrorPeriod], moments: dict[str, float]
+) -> Span | None:
     """Return the period of client errors in which the failover began."""
     first_s = min(moments.values(), default=inf)
     spans = merge_spans(((period.start_s, period.end_s) for period in errors), 0.0)
@@ -278,15 +283,15 @@ class IncidentFinder:
         self.logs, self.peers = logs, Peers(logs)
         self.tenures = find_tenures(logs, self.peers)
         reports = [
-            report._replace(subject=primary_at(self.tenures, report.at_s))
+            report._replace(subject=find_primary_at(self.tenures, report.at_s))
             if report.subject == PRIMARY
             else report
-            for report in self.peers.reports()
+            for report in self.peers.find_reports()
         ]
         self._faults = [*map(self._locate_switchover, diagnose(logs, reports))]
         self._stalls = find_interruptions(logs, self.peers, self.tenures, reports)
-        self._symptoms = [*self._server_symptoms()]
-        has_servers = logs.hosts_with(*(program.name for program in PROGRAMS[:-1]))
+        self._symptoms = [*self._find_server_symptoms()]
+        has_servers = logs.find_hosts_running(*(program.name for program in PROGRAMS[:-1]))
         fault_times = [at_s for span in self._symptoms for at_s in span] if has_servers else None
         errors, self.unrelated_errors = find_error_periods(logs.errors, fault_times)
         self.start_up_errors = [*filter(self._is_start_up, errors)]
@@ -296,7 +301,7 @@ class IncidentFinder:
         """Attribute a switchover to the primary, whichever host logged the request."""
         if fault.cause.program != "store":
             return fault
-        primary = primary_at(self.tenures, fault.at_s - 1.0)
+        primary = find_primary_at(self.tenures, fault.at_s - 1.0)
         return fault.with_hosts([primary] if primary != PRIMARY else [])
 
     def _is_start_up(self, period: ErrorPeriod) -> bool:
@@ -309,7 +314,7 @@ class IncidentFinder:
         started_s = max(at_s for at_s in first_lines_s if at_s < formed_s + _INCIDENT_GAP_S)
         return period.start_s < started_s + _SETTLING_S
 
-    def _server_symptoms(self) -> Iterator[Span]:
+    def _find_server_symptoms(self) -> Iterator[Span]:
         yield from ((fault.at_s, fault.at_s) for fault in self._faults)
         yield from ((stall.start_s, stall.end_s) for stall in self._stalls)
         for tenure in self.tenures[1:]:
@@ -324,11 +329,11 @@ class IncidentFinder:
         is_change = event.line.event in ("synchronous", "loses-standby")
         if event.program != "postgresql" or not is_change:
             return False
-        old = synchronous_replica(self.logs, self.peers, event.host, event.at_s)
+        old = find_synchronous_replica(self.logs, self.peers, event.host, event.at_s)
         return old not in ("", self.peers.resolve(event.fields.get("standby", "")))
 
     def incidents(self) -> list[Incident]:
-        """Return the incidents in order, also those that affected no writes."""
+        """Return the incidents in order, including those that affected no writes."""
         errors = [(period.start_s, period.end_s) for period in self._errors]
         gap_s = _SKEWED_INCIDENT_GAP_S if self.logs.clocks.uncertain else _INCIDENT_GAP_S
         windows = merge_spans([*self._symptoms, *errors], gap_s)
@@ -357,7 +362,7 @@ class IncidentFinder:
             )
             for tenure in self.tenures
             if tenure.start_s <= until_s
-            if tenure.end_s >= start_s or tenure.host == primary_at(self.tenures, start_s)
+            if tenure.end_s >= start_s or tenure.host == find_primary_at(self.tenures, start_s)
         ]
         reliable_events = [
             event
@@ -365,12 +370,11 @@ class IncidentFinder:
             if event.at_s >= start_s - 1.0 and event.host not in self.logs.clocks.uncertain
             if not is_unlock_without_promotion(self.logs, event)
         ]
-        moments = find_failover_steps(reliable_events, primary_at(self.tenures, start_s))
-        if (error_span := _errors_around(errors, moments)) and error_span[1] > max(
-            moments.values()
-        ) - 1.0:
+        moments = find_failover_steps(reliable_events, find_primary_at(self.tenures, start_s))
+        error_span = _find_errors_at_failover(errors, moments)
+        if error_span and error_span[1] > max(moments.values()) - 1.0:
             moments["reconnected"] = error_span[1]
-        faults = faults or [*_faults_from_client_errors(errors)]
+        faults = faults or [*_infer_faults_from_errors(errors)]
         overlaps = [
             (demoted, survivor)
             for demoted, survivor in permutations(tenures, 2)
@@ -381,12 +385,10 @@ class IncidentFinder:
             if self.logs.clocks.uncertain.isdisjoint((demoted.host, survivor.host))
         ]
         incident = Incident(window, errors, stalls, tenures, overlaps, events, moments, faults)
-        return self._with_main_fault(incident)
+        return self._select_main_fault(incident)
 
-    def _with_main_fault(self, incident: Incident) -> Incident:
-        """Select the main fault: a critical one that lasted into the longest outage, or the
-        nearest.
-        """
+    def _select_main_fault(self, incident: Incident) -> Incident:
+        """Select the main fault, preferring a critical one that overlaps the longest outage."""
         spans, steps = incident.interruptions, [*incident.moments.values()]
         longest = sorted(spans, key=lambda span: span[0] - span[1])[:1]
         signs = [start_s for start_s, end_s in longest if end_s - start_s >= MIN_OUTAGE_S]
@@ -401,7 +403,7 @@ class IncidentFinder:
             main = (critical or earlier)[0]
         elif recent := [fault for fault in critical if fault.until_s >= impact_s - _DETECTION_S]:
             ongoing = [fault for fault in recent if fault.until_s >= impact_s - 5.0] or recent
-            primary = primary_at(self.tenures, impact_s - 1.0)
+            primary = find_primary_at(self.tenures, impact_s - 1.0)
             main = next((fault for fault in ongoing if primary in fault.cause.where), ongoing[0])
         elif len(faults) == 1:
             reason = "nothing links it to the outage, so another fault may be the cause"
@@ -420,27 +422,27 @@ class IncidentFinder:
         cause, at_s = fault.cause, min(fault.at_s, impact_s) - 1.0
         if not cause.where or cause.program in ("store", "haproxy", "keepalived"):
             return True
-        primary = primary_at(self.tenures, at_s)
-        if primary not in self.logs.by_host or self.logs.hosts_with("galera"):
+        primary = find_primary_at(self.tenures, at_s)
+        if primary not in self.logs.by_host or self.logs.find_hosts_running("galera"):
             host_events = self.logs.by_host.get(cause.where[0], ())
             was_replica = any(
                 event.line.means == "follows" and event.at_s < at_s for event in host_events
             )
             return cause.kind != "planned work" or not was_replica
-        if self.logs.hosts_with("mysql") and cause.kind != "planned work":
+        if self.logs.find_hosts_running("mysql") and cause.kind != "planned work":
             return True  # a silent member of a group delays commits, too
         if len(cause.where) > 1 and cause.kind != "network cut":
             return True
-        replica = synchronous_replica(self.logs, self.peers, primary, at_s)
+        replica = find_synchronous_replica(self.logs, self.peers, primary, at_s)
         if cause.kind == "network cut" and len(cause.where) == 2:
             return primary in cause.where or replica in cause.where
         is_server = cause.program != "sentinel"
-        proxies = self.logs.hosts_with("haproxy") - self.logs.hosts_with(*STORES)
+        proxies = self.logs.find_hosts_running("haproxy") - self.logs.find_hosts_running(*STORES)
         return is_server and not {primary, replica, *proxies}.isdisjoint(cause.where)
 
 
-def _faults_from_client_errors(errors: Sequence[ErrorPeriod]) -> Iterator[Fault]:
-    """Yield the fault that a client error names; Redis does not log ``maxmemory`` itself."""
+def _infer_faults_from_errors(errors: Sequence[ErrorPeriod]) -> Iterator[Fault]:
+    """Yield the fault named in a client error, such as ``maxmemory``, which Redis never logs."""
     for period in errors:
         for run in period.runs:
             if kind := _KIND_BY_CLIENT_ERROR.get(CAUSE_MESSAGES.get(run.kind.words, "")):

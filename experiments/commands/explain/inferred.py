@@ -16,7 +16,7 @@ from sengu.experiments.spec.phrases import join_words, pluralise
 def summarise_cause(incident: Incident) -> str:
     """Return the inferred cause in one sentence."""
     if incident.main is None:
-        return "Cause: the logs cannot tell."
+        return "Cause: cannot be determined from the logs."
     other_count = len(incident.faults) - 1
     suffix = f"; {pluralise(other_count, 'other fault')} below" if other_count else ""
     subject = "cause" if incident.affects_writes else "fault"

@@ -1,4 +1,4 @@
-"""Adapt the user's design to an incident: the host names in the logs, and its primary."""
+"""Adapt the user's design to the host names and the primary that the logs show."""
 
 from __future__ import annotations
 
@@ -35,7 +35,7 @@ class InferredDesign:
     leader: str | None = None
 
     guessed = False
-    """Always empty: settings are never guessed from logs. Kept for scripts written for 0.4.0."""
+    """Always false: settings are never guessed from logs. Kept for scripts written for 0.4.0."""
 
     @property
     def spec(self) -> DesignSpec:
@@ -47,11 +47,9 @@ class InferredDesign:
         return self.called.get(host, host)
 
     def led_by(self, logs: Logs, at_s: float) -> InferredDesign:
-        """Return the design with ``leader`` as its primary, and Patroni paused if it was at
-        ``at_s``.
-        """
+        """Return the design with ``leader`` as primary and Patroni's pause state at ``at_s``."""
         primary = next((host for host, name in self.called.items() if name == self.leader), "")
-        promotions = [*_promotion_settings(self.spec, primary)]
+        promotions = [*_build_promotion_settings(self.spec, primary)]
         # The logged silence of a host includes its boot.
         settings = [*promotions, *(f"hosts.{name}.boot=0s" for name in self.spec.hosts)]
         paused = (event for event in logs.events if event.line.event == "paused")
@@ -64,7 +62,7 @@ class InferredDesign:
         return replace(self, design=design, leader=self.leader if promotions else None)
 
 
-def _promotion_settings(design: DesignSpec, primary: str) -> Iterator[str]:
+def _build_promotion_settings(design: DesignSpec, primary: str) -> Iterator[str]:
     """Yield the settings that make a host the primary of its store."""
     for system in SYSTEMS:
         has_primary = system.log and system.log.name in STORES and system.name != "galera"
@@ -86,12 +84,12 @@ def adapt_design(
     design: Design, logs: Logs, peers: Peers, primary: str, at_s: float
 ) -> InferredDesign:
     """Return the design as it was at ``at_s``, with the given primary."""
-    return InferredDesign(design, _names_in_logs(design.spec, logs, peers), primary).led_by(
-        logs, at_s
-    )
+    return InferredDesign(
+        design, _map_hosts_to_log_names(design.spec, logs, peers), primary
+    ).led_by(logs, at_s)
 
 
-def missing_managers(design: Design, logs: Logs) -> list[str]:
+def find_missing_managers(design: Design, logs: Logs) -> list[str]:
     """Return the failover managers that appear in the logs and not in the design."""
     in_design = {
         program.system.log.name for program in design.spec.programs() if program.system.log
@@ -100,8 +98,8 @@ def missing_managers(design: Design, logs: Logs) -> list[str]:
     return [system.singular for system in SYSTEMS if system.name in acted]
 
 
-def _names_in_logs(design: DesignSpec, logs: Logs, peers: Peers) -> dict[str, str]:
-    """Map the design's hosts to those in the logs: by name, alias or address, else by programs."""
+def _map_hosts_to_log_names(design: DesignSpec, logs: Logs, peers: Peers) -> dict[str, str]:
+    """Match design hosts to logged hosts by name, alias or address, or else by their programs."""
     logged: dict[str, set[str]] = defaultdict(set)
     for source in logs.activity:
         logged[source.host].add(source.program)

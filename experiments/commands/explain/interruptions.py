@@ -6,11 +6,11 @@ from collections.abc import Iterator, Sequence
 from math import inf
 from typing import Final, NamedTuple
 
-from sengu.experiments.commands.explain.causes import host_name
+from sengu.experiments.commands.explain.causes import format_host
 from sengu.experiments.commands.explain.log_events import STORES, Event, LogSource
 from sengu.experiments.commands.explain.log_merge import Logs
 from sengu.experiments.commands.explain.peers import Peers, Report
-from sengu.experiments.commands.explain.primaries import PrimaryTenure, primary_at
+from sengu.experiments.commands.explain.primaries import PrimaryTenure, find_primary_at
 from sengu.models.haproxy.rules import READER_BACKEND
 
 _GALERA_RESOLUTION_S: Final = 1.0
@@ -39,12 +39,14 @@ def find_interruptions(
     logs: Logs, peers: Peers, tenures: Sequence[PrimaryTenure], reports: Sequence[Report]
 ) -> list[Interruption]:
     """Return the interruptions in order; they may overlap."""
-    stalls = [[*_galera_stalls(logs, host)] for host in sorted(logs.hosts_with("galera"))]
+    stalls = [
+        [*_find_galera_stalls(logs, host)] for host in sorted(logs.find_hosts_running("galera"))
+    ]
     periods = [
-        *_periods_without_primary(logs, peers, tenures, reports),
-        *_synchronous_replica_stalls(logs, peers, tenures, reports),
-        *_group_replication_stalls(logs, tenures, reports),
-        *_empty_backend_periods(logs, peers),
+        *_find_periods_without_primary(logs, peers, tenures, reports),
+        *_find_synchronous_replica_stalls(logs, peers, tenures, reports),
+        *_find_group_replication_stalls(logs, tenures, reports),
+        *_find_empty_backend_periods(logs, peers),
         # Each node logs each stall; one node's lines are on one clock.
         *max(
             stalls,
@@ -58,12 +60,10 @@ def find_interruptions(
         else period
         for period in periods
     )
-    return sorted(
-        (period for period in shortened if period.end_s > period.start_s), key=_start_and_end
-    )
+    return sorted((period for period in shortened if period.end_s > period.start_s), key=_get_span)
 
 
-def _start_and_end(period: Interruption) -> tuple[float, float]:
+def _get_span(period: Interruption) -> tuple[float, float]:
     return period.start_s, period.end_s
 
 
@@ -77,10 +77,12 @@ def _find_proof_of_loss(
     """
     if tenure.gave_up:
         return tenure.ended
-    if logs.hosts_with("galera"):
+    if logs.find_hosts_running("galera"):
         # A running node would have logged the change of membership, too.
         last_s = (
-            tenure.end_s if tenure.ended else logs.activity.around(LogSource(tenure.host), inf)[0]
+            tenure.end_s
+            if tenure.ended
+            else logs.activity.find_adjacent_times(LogSource(tenure.host), inf)[0]
         )
         losses = (event for event in logs.events if event.line.event == "no-majority")
         losses = (
@@ -102,22 +104,24 @@ def _find_proof_of_loss(
 
 def _is_silent_until_restart(logs: Logs, report: Report) -> bool:
     """Return whether an unreachable host logged nothing until it restarted."""
-    next_s = logs.activity.around(LogSource(report.subject), report.at_s)[1]
+    next_s = logs.activity.find_adjacent_times(LogSource(report.subject), report.at_s)[1]
     host_events = logs.by_host.get(report.subject, ())
     first = {event.line.means for event in host_events if 0 <= event.at_s - next_s < _STARTING_S}
     is_running = first & {"hung", "ordered"}
     return bool(first & {"starts", "boots"}) and not is_running and report.until_s >= next_s
 
 
-def _periods_without_primary(
+def _find_periods_without_primary(
     logs: Logs, peers: Peers, tenures: Sequence[PrimaryTenure], reports: Sequence[Report]
 ) -> Iterator[Interruption]:
     """Yield the periods between the loss of a primary and the first evidence of the next."""
-    is_galera = bool(logs.hosts_with("galera"))
+    is_galera = bool(logs.find_hosts_running("galera"))
     if is_galera and (logs.clocks.uncertain or not _has_all_galera_nodes(logs)):
         return
-    named = {report.subject for report in reports}
-    has_all_logs = is_galera or (len(logs.hosts_with(*STORES)) > 1 and named <= {*logs.by_host})
+    reported_hosts = {report.subject for report in reports}
+    has_all_logs = is_galera or (
+        len(logs.find_hosts_running(*STORES)) > 1 and reported_hosts <= {*logs.by_host}
+    )
     ends = [_find_proof_of_loss(logs, tenure, reports) for tenure in tenures]
     ends_s = [end.at_s if end else tenure.end_s for tenure, end in zip(tenures, ends, strict=True)]
     for index, (tenure, began) in enumerate(zip(tenures, ends, strict=True)):
@@ -148,15 +152,15 @@ def _periods_without_primary(
         ):
             continue
         if ended is not None and not logs.clocks.agree(began.host, ended.host):
-            began = _first_symptom_on_same_host(logs, began, ended) or ended  # noqa: PLW2901
-        servers = logs.hosts_with(*STORES) - {began.host} or {began.host}
-        last_s = min(logs.activity.around(LogSource(host), inf)[0] for host in servers)
+            began = _find_symptom_on_same_host(logs, began, ended) or ended  # noqa: PLW2901
+        servers = logs.find_hosts_running(*STORES) - {began.host} or {began.host}
+        last_s = min(logs.activity.find_adjacent_times(LogSource(host), inf)[0] for host in servers)
         reason = "no node was in a primary component" if is_galera else "no server was primary"
         yield Interruption(began.at_s, ended.at_s if ended else last_s, reason, began, ended)
 
 
 def _is_conclusive(logs: Logs, began: Event, ended: Event | None) -> bool:
-    """Return whether no server without a log can have been primary between two events."""
+    """Return whether the logs rule out an unlogged primary between two events."""
     if ended is None or ended.host != began.host:
         return ended is not None
     # These programs restart as primaries even if they have been replaced.
@@ -168,23 +172,23 @@ def _is_conclusive(logs: Logs, began: Event, ended: Event | None) -> bool:
 
 
 def _has_all_galera_nodes(logs: Logs) -> bool:
-    """Return whether every node has a log; one without may have formed a primary component."""
+    """Return whether there is a log for every Galera node."""
     sizes = (event.fields["members"] for event in logs.events if event.line.event == "view")
     largest = max((int(size) for size in sizes if size.isdecimal()), default=3)
-    return len(logs.hosts_with("galera")) >= max(largest, 2)
+    return len(logs.find_hosts_running("galera")) >= max(largest, 2)
 
 
 def _indicates_new_primary(event: Event, old: str, peers: Peers) -> bool:
     """Return whether a line shows that there is a new primary, whose own log may be missing."""
     if event.line.means == "follows" and event.host != old:
-        return peers.named_primary(event) not in ("", old) or event.line.event in (
+        return peers.find_named_primary(event) not in ("", old) or event.line.event in (
             "replica",
             "standby",
         )
     return event.line.event in ("+switch-master", "primary-elected")
 
 
-def _first_symptom_on_same_host(logs: Logs, began: Event, ended: Event) -> Event | None:
+def _find_symptom_on_same_host(logs: Logs, began: Event, ended: Event) -> Event | None:
     """Return the first symptom on the host of ``ended``, so that both times come from one clock."""
     signs = (
         event
@@ -194,11 +198,11 @@ def _first_symptom_on_same_host(logs: Logs, began: Event, ended: Event) -> Event
     return next((event for event in signs if began.at_s <= event.at_s <= ended.at_s), None)
 
 
-def _synchronous_replica_stalls(
+def _find_synchronous_replica_stalls(
     logs: Logs, peers: Peers, tenures: Sequence[PrimaryTenure], reports: Sequence[Report]
 ) -> Iterator[Interruption]:
-    """Yield the periods in which PostgreSQL had no synchronous replica. Clients log no error."""
-    for host in logs.hosts_with("postgresql"):
+    """Yield the periods in which PostgreSQL commits silently waited for a synchronous replica."""
+    for host in logs.find_hosts_running("postgresql"):
         host_events = logs.by_host.get(host, ())
         changes = [
             event for event in host_events if event.line.event in ("synchronous", "sync-changed")
@@ -210,36 +214,36 @@ def _synchronous_replica_stalls(
                     reason = "commits waited, as there was no synchronous replica"
                     yield Interruption(event.at_s, ended.at_s, reason, event, ended)
         for report in reports:
-            if report.event.host != host or primary_at(tenures, report.at_s) != host:
+            if report.event.host != host or find_primary_at(tenures, report.at_s) != host:
                 continue
             ended = next(
                 (change for change in changes if report.at_s < change.at_s < report.until_s), None
             )
-            if ended is None or primary_at(tenures, ended.at_s) != host:
+            if ended is None or find_primary_at(tenures, ended.at_s) != host:
                 continue
-            if synchronous_replica(logs, peers, host, report.at_s) in ("", report.subject):
-                reason = f"commits waited for the synchronous replica {host_name(report.subject)}"
+            if find_synchronous_replica(logs, peers, host, report.at_s) in ("", report.subject):
+                reason = f"commits waited for the synchronous replica {format_host(report.subject)}"
                 yield Interruption(report.at_s, ended.at_s, reason, report.event, ended)
 
 
-def synchronous_replica(logs: Logs, peers: Peers, primary: str, at_s: float) -> str:
+def find_synchronous_replica(logs: Logs, peers: Peers, primary: str, at_s: float) -> str:
     """Return the synchronous replica of a PostgreSQL primary at a time; empty if not logged."""
     lines = (event for event in logs.by_host.get(primary, ()) if event.at_s < at_s)
     names = [event.fields["standby"] for event in lines if "standby" in event.fields]
     return peers.resolve(names[-1]) if names else ""
 
 
-def _group_replication_stalls(
+def _find_group_replication_stalls(
     logs: Logs, tenures: Sequence[PrimaryTenure], reports: Sequence[Report]
 ) -> Iterator[Interruption]:
     """Yield the periods in which no other member of a MySQL group could reach its primary.
 
     A commit needs a majority, so this holds even if the primary was running.
     """
-    members = logs.hosts_with("mysql")
+    members = logs.find_hosts_running("mysql")
     missed = [report for report in reports if report.event.line.event == "unreachable"]
     for report in missed:
-        if report.subject != primary_at(tenures, report.at_s):
+        if report.subject != find_primary_at(tenures, report.at_s):
             continue
         concurrent = [other for other in missed if other.subject == report.subject]
         concurrent = [
@@ -261,13 +265,13 @@ def _group_replication_stalls(
             yield Interruption(report.at_s, end_s, reason, report.event, end)
 
 
-def _empty_backend_periods(logs: Logs, peers: Peers) -> Iterator[Interruption]:
+def _find_empty_backend_periods(logs: Logs, peers: Peers) -> Iterator[Interruption]:
     """Yield the periods from HAProxy's "no server available" to the next UP in that backend.
 
     Backends for readers do not count, nor do those of hosts that are known to run no data store.
     """
-    stores = logs.hosts_with(*STORES, "patroni")
-    for host in sorted(logs.hosts_with("haproxy")):
+    stores = logs.find_hosts_running(*STORES, "patroni")
+    for host in sorted(logs.find_hosts_running("haproxy")):
         began: dict[str, Event] = {}
         for event in (line for line in logs.by_host.get(host, ()) if line.program == "haproxy"):
             backend = event.fields.get("backend", "").strip("'")
@@ -278,12 +282,12 @@ def _empty_backend_periods(logs: Logs, peers: Peers) -> Iterator[Interruption]:
             elif event.line.event == "UP" and (first := began.pop(backend, None)):
                 server = peers.resolve(event.fields["server"])
                 if server in stores or server not in logs.by_host:
-                    reason = f"HAProxy on {host_name(host)} had no server for {backend}"
+                    reason = f"HAProxy on {format_host(host)} had no server for {backend}"
                     yield Interruption(first.at_s, event.at_s, reason, first, event)
 
 
-def _galera_stalls(logs: Logs, host: str) -> Iterator[Interruption]:
-    """Yield the periods in which a Galera node waited for another: a commit needs all of them."""
+def _find_galera_stalls(logs: Logs, host: str) -> Iterator[Interruption]:
+    """Yield the periods in which commits on a Galera node waited for an unreachable node."""
     lines = (event for event in logs.events if event.line.event == "suspects")
     suspicions = [event.at_s for event in lines if logs.clocks.agree(host, event.host)]
     began: Event | None = None

@@ -117,13 +117,13 @@ def extract_message(text: str) -> str:
     """Return the message of a JSON line, as etcd and Patroni write it; other text is unchanged."""
     if text.startswith("{"):
         try:
-            return _as_text(json.loads(text), text)
+            return _format_as_text(json.loads(text), text)
         except ValueError:  # truncated
             return text
     return text
 
 
-def _as_text(entry: Mapping[str, Any], default: str) -> str:
+def _format_as_text(entry: Mapping[str, Any], default: str) -> str:
     """Return a JSON entry as the program would write it in plain text."""
     if isinstance(entry.get("record"), dict):  # CloudNativePG wraps PostgreSQL's lines
         entry = entry["record"]
@@ -145,7 +145,7 @@ def _parse_json_line(raw: str, until_s: float) -> Line | None:
     except ValueError:  # truncated
         return None
     timestamp = next((str(entry[name]) for name in _TIME_KEYS if name in entry), "")
-    if timestamp.isdecimal() and len(timestamp) == 16:  # microseconds, as the journal has them
+    if timestamp.isdecimal() and len(timestamp) == 16:  # microseconds, as in the systemd journal
         timestamp = f"{timestamp[:10]}.{timestamp[10:]}"
     stamp = find_timestamp(timestamp, until_s)
     if stamp is None:
@@ -154,7 +154,7 @@ def _parse_json_line(raw: str, until_s: float) -> Line | None:
         nested := _parse_json_line(inner, until_s)
     ):
         return nested._replace(stamp=stamp)
-    text = _as_text(entry, raw)
+    text = _format_as_text(entry, raw)
     is_etcd = _ETCD_CALLER.search(str(entry.get("caller", "")))
     tag = str(entry.get("SYSLOG_IDENTIFIER", "etcd" if is_etcd else ""))
     return Line(stamp, str(entry.get("_HOSTNAME", "")), tag, text)

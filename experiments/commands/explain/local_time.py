@@ -37,7 +37,7 @@ class LocalTime(NamedTuple):
 LOCAL_TIME: Final = LocalTime()
 
 
-def local_time(zone: str | None) -> LocalTime:
+def make_local_time(zone: str | None) -> LocalTime:
     """Return the formatter for a zone name, such as ``Europe/Berlin``."""
     if zone is None:
         return LocalTime()

@@ -43,13 +43,13 @@ class ActivityIndex:
         """Return the sampled times of a source, in order; empty if it has no log."""
         return self._times.get(source, [])
 
-    def around(self, source: LogSource, at_s: float) -> Span:
+    def find_adjacent_times(self, source: LogSource, at_s: float) -> Span:
         """Return the times of the lines just before and after ``at_s``; infinite if none."""
         times = self.times(source)
         index = bisect_left(times, at_s)
         return times[index - 1] if index else -inf, times[index] if index < len(times) else inf
 
-    def last_line_before_restart(self, source: LogSource, start_s: float) -> float:
+    def find_last_line_before_restart(self, source: LogSource, start_s: float) -> float:
         """Return the time of the last line before the start-up that was logged at ``start_s``."""
         times = self.times(source)
         backwards = (times[index] for index in reversed(range(bisect_right(times, start_s))))

@@ -68,7 +68,7 @@ class LogSource(NamedTuple):
 
 
 @cache
-def program_of_unit(unit: str) -> str:
+def identify_unit_program(unit: str) -> str:
     """Return the program of a systemd unit; empty if unknown, as for ``redis_exporter``."""
     name, _, description = unit.strip(" .").partition(" - ")
     for text in (name.removesuffix(".service"), description, name):
@@ -77,10 +77,10 @@ def program_of_unit(unit: str) -> str:
     return ""
 
 
-def program_of(event: Event) -> str:
+def identify_program(event: Event) -> str:
     """Return the program that a line is about, even if systemd or the kernel wrote it."""
     unit = event.fields.get("unit") or event.fields.get("program")
-    return program_of_unit(unit) if unit and event.program == "host" else event.program
+    return identify_unit_program(unit) if unit and event.program == "host" else event.program
 
 
 def merge_spans(spans: Iterable[Span], gap_s: float) -> list[Span]:

@@ -132,13 +132,13 @@ def _convert_journal_export(start: bytes, file: io.BufferedIOBase) -> Iterator[b
             entry[name] = stream.read(min(length, LONGEST_LINE_BYTES))
             stream.readline()
         elif entry:
-            lines.append(_as_syslog(entry))
+            lines.append(_format_as_syslog(entry))
             size += len(lines[-1])
             entry = {}
             if size > CHUNK_BYTES:
                 yield b"\n".join(lines)
                 lines, size = [], 0
-    yield b"\n".join([*lines, *([_as_syslog(entry)] if b"MESSAGE" in entry else [])])
+    yield b"\n".join([*lines, *([_format_as_syslog(entry)] if b"MESSAGE" in entry else [])])
 
 
 class _PrefixedStream(io.RawIOBase):
@@ -158,7 +158,7 @@ class _PrefixedStream(io.RawIOBase):
         return len(data)
 
 
-def _as_syslog(entry: dict[bytes, bytes]) -> bytes:
+def _format_as_syslog(entry: dict[bytes, bytes]) -> bytes:
     at_us = int(entry.get(b"__REALTIME_TIMESTAMP", b"0") or 0)
     stamp = datetime.fromtimestamp(at_us / 1e6, UTC).isoformat(timespec="microseconds").encode()
     tag = entry.get(b"SYSLOG_IDENTIFIER") or entry.get(b"_COMM") or b"-"

@@ -54,7 +54,7 @@ class Logs:
             events[event.host].append(event)
         return events
 
-    def hosts_with(self, *programs: str) -> set[str]:
+    def find_hosts_running(self, *programs: str) -> set[str]:
         """Return the hosts that have a log of one of these programs."""
         return {source.host for source in self.activity if source.program in programs}
 
@@ -86,7 +86,7 @@ def read_logs(paths: Sequence[Path], reading: Callable[[Path], object] = lambda 
 
 
 def _correct_years(files: Sequence[ScanResult]) -> list[ScanResult]:
-    """Rescan files without a year if the other logs contradict their modification time."""
+    """Rescan files whose timestamps lack a year if other logs contradict the assumed year."""
     newest_s = max((file.last_s for file in files if not file.yearless), default=None)
     return [
         scan_file(file.path, file.label, file.host, newest_s)
@@ -96,7 +96,7 @@ def _correct_years(files: Sequence[ScanResult]) -> list[ScanResult]:
     ]
 
 
-def _logged_host_names(files: Sequence[ScanResult]) -> dict[str, str]:
+def _map_logged_host_names(files: Sequence[ScanResult]) -> dict[str, str]:
     """Map each host name that was inferred from a path to the one that its log lines use."""
     named: dict[str, set[str]] = defaultdict(set)
     for file in files:
@@ -105,7 +105,7 @@ def _logged_host_names(files: Sequence[ScanResult]) -> dict[str, str]:
 
 
 def _merge(logs: Logs, files: Sequence[ScanResult]) -> None:
-    names, zones = _logged_host_names(files), infer_zones(files)
+    names, zones = _map_logged_host_names(files), infer_zones(files)
     logs.zones = {file.label: zone_s for file, zone_s in zones.items() if zone_s}
 
     def correct(file: ScanResult, host: str, known_zone: bool) -> tuple[str, float]:

@@ -19,13 +19,13 @@ from sengu.experiments.commands.explain.client_errors import (
     ErrorKind,
     ErrorRun,
     classify_error,
-    stated_wait_s,
+    parse_wait_s,
 )
 from sengu.experiments.commands.explain.clock_skew import SharedEvents
 from sengu.experiments.commands.explain.host_names import (
-    container_name,
-    host_of_container,
-    short_host,
+    infer_container_host,
+    infer_container_name,
+    strip_domain,
 )
 from sengu.experiments.commands.explain.line_parser import Line, parse_line, split_service
 from sengu.experiments.commands.explain.log_events import PROGRAMS, Event, LogSource, Position
@@ -121,7 +121,7 @@ class ScanResult:
         ]
 
     def add_event(self, event: Event) -> None:
-        """Store an event; of a series of identical ones, only the first and last are stored."""
+        """Store an event, keeping only the first and last of a series of identical events."""
         indexes = self._last_two[event.host, event.program]
         previous = [self.events[index] for index in indexes]
         repeats = sum((old.line, old.fields) == (event.line, event.fields) for old in previous)
@@ -182,7 +182,7 @@ class _Scanner:
         self._identify_writers(chunk)
         self._sample_times(chunk)
         number, counted = self._next_number, 0
-        for start, end in _candidate_lines(chunk, self._expected_programs(chunk)):
+        for start, end in _find_candidate_lines(chunk, self._list_expected_programs(chunk)):
             number, counted = number + chunk.count(b"\n", counted, start), start
             raw = chunk[start:end].decode(errors="replace")
             line = parse_line(raw, self.until_s) or self._parse_continuation(chunk, start, raw)
@@ -193,7 +193,7 @@ class _Scanner:
     def _identify_writers(self, chunk: bytes) -> None:
         if not self.has_containers:
             if not self.writers:
-                by_name = _SYSLOG_ONLY.get(container_name(self.result.path))
+                by_name = _SYSLOG_ONLY.get(infer_container_name(self.result.path))
                 self.writers[""] = _recognise_program(chunk[:20_000].splitlines(), chunk) or by_name
             return
         by_prefix: dict[bytes, list[bytes]] = defaultdict(list)
@@ -206,23 +206,23 @@ class _Scanner:
         }
         for name, lines in containers.items():
             self.container_hosts.setdefault(
-                name, host_of_container(name, {*self.container_hosts, *containers})
+                name, infer_container_host(name, {*self.container_hosts, *containers})
             )
             if self.writers.get(name) is None:
-                self.writers[name] = _recognise_program(lines, b"\n".join(lines)) or _program_named(
-                    name
-                )
+                self.writers[name] = _recognise_program(
+                    lines, b"\n".join(lines)
+                ) or _infer_container_program(name)
 
-    def _expected_programs(self, chunk: bytes) -> tuple[ProgramLog, ...]:
+    def _list_expected_programs(self, chunk: bytes) -> tuple[ProgramLog, ...]:
         """Return the message tables of the programs that may occur in a chunk."""
         writers = [log for log in self.writers.values() if log]
         shares_syslog = not self.has_containers and any(log.name in _SYSLOG_ONLY for log in writers)
         if len(writers) < len(self.writers) or shares_syslog:
             tagged = (
-                log for tag in _BY_TAG if tag.encode() in chunk for log in _tables_for_tag(tag)
+                log for tag in _BY_TAG if tag.encode() in chunk for log in _get_tag_tables(tag)
             )
             writers += [*tagged, APPLICATION_LOG]
-        return tuple(dict.fromkeys(chain.from_iterable(map(_tables_of, writers))))
+        return tuple(dict.fromkeys(chain.from_iterable(map(_get_program_tables, writers))))
 
     def _sample_times(self, chunk: bytes) -> None:
         """Record the first and last line of each source in every ten seconds.
@@ -238,9 +238,9 @@ class _Scanner:
             if raw[4:5] == b"-":
                 period = raw[:18]
                 if raw[10:11] == b"T":
-                    source = _syslog_source(raw[19:110].partition(b" ")[2])
+                    source = _parse_syslog_source(raw[19:110].partition(b" ")[2])
             elif raw[3:4] == b" ":
-                source, period = _syslog_source(raw[16:110]), raw[:14]
+                source, period = _parse_syslog_source(raw[16:110]), raw[:14]
             elif self.has_containers:
                 source, rest = _split_container(raw)
                 period = rest[:19]
@@ -259,8 +259,8 @@ class _Scanner:
         line = parse_line(prefix.decode(errors="replace"), self.until_s)
         if line is None:
             return
-        result, stamp, programs = self.result, line.stamp, self._tables_for_line(line)
-        source = LogSource(self._host(line), programs[0].name if programs else line.tag)
+        result, stamp, programs = self.result, line.stamp, self._get_line_tables(line)
+        source = LogSource(self._resolve_host(line), programs[0].name if programs else line.tag)
         times = result.activity[source, stamp.zone_s is not None]
         if not times or times[-1] != stamp.at_s:
             times.append(stamp.at_s)
@@ -272,7 +272,7 @@ class _Scanner:
 
     def _record_redis_role(self, line: Line, position: Position, *, always: bool) -> None:
         """Record the role of Redis, which is in the prefix of every line."""
-        head, host = _BY_TAG["redis"].head(line.text), self._host(line)
+        head, host = _BY_TAG["redis"].head(line.text), self._resolve_host(line)
         role = head["role"] if head else ""
         if role in _REDIS_ROLES and (always or host not in self._redis_roles):
             self._redis_roles[host] = role
@@ -281,7 +281,7 @@ class _Scanner:
             self.result.events.append(event)
 
     def _parse_continuation(self, chunk: bytes, start: int, raw: str) -> Line | None:
-        """Parse a line without a timestamp, as in a traceback, using that of the preceding line."""
+        """Parse a continuation line, as in a traceback, using the previous line's timestamp."""
         (container, text), end = split_service(raw), start - 1
         while end > max(0, start - _LOOK_BACK_BYTES):
             begin = chunk.rfind(b"\n", 0, end) + 1
@@ -291,25 +291,25 @@ class _Scanner:
             end = begin - 1
         return None
 
-    def _host(self, line: Line) -> str:
+    def _resolve_host(self, line: Line) -> str:
         if line.host:
-            self.result.named_hosts.add(short_host(line.host))
-        return short_host(line.host) or self.container_hosts.get(line.service) or self.result.host
+            self.result.named_hosts.add(strip_domain(line.host))
+        return strip_domain(line.host) or self.container_hosts.get(line.service) or self.result.host
 
-    def _tables_for_line(self, line: Line) -> tuple[ProgramLog, ...]:
+    def _get_line_tables(self, line: Line) -> tuple[ProgramLog, ...]:
         """Return the message tables that may match a line; empty for an application's line."""
         writer = self.writers.get(line.service)
         if writer is not None and not line.tag:
-            return _tables_of(writer)
-        return _tables_for_tag(
+            return _get_program_tables(writer)
+        return _get_tag_tables(
             line.tag.rpartition("/")[2]
         )  # Docker may put an image before the name
 
     def _match(self, line: Line, position: Position) -> None:
         """Store a line if it matches a message table."""
-        programs = self._tables_for_line(line)
-        if line.tag and line.stamp.zone_s:  # some programs write UTC wherever their host is
-            self.result.syslog_zones[self._host(line)] = line.stamp.zone_s
+        programs = self._get_line_tables(line)
+        if line.tag and line.stamp.zone_s:  # some programs log in UTC in any time zone
+            self.result.syslog_zones[self._resolve_host(line)] = line.stamp.zone_s
         if not programs and not _NOT_CLIENTS.fullmatch(line.tag):
             self._match_application(line, position)
         for program in programs:
@@ -329,8 +329,8 @@ class _Scanner:
             if entry.shared_id:
                 if matched := pattern.search(line.text):
                     self._store(line, APPLICATION_LOG, entry, matched.groupdict(), position)
-            elif kind := classify_error(self._host(line), line.tag, line.text, literal):
-                self.result.add_error(kind, line.stamp.at_s, position, stated_wait_s(line.text))
+            elif kind := classify_error(self._resolve_host(line), line.tag, line.text, literal):
+                self.result.add_error(kind, line.stamp.at_s, position, parse_wait_s(line.text))
             return
 
     def _store(
@@ -341,7 +341,11 @@ class _Scanner:
         fields: dict[str, str],
         position: Position,
     ) -> None:
-        host, at_s, known_zone = self._host(line), line.stamp.at_s, line.stamp.zone_s is not None
+        host, at_s, known_zone = (
+            self._resolve_host(line),
+            line.stamp.at_s,
+            line.stamp.zone_s is not None,
+        )
         if entry.shared_id:
             self.result.shared[host, known_zone].add(entry.shared_id.format_map(fields), at_s)
         if entry.event in _CLIENT_ERRORS:
@@ -354,15 +358,15 @@ class _Scanner:
             self._record_redis_role(line, position, always=True)
 
 
-def _tables_for_tag(tag: str) -> tuple[ProgramLog, ...]:
+def _get_tag_tables(tag: str) -> tuple[ProgramLog, ...]:
     """Return the tables for the lines with a syslog tag."""
     if tag in _SHARED_TAGS:
         return tuple(log for log in PROGRAMS if log.name in _SHARED_TAGS[tag])
-    return _tables_of(_BY_TAG[tag]) if tag in _BY_TAG else ()
+    return _get_program_tables(_BY_TAG[tag]) if tag in _BY_TAG else ()
 
 
 @cache
-def _tables_of(program: ProgramLog) -> tuple[ProgramLog, ...]:
+def _get_program_tables(program: ProgramLog) -> tuple[ProgramLog, ...]:
     """Return a program's message tables, including those of its child process.
 
     MySQL has a second table for Group Replication.
@@ -379,13 +383,13 @@ def _split_container(raw: bytes) -> tuple[bytes, bytes]:
     return name, rest.lstrip()
 
 
-def _syslog_source(after_time: bytes) -> bytes:
+def _parse_syslog_source(after_time: bytes) -> bytes:
     """Return the host and program of a syslog line, without the process ID."""
     host, _, rest = after_time.partition(b" ")
     return host + b" " + rest.partition(b" ")[0].partition(b"[")[0]
 
 
-def _program_named(container: str) -> ProgramLog | None:
+def _infer_container_program(container: str) -> ProgramLog | None:
     """Return the program that a container is named after: ``etcd1``, but not ``etcd-backup``."""
     name = container.rpartition("/")[2].lower()
     if re.search("exporter|client|app|backup|metrics|operator", name):
@@ -419,14 +423,16 @@ def _recognise_program(lines: Iterable[bytes], chunk: bytes) -> ProgramLog | Non
 
 
 @cache
-def _literals(programs: tuple[ProgramLog, ...]) -> tuple[bytes, ...]:
+def _collect_literals(programs: tuple[ProgramLog, ...]) -> tuple[bytes, ...]:
     return tuple(dict.fromkeys(line.literal.encode() for log in programs for line in log.lines))
 
 
-def _candidate_lines(chunk: bytes, programs: tuple[ProgramLog, ...]) -> Iterator[tuple[int, int]]:
+def _find_candidate_lines(
+    chunk: bytes, programs: tuple[ProgramLog, ...]
+) -> Iterator[tuple[int, int]]:
     """Yield the start and end of each line that contains the fixed words of a pattern."""
     ends: dict[int, int] = {}
-    for literal in _literals(programs):
+    for literal in _collect_literals(programs):
         offset = chunk.find(literal)
         while offset >= 0:
             end = chunk.find(b"\n", offset)

@@ -1,4 +1,4 @@
-"""The "Observed" part of a report: only what log lines state, each with its file and line."""
+"""The "Observed" part of a report: facts from the logs, each cited by file and line."""
 
 from __future__ import annotations
 
@@ -8,11 +8,11 @@ from math import inf
 from string import Formatter
 from typing import Final, NamedTuple
 
-from sengu.experiments.commands.explain.causes import host_name
+from sengu.experiments.commands.explain.causes import format_host
 from sengu.experiments.commands.explain.incidents import MIN_OUTAGE_S, Incident
 from sengu.experiments.commands.explain.local_time import LocalTime
 from sengu.experiments.commands.explain.log_activity import SAMPLE_S
-from sengu.experiments.commands.explain.log_events import Event, LogSource, program_of
+from sengu.experiments.commands.explain.log_events import Event, LogSource, identify_program
 from sengu.experiments.commands.explain.log_merge import Logs
 from sengu.experiments.commands.explain.peers import Peers
 from sengu.experiments.commands.explain.primaries import PrimaryTenure
@@ -20,7 +20,7 @@ from sengu.experiments.results.formatting import format_elapsed
 from sengu.experiments.spec.phrases import join_words, pluralise
 
 NO_ERRORS_CAVEAT: Final = (
-    "Clients that wait log nothing, so the absence of errors does not prove service."
+    "Clients that wait log nothing, so an outage can occur without any logged error."
 )
 
 _MAX_PERIODS: Final = 4
@@ -105,7 +105,7 @@ def list_observations(incident: Incident, logs: Logs, clock: LocalTime) -> Itera
     shown_s = -inf
     for stall in incident.stalls:
         if stall.end_s - max(stall.start_s, shown_s) >= MIN_OUTAGE_S:
-            span = _time_span(stall.start_s, stall.end_s, clock)
+            span = _format_time_span(stall.start_s, stall.end_s, clock)
             end = stall.ended.position if stall.ended else "the end of the logs"
             yield f"{span}: {stall.reason} ({stall.began.position} to {end})."
             shown_s = stall.end_s
@@ -118,10 +118,10 @@ def list_observations(incident: Incident, logs: Logs, clock: LocalTime) -> Itera
 
 
 def _describe_primaries(incident: Incident, logs: Logs, clock: LocalTime) -> Iterator[str]:
-    if not incident.reigns or logs.hosts_with("galera"):
+    if not incident.reigns or logs.find_hosts_running("galera"):
         return
     if any(reign.host in logs.clocks.uncertain for reign in incident.reigns):
-        hosts = join_words(sorted({host_name(reign.host) for reign in incident.reigns}))
+        hosts = join_words(sorted({format_host(reign.host) for reign in incident.reigns}))
         yield f"Primary during the incident: {hosts}. Clock skew makes the times uncertain."
         return
     tenures = [_describe_tenure(reign, clock) for reign in incident.reigns]
@@ -129,7 +129,7 @@ def _describe_primaries(incident: Incident, logs: Logs, clock: LocalTime) -> Ite
         tenures.append("no later change is logged")
     yield f"Primary: {'; '.join(tenures)}."
     for demoted, survivor in incident.overlaps:
-        when = _time_span(max(demoted.start_s, survivor.start_s), demoted.end_s, clock)
+        when = _format_time_span(max(demoted.start_s, survivor.start_s), demoted.end_s, clock)
         if not logs.clocks.agree(demoted.host, survivor.host):
             when = "Assuming that their clocks agree"
         yield (
@@ -138,7 +138,7 @@ def _describe_primaries(incident: Incident, logs: Logs, clock: LocalTime) -> Ite
         )
 
 
-def _time_span(start_s: float, end_s: float, clock: LocalTime) -> str:
+def _format_time_span(start_s: float, end_s: float, clock: LocalTime) -> str:
     if end_s - start_s < MIN_OUTAGE_S:
         return clock.time(start_s)
     return f"{clock.time(start_s)} to {clock.time(end_s)} ({format_elapsed(end_s - start_s)})"
@@ -157,8 +157,8 @@ def _describe_client_errors(incident: Incident, clock: LocalTime) -> Iterator[st
         last = max(runs, key=lambda run: run.end_s).last
         lines = f"{runs[0].first} to {last}" if last != runs[0].first else last
         yield (
-            f"{_time_span(period.start_s, period.end_s, clock)}: "
-            f"{host_name(runs[0].kind.host)} logged "
+            f"{_format_time_span(period.start_s, period.end_s, clock)}: "
+            f"{format_host(runs[0].kind.host)} logged "
             f"{pluralise(sum(run.errors for run in runs), 'client error')}, "
             f"with {join_words(messages)} ({lines})."
         )
@@ -172,7 +172,7 @@ def _quote_driver_error(words: str) -> str:
 
 
 def _describe_tenure(tenure: PrimaryTenure, clock: LocalTime) -> str:
-    words = [host_name(tenure.host)]
+    words = [format_host(tenure.host)]
     if tenure.began and tenure.began.at_s == tenure.start_s:
         words.append(f"from {clock.time(tenure.start_s)}")
     if tenure.gave_up and tenure.ended and tenure.ended.at_s == tenure.end_s:
@@ -183,7 +183,7 @@ def _describe_tenure(tenure: PrimaryTenure, clock: LocalTime) -> str:
 def _describe_silences(incident: Incident, logs: Logs, clock: LocalTime) -> Iterator[str]:
     """Describe the gaps in the logs of affected hosts around each fault."""
     gaps = {
-        (host, logs.activity.around(LogSource(host), fault.at_s))
+        (host, logs.activity.find_adjacent_times(LogSource(host), fault.at_s))
         for fault in incident.faults
         if fault.cause.kind in ("host lost", "program hung", "program killed")
         for host in fault.cause.where
@@ -191,41 +191,50 @@ def _describe_silences(incident: Incident, logs: Logs, clock: LocalTime) -> Iter
     }
     for host, (last_s, next_s) in sorted(gaps):
         # Only Patroni logs regularly; other programs are often quiet for hours.
-        remark = "" if host in logs.hosts_with("patroni") else ", which is normal for an idle host"
+        remark = (
+            ""
+            if host in logs.find_hosts_running("patroni")
+            else ", which is normal for an idle host"
+        )
         if next_s == inf:
-            yield f"After {clock.time(last_s)}, {host_name(host)} logged nothing{remark}."
+            yield f"After {clock.time(last_s)}, {format_host(host)} logged nothing{remark}."
         elif SAMPLE_S < next_s - last_s < inf:
-            yield f"{_time_span(last_s, next_s, clock)}: {host_name(host)} logged nothing{remark}."
+            span = _format_time_span(last_s, next_s, clock)
+            yield f"{span}: {format_host(host)} logged nothing{remark}."
 
 
 def timeline_rows(incident: Incident, peers: Peers, clock: LocalTime) -> list[TimelineRow]:
     """Return the notable lines of an incident, in order."""
     events = [event for event in incident.events if event.at_s >= incident.window[0] - _LEAD_S]
-    return notable_rows(events, peers, clock)
+    return select_notable_rows(events, peers, clock)
 
 
-def notable_rows(events: Sequence[Event], peers: Peers, clock: LocalTime) -> list[TimelineRow]:
+def select_notable_rows(
+    events: Sequence[Event], peers: Peers, clock: LocalTime
+) -> list[TimelineRow]:
     """Return the lines that are not routine, without repetitions."""
     rows, last_s = [], dict[tuple[str, str, str], float]()
     for event in events:
-        if program_of(event) and (event.line.means not in _ROUTINE or event.line.event in _NOTABLE):
-            subject = peers.subject_of(event)
-            key = event.host, f"{program_of(event)} {event.line.event}", subject
+        if identify_program(event) and (
+            event.line.means not in _ROUTINE or event.line.event in _NOTABLE
+        ):
+            subject = peers.find_subject(event)
+            key = event.host, f"{identify_program(event)} {event.line.event}", subject
             if event.at_s - last_s.get(key, -inf) > _REPEAT_S or event.line.means == "promoted":
                 message = _format_message(event)
                 named = (
                     f" [{subject}]"
-                    if subject and subject[:8] not in _word_prefixes(message)
+                    if subject and subject[:8] not in _collect_word_prefixes(message)
                     else ""
                 )
                 text = f"{event.program}: {message}{named}".removeprefix("host: ")
-                row = clock.time(event.at_s), host_name(event.host), text, str(event.position)
+                row = clock.time(event.at_s), format_host(event.host), text, str(event.position)
                 rows.append(TimelineRow(*row))
             last_s[key] = event.at_s
     return rows
 
 
-def _word_prefixes(message: str) -> set[str]:
+def _collect_word_prefixes(message: str) -> set[str]:
     return {word[:8] for word in re.findall(r"[\w.-]*\w", message)}
 
 

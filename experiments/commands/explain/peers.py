@@ -9,7 +9,7 @@ from itertools import chain
 from math import inf
 from typing import Final, NamedTuple
 
-from sengu.experiments.commands.explain.host_names import host_of_address
+from sengu.experiments.commands.explain.host_names import parse_address_host
 from sengu.experiments.commands.explain.log_events import STORES, Event
 from sengu.experiments.commands.explain.log_merge import Logs
 
@@ -110,9 +110,9 @@ class Peers:
 
     def resolve(self, name: str) -> str:
         """Return the host that a name refers to; if it is unknown, the name without its port."""
-        return self._hosts.get(_lookup_key(name), host_of_address(name))
+        return self._hosts.get(_make_lookup_key(name), parse_address_host(name))
 
-    def subject_of(self, event: Event) -> str:
+    def find_subject(self, event: Event) -> str:
         """Return the other host that a line is about; empty if it names none."""
         key = event.program, event.line.event
         field = (_UNREACHABLE_EVENTS.get(key) or _REACHABLE_EVENTS.get(key) or ("",))[0]
@@ -122,7 +122,7 @@ class Peers:
         name = next((event.fields[name] for name in names if name in event.fields), "")
         return ", ".join(map(self.resolve, name.split()))
 
-    def named_primary(self, event: Event) -> str:
+    def find_named_primary(self, event: Event) -> str:
         """Return the host that a line names as the current primary; empty if it names none."""
         name = event.fields.get(_NAMES_PRIMARY.get((event.program, event.line.event), ""))
         return self.resolve(name) if name else ""
@@ -140,37 +140,35 @@ class Peers:
                 fields = ("member",)
             for field in event.fields.keys() & fields:
                 name = event.fields[field]
-                self._hosts[_lookup_key(name.rpartition("(")[2])] = event.host
+                self._hosts[_make_lookup_key(name.rpartition("(")[2])] = event.host
 
     def _learn_addresses(self) -> None:
-        """Map addresses to hosts by lines with both an ID and an address, by role, or by
-        elimination.
-        """
+        """Map addresses to hosts by member ID, by role, or by elimination."""
         reporters: dict[tuple[str, str], set[str]] = defaultdict(set)
         for event in self._events:
             fields = event.fields
             member, address = fields.get("id") or fields.get("member"), fields.get("address")
-            if member and address and _lookup_key(member) in self._hosts:
-                self._hosts.setdefault(_lookup_key(address), self._hosts[_lookup_key(member)])
+            if member and address and _make_lookup_key(member) in self._hosts:
+                self._hosts.setdefault(
+                    _make_lookup_key(address), self._hosts[_make_lookup_key(member)]
+                )
             name = address or member or fields.get("source") or fields.get("primary")
             if name and event.line.event in _NEVER_SELF:
-                reporters[event.program, _lookup_key(name)].add(event.host)
+                reporters[event.program, _make_lookup_key(name)].add(event.host)
         for (program, name), hosts in reporters.items():
-            if len(hosts) > 1 and len(rest := self._logs.hosts_with(program) - hosts) == 1:
+            if len(hosts) > 1 and len(rest := self._logs.find_hosts_running(program) - hosts) == 1:
                 self._hosts.setdefault(name, *rest)
-        for name, host in self._primary_aliases():
+        for name, host in self._find_primary_aliases():
             reports_it_down = any(
                 host in hosts
                 for (_, missed), hosts in reporters.items()
-                if missed == _lookup_key(name)
+                if missed == _make_lookup_key(name)
             )
-            if _lookup_key(name) not in self._logs.by_host and not reports_it_down:
-                self._hosts.setdefault(_lookup_key(name), host)
+            if _make_lookup_key(name) not in self._logs.by_host and not reports_it_down:
+                self._hosts.setdefault(_make_lookup_key(name), host)
 
-    def _primary_aliases(self) -> Iterator[tuple[str, str]]:
-        """Yield each name that other hosts use for a primary, with the only host that had this
-        role.
-        """
+    def _find_primary_aliases(self) -> Iterator[tuple[str, str]]:
+        """Yield (alias, host) for each name that peers use for an identifiable primary."""
         events = [event for event in self._events if event.program in (*STORES, "sentinel")]
         promotions = [event for event in events if event.line.means == "promoted"]
         for event in events:
@@ -192,7 +190,7 @@ class Peers:
         if len(leaders) == 1 and (first := next(named, None)) and first.program == "sentinel":
             yield first.fields[_NAMES_PRIMARY[first.program, first.line.event]], min(leaders)
 
-    def reports(self) -> list[Report]:
+    def find_reports(self) -> list[Report]:
         """Return the reports of unreachable peers in order, without the brief ones.
 
         The subject of a line that only says "the master" is `PRIMARY`.
@@ -200,7 +198,7 @@ class Peers:
         reports: list[Report] = []
         pending: dict[tuple[str, str], list[int]] = defaultdict(list)
         for event in self._events:
-            key, subject = (event.program, event.line.event), self.subject_of(event)
+            key, subject = (event.program, event.line.event), self.find_subject(event)
             if (
                 key in _UNREACHABLE_EVENTS
                 and _is_failure(event)
@@ -226,7 +224,7 @@ class Peers:
         """Return whether a report names an unknown etcd ID, or a Galera node's own address."""
         if event.program == "galera":
             return subject == event.host or event.fields.get("member", "").startswith("00000000")
-        return event.program == "etcd" and subject not in self._logs.hosts_with("etcd")
+        return event.program == "etcd" and subject not in self._logs.find_hosts_running("etcd")
 
 
 def _split_by_address(event: Event) -> list[Event]:
@@ -240,12 +238,12 @@ def _split_by_address(event: Event) -> list[Event]:
 
 
 def _is_failure(event: Event) -> bool:
-    """Return whether a line shows a failure, unlike a replica marked DOWN or a successful poll."""
+    """Return whether a line shows a real failure, not a routine health check or poll."""
     if event.program == "haproxy":
         return "layer" in event.fields
     return event.program != "patroni" or event.line.template.startswith("Request failed")
 
 
-def _lookup_key(name: str) -> str:
+def _make_lookup_key(name: str) -> str:
     """Return the host of an address, or the short form of an ID, which Galera also uses."""
-    return name[:8] if _ID.match(name) else host_of_address(name)
+    return name[:8] if _ID.match(name) else parse_address_host(name)

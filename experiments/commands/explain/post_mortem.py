@@ -33,15 +33,15 @@ def write_post_mortem(report: IncidentReport, day: str, notes: Sequence[str]) ->
         f"# Post-mortem: {day}",
         escape_markdown(report.headline()),
         "## Observed",
-        _bullets(report.observations()),
+        _format_bullets(report.observations()),
         table(("time", "host", "message", "line"), rows) if rows else "",
         "## Inferred\n\nThese are hypotheses from heuristics. Check them before you quote them.",
         "\n".join(inferences),
-        f"## About the logs\n\n{_bullets(notes)}" if notes else "",
+        f"## About the logs\n\n{_format_bullets(notes)}" if notes else "",
         _TO_FILL_IN,
     ]
     return "\n\n".join(filter(None, parts)) + "\n"
 
 
-def _bullets(sentences: Iterable[str]) -> str:
+def _format_bullets(sentences: Iterable[str]) -> str:
     return "\n".join(f"- {escape_markdown(sentence)}" for sentence in sentences)

@@ -1,4 +1,4 @@
-"""Reconstruct which server was primary when, from the servers' own lines."""
+"""Reconstruct the history of primaries from the servers' own logs."""
 
 from __future__ import annotations
 
@@ -6,7 +6,7 @@ from collections.abc import Iterator, Sequence
 from math import inf
 from typing import Final, NamedTuple
 
-from sengu.experiments.commands.explain.log_events import STORES, Event, LogSource, program_of
+from sengu.experiments.commands.explain.log_events import STORES, Event, LogSource, identify_program
 from sengu.experiments.commands.explain.log_merge import Logs
 from sengu.experiments.commands.explain.peers import PRIMARY, Peers
 
@@ -43,9 +43,10 @@ class PrimaryTenure(NamedTuple):
 
 def find_tenures(logs: Logs, peers: Peers) -> list[PrimaryTenure]:
     """Return the tenures of all primaries, in order."""
-    events = [*_role_events(logs, peers)]
+    events = [*_select_role_events(logs, peers)]
     current = {
-        host: PrimaryTenure(host, -inf, inf) for host in _initial_primaries(logs, peers, events)
+        host: PrimaryTenure(host, -inf, inf)
+        for host in _find_initial_primaries(logs, peers, events)
     }
     tenures: list[PrimaryTenure] = []
     for event in events:
@@ -62,28 +63,30 @@ def find_tenures(logs: Logs, peers: Peers) -> list[PrimaryTenure]:
             tenures.append(current.pop(host)._replace(end_s=event.at_s, gave_up=True, ended=event))
         elif host in current and means in _RESTARTS:
             tenure = current[host]
-            # MySQL is ready for connections only after it has got its role.
+            # MySQL is ready for connections only after its role is assigned.
             is_ready = event.line.event == "ready" and event.program != "redis"
             if event.at_s - tenure.start_s > _SAME_START_S and not is_ready:
-                seen_s = max(tenure.start_s, _last_seen_s(logs, host, event.at_s))
+                seen_s = max(tenure.start_s, _find_last_seen_s(logs, host, event.at_s))
                 tenures.append(current.pop(host)._replace(end_s=seen_s, ended=event))
     promotions = (event.at_s for event in events if event.line.means in ("promoted", "elected"))
     latest_s = max(promotions, default=-inf)
     for host, tenure in current.items():
-        if latest_s > tenure.start_s + _SAME_START_S and not logs.hosts_with("galera"):
-            tenures.append(tenure._replace(end_s=_last_seen_s(logs, host, inf)))  # it was replaced
+        if latest_s > tenure.start_s + _SAME_START_S and not logs.find_hosts_running("galera"):
+            tenures.append(
+                tenure._replace(end_s=_find_last_seen_s(logs, host, inf))
+            )  # it was replaced
         else:
             tenures.append(tenure)
     return sorted(tenures, key=lambda tenure: (tenure.start_s, tenure.host))
 
 
-def primary_at(tenures: Sequence[PrimaryTenure], at_s: float) -> str:
+def find_primary_at(tenures: Sequence[PrimaryTenure], at_s: float) -> str:
     """Return the host that was most recently promoted before ``at_s``, or `PRIMARY`."""
     return next((tenure.host for tenure in reversed(tenures) if tenure.start_s < at_s), PRIMARY)
 
 
-def _role_events(logs: Logs, peers: Peers) -> Iterator[Event]:
-    """Yield the events that show a server's role; its manager's count only if it has no log."""
+def _select_role_events(logs: Logs, peers: Peers) -> Iterator[Event]:
+    """Yield the events that show a server's role, using its manager's log as a fallback."""
     has_log = {event.host for event in logs.events if event.program in STORES}
     for event in logs.events:
         name, means = event.line.event, event.line.means
@@ -92,7 +95,7 @@ def _role_events(logs: Logs, peers: Peers) -> Iterator[Event]:
                 line = event.line._replace(means="promoted")
                 yield event._replace(host=peers.resolve(event.fields["leader"]), line=line)
         elif event.program == "host":
-            is_killed = means == "killed" and program_of(event) in STORES
+            is_killed = means == "killed" and identify_program(event) in STORES
             if is_killed or (means == "boots" and event.host not in has_log):
                 yield event
         elif event.program in STORES:
@@ -108,15 +111,15 @@ def _role_events(logs: Logs, peers: Peers) -> Iterator[Event]:
 
 
 def is_unlock_without_promotion(logs: Logs, event: Event) -> bool:
-    """Return whether MySQL clears ``super_read_only`` outside a group, which is no promotion."""
+    """Return whether MySQL cleared ``super_read_only`` without being promoted in a group."""
     leads = (other for other in logs.by_host.get(event.host, ()) if other.line.means == "leads")
     is_unlock = event.line.event == "takes-writes"
     return is_unlock and all(abs(other.at_s - event.at_s) > _ELECTION_S for other in leads)
 
 
-def _initial_primaries(logs: Logs, peers: Peers, events: Sequence[Event]) -> set[str]:
+def _find_initial_primaries(logs: Logs, peers: Peers, events: Sequence[Event]) -> set[str]:
     """Return the hosts that were already primary when the logs began."""
-    if nodes := logs.hosts_with("galera"):
+    if nodes := logs.find_hosts_running("galera"):
         first = {event.host: event.line.means for event in reversed(events)}
         crashed = {event.host for event in events if is_crash_recovery(event)}
         return {host for host in nodes if first.get(host) not in _RESTARTS or host in crashed}
@@ -131,7 +134,7 @@ def _initial_primaries(logs: Logs, peers: Peers, events: Sequence[Event]) -> set
             return set() if is_first_start else {event.host}
         names_old = event.at_s <= promoted_s or event.line.event in _NAME_OLD_PRIMARY
         is_reliable = event.host not in logs.clocks.uncertain
-        if names_old and is_reliable and (host := peers.named_primary(event)):
+        if names_old and is_reliable and (host := peers.find_named_primary(event)):
             return {host} if is_earlier or host != promoted else set()
     # Only a primary recovers from a crash and then accepts writes without a promotion.
     host_events = logs.by_host.get(promoted, ()) if promoted is not None else ()
@@ -148,13 +151,13 @@ def _initial_primaries(logs: Logs, peers: Peers, events: Sequence[Event]) -> set
 
 
 def is_crash_recovery(event: Event) -> bool:
-    """Return whether a server says that it was not shut down; a new Galera node has no state."""
+    """Return whether a line reports an unclean shutdown, excluding a new Galera node."""
     return event.line.means == "crashed" and not event.fields.get("state", "").startswith("0" * 8)
 
 
-def _last_seen_s(logs: Logs, host: str, restart_s: float) -> float:
+def _find_last_seen_s(logs: Logs, host: str, restart_s: float) -> float:
     """Return when a server or its Patroni last logged a line before a restart."""
     sources = [LogSource(host, program) for program in (*STORES, "patroni")]
     if restart_s == inf:
-        return max(logs.activity.around(source, inf)[0] for source in sources)
-    return max(logs.activity.last_line_before_restart(source, restart_s) for source in sources)
+        return max(logs.activity.find_adjacent_times(source, inf)[0] for source in sources)
+    return max(logs.activity.find_last_line_before_restart(source, restart_s) for source in sources)

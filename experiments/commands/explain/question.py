@@ -40,14 +40,14 @@ def explain(
     seed: int = 0,
     reading: Callable[[Path], object] = lambda _: None,
 ) -> Explanation:
-    """Analyse the logs of an outage: what they show, and separately its likely cause.
+    """Analyse the logs of an outage, and report the observed facts and the likely cause.
 
     Experimental. "Observed" cites a file and line for its statements, and gives lengths only as
     lower bounds. "Inferred" has hypotheses from heuristics: check them before you quote them.
 
     Pass the logs of all hosts as they are, rotated and compressed ones included: those of the data
-    stores and their failover managers, of proxies, of systemd and of your application. With the
-    configuration files it also simulates the hypotheses, and settings that would help.
+    stores and their failover managers, of proxies, of systemd and of your application. Given the
+    configuration files, sengu also simulates the hypotheses and recommends settings.
 
     Args:
         files: logs and configuration files, or their directories. Files are recognised by content.

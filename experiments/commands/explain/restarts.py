@@ -1,4 +1,4 @@
-"""Faults that show only as a start without an earlier stop: a killed program or a lost host."""
+"""Detect killed programs and crashed hosts from starts that have no preceding stop."""
 
 from __future__ import annotations
 
@@ -10,7 +10,7 @@ from sengu.experiments.commands.explain.causes import (
     LIKELY,
     POSSIBLE,
     UNLIKELY,
-    program_name,
+    format_program,
 )
 from sengu.experiments.commands.explain.faults import (
     LAG_S,
@@ -19,11 +19,11 @@ from sengu.experiments.commands.explain.faults import (
     CandidateCause,
     Clue,
     Fault,
-    clues_from_reports,
     find_refusal,
     make_fault,
+    make_report_clues,
 )
-from sengu.experiments.commands.explain.log_events import STORES, Event, LogSource, program_of
+from sengu.experiments.commands.explain.log_events import STORES, Event, LogSource, identify_program
 from sengu.experiments.commands.explain.log_merge import Logs
 from sengu.experiments.commands.explain.peers import Report
 from sengu.experiments.commands.explain.primaries import is_crash_recovery
@@ -41,11 +41,11 @@ def is_start(event: Event) -> bool:
     return means == "boots" or (means == "starts" and event.program in _LOG_EACH_START)
 
 
-def _starts_without_stop(logs: Logs, host: str) -> Iterator[tuple[Event, float]]:
+def _find_starts_without_stop(logs: Logs, host: str) -> Iterator[tuple[Event, float]]:
     """Yield each boot or start without a preceding stop, and the time of the line before it."""
     running, started_s = dict[str, bool](), dict[str, float]()
     for event in logs.by_host[host]:
-        program, means = program_of(event), event.line.means
+        program, means = identify_program(event), event.line.means
         if means == "shuts down":
             running |= dict.fromkeys((*_LOG_EACH_START, "host"), False)
         elif means == "killed" or event.line.event in ("stops", "stopped"):
@@ -53,7 +53,7 @@ def _starts_without_stop(logs: Logs, host: str) -> Iterator[tuple[Event, float]]
         elif program in _START_IN_TWO_STEPS and event.line.event == "ready":
             running[program] = True
         elif is_start(event):
-            last_s = _last_line_before(logs, event)
+            last_s = _find_last_line_before(logs, event)
             recovers = program in _START_IN_TWO_STEPS and any(
                 is_crash_recovery(later) and 0 <= later.at_s - event.at_s < SAME_FAULT_S
                 for later in logs.by_host[host]
@@ -65,17 +65,19 @@ def _starts_without_stop(logs: Logs, host: str) -> Iterator[tuple[Event, float]]
             running[program], started_s[program] = program not in _START_IN_TWO_STEPS, event.at_s
 
 
-def _last_line_before(logs: Logs, start: Event) -> float:
-    """Return the time of the last line before a start; before a boot, only system logs count."""
+def _find_last_line_before(logs: Logs, start: Event) -> float:
+    """Return the time of the last line before a start, using only system logs for a boot."""
     programs = [start.program]
     if start.program == "host":
         host_programs = (source.program for source in logs.activity if source.host == start.host)
         programs = [program for program in host_programs if program not in ("", *STORES)]
     sources = (LogSource(start.host, program) for program in programs)
-    return max(logs.activity.last_line_before_restart(source, start.at_s) for source in sources)
+    return max(
+        logs.activity.find_last_line_before_restart(source, start.at_s) for source in sources
+    )
 
 
-def unclean_restarts(
+def find_unclean_restarts(
     logs: Logs, reports: Sequence[Report], stated: Sequence[Fault]
 ) -> Iterator[Fault]:
     """Yield a fault for each restart that none of the ``stated`` faults explains."""
@@ -85,7 +87,7 @@ def unclean_restarts(
             for fault in stated
             if fault.cause.kind in ("program killed", "planned work") and host in fault.cause.where
         ]
-        restarts = [*_starts_without_stop(logs, host)]
+        restarts = [*_find_starts_without_stop(logs, host)]
         while restarts:
             start, last_s = restarts[0]
             together = [event for event, _ in restarts if event.at_s - start.at_s < SAME_FAULT_S]
@@ -106,8 +108,8 @@ def diagnose_restart(logs: Logs, starts: Sequence[Event], missed: Sequence[Repor
     start = next((event for event in starts if event.program == "host"), starts[0])
     host, at_s = start.host, min([start.at_s, *(report.at_s for report in missed)])
     programs = {event.program for event in starts} | {report.program for report in missed} - {""}
-    action = "it booted" if start.program == "host" else f"{program_name(start.program)} started"
-    clues = [Clue(f"{action} without a logged shutdown", start), *clues_from_reports(missed)]
+    action = "it booted" if start.program == "host" else f"{format_program(start.program)} started"
+    clues = [Clue(f"{action} without a logged shutdown", start), *make_report_clues(missed)]
     killed = CandidateCause("program killed", start.program, LIKELY)
     lost = CandidateCause("host lost", "host", LIKELY)
     options = [killed]

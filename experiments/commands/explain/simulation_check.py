@@ -27,7 +27,7 @@ from sengu.experiments.commands.explain.inferred_design import InferredDesign
 from sengu.experiments.commands.explain.log_events import STORES
 
 _TRIALS: Final = 3
-"""The number of trials, each with other timer phases, that must contradict a hypothesis."""
+"""The number of trials, each with different timer phases, that must contradict a hypothesis."""
 
 _DETECTION_S: Final = 5.0
 """Chosen: a fault that only peers report began about this long before their first line."""
@@ -103,7 +103,7 @@ def check_by_simulation(incident: Incident, design: InferredDesign, seed: int) -
     accepted: list[tuple[Hypothesis, Fit | None]] = []
     rejected = []
     for hypothesis in main.hypotheses:
-        fit = _best_fit(incident, hypothesis.cause, runners)
+        fit = _find_best_fit(incident, hypothesis.cause, runners)
         if fit is None or not (contradiction := _describe_contradiction(incident, fit)):
             clues = [Clue("its simulation is consistent with the logs")] * (fit is not None)
             accepted.append((hypothesis._replace(support=[*hypothesis.support, *clues]), fit))
@@ -125,15 +125,15 @@ def check_by_simulation(incident: Incident, design: InferredDesign, seed: int) -
     )
 
 
-def _duration_s(incident: Incident, fault: Fault) -> float:
-    """Return a fault's duration for simulation; without a logged end, it outlasts the incident."""
+def _estimate_duration_s(incident: Incident, fault: Fault) -> float:
+    """Return how long to simulate a fault; one with no logged end outlasts the incident."""
     until_s = fault.until_s if fault.until_s < inf else incident.window[1] + FAULT_START_S
     unnoticed_s = 0.0 if fault.cause.sure == LOGGED or until_s == fault.at_s else _DETECTION_S
     return min(max(until_s - fault.at_s + unnoticed_s, 0.1), _LONGEST_S)
 
 
-def _best_fit(incident: Incident, cause: Cause, runners: list[HypothesisRunner]) -> Fit | None:
-    """Return the first trial that agrees with the logs, else the best; None if none applies."""
+def _find_best_fit(incident: Incident, cause: Cause, runners: list[HypothesisRunner]) -> Fit | None:
+    """Return the first trial that matches the logs, or else the closest, or None."""
     assert incident.main is not None
     main, design = incident.main, runners[0].design
     others = tuple(
@@ -143,7 +143,7 @@ def _best_fit(incident: Incident, cause: Cause, runners: list[HypothesisRunner])
         for script in build_fault_hypotheses(
             fault.cause, design, max(FAULT_START_S + fault.at_s - main.at_s, 1)
         )[:1]
-        for order in script.script(f"{_duration_s(incident, fault):.1f}s")
+        for order in script.script(f"{_estimate_duration_s(incident, fault):.1f}s")
     )
     fits = []
     for runner in runners:
@@ -158,7 +158,7 @@ def _best_fit(incident: Incident, cause: Cause, runners: list[HypothesisRunner])
 def _simulate(incident: Incident, runner: HypothesisRunner, script: FaultHypothesis) -> Fit | None:
     assert incident.main is not None
     try:
-        outcome = runner.run(script, _duration_s(incident, incident.main))
+        outcome = runner.run(script, _estimate_duration_s(incident, incident.main))
     except ValueError:  # the fault does not apply to the design
         return None
     steps = {key: delay_s for key, (delay_s, line) in outcome.signs.items() if line.means in _STEPS}

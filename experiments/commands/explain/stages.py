@@ -63,7 +63,7 @@ def _is_from_old_primary(event: Event, old_primary: str) -> bool:
     return event.host == old_primary and event.program != "sentinel"
 
 
-def stage_lengths(moments: Mapping[str, float], errors: Span | None) -> dict[Stage, float]:
+def compute_stage_lengths(moments: Mapping[str, float], errors: Span | None) -> dict[Stage, float]:
     """Return the seconds between steps; the first and last stage need the span of client errors."""
     steps = [*moments.items()]
     if errors and "noticed" in moments:

@@ -21,7 +21,7 @@ from sengu.experiments.commands.explain.faults import (
     Fault,
     make_fault,
 )
-from sengu.experiments.commands.explain.log_events import Event, program_of
+from sengu.experiments.commands.explain.log_events import Event, identify_program
 from sengu.experiments.commands.explain.log_merge import Logs
 from sengu.models.base.log_lines import Meaning
 
@@ -37,22 +37,22 @@ _STATED: Final[dict[Meaning, Kind]] = {
 _SWITCHOVERS: Final = ("switchover", "+failover-order", "graceful-master-takeover")
 
 
-def _next_start_s(logs: Logs, event: Event, program: str) -> float:
+def _find_next_start_s(logs: Logs, event: Event, program: str) -> float:
     starts = (
         later.at_s
         for later in logs.by_host[event.host]
         if later.at_s > event.at_s and later.line.means in ("starts", "promoted")
-        if program in ("host", program_of(later)) and program_of(later)
+        if program in ("host", identify_program(later)) and identify_program(later)
     )
     return next(starts, inf)
 
 
-def stated_faults(logs: Logs) -> Iterator[Fault]:
+def find_stated_faults(logs: Logs) -> Iterator[Fault]:
     """Yield the faults that are logged explicitly, one for each series of such lines on a host."""
     for events in logs.by_host.values():
         series: dict[tuple[Kind, bool], list[list[Event]]] = defaultdict(list)
         for event in events:
-            if kind := _stated_kind(event, events):
+            if kind := _classify_stated_fault(event, events):
                 events_of_kind = series[kind, event.line.event in _SWITCHOVERS]
                 if not events_of_kind or event.at_s - events_of_kind[-1][-1].at_s > SAME_FAULT_S:
                     events_of_kind.append([])
@@ -63,27 +63,29 @@ def stated_faults(logs: Logs) -> Iterator[Fault]:
                 # A restart with a wrong configuration begins with an orderly stop.
                 is_refused = any(0 <= at_s - lines[0].at_s < LAG_S for at_s in refusals)
                 if kind != "planned work" or not is_refused:
-                    yield _stated_fault(logs, kind, lines, is_switchover=is_switchover)
+                    yield _build_stated_fault(logs, kind, lines, is_switchover=is_switchover)
 
 
-def _stated_fault(logs: Logs, kind: Kind, lines: Sequence[Event], *, is_switchover: bool) -> Fault:
-    first, program, until_s = lines[0], program_of(lines[0]), lines[-1].at_s
+def _build_stated_fault(
+    logs: Logs, kind: Kind, lines: Sequence[Event], *, is_switchover: bool
+) -> Fault:
+    first, program, until_s = lines[0], identify_program(lines[0]), lines[-1].at_s
     if is_switchover:
         program = "store"
     elif kind in ("planned work", "program killed") or first.line.means == "refused":
-        if kind == "planned work" and len({program_of(event) for event in lines}) > 1:
+        if kind == "planned work" and len({identify_program(event) for event in lines}) > 1:
             program = "host"
-        until_s = _next_start_s(logs, lines[-1], program)
+        until_s = _find_next_start_s(logs, lines[-1], program)
     option = CandidateCause(kind, program, LOGGED)
     if kind == "slow storage":
-        option = CandidateCause(kind, program, LIKELY, "a process that was paused logs the same")
+        option = CandidateCause(kind, program, LIKELY, "a paused process logs the same message")
     elif all(event.line.means == "steps down" for event in lines):
         option = CandidateCause(kind, program, POSSIBLE, "a failover manager may have stopped it")
     clues = [Clue("it is logged explicitly", first)]
     return make_fault([first.host], first.at_s, until_s, clues, option)
 
 
-def _stated_kind(event: Event, host_events: Sequence[Event]) -> Kind | None:
+def _classify_stated_fault(event: Event, host_events: Sequence[Event]) -> Kind | None:
     """Return the kind of fault that a line states; ``host_events`` are all lines of its host."""
     if (event.program, event.line.event) == ("postgresql", "stops"):
         # A failover manager also stops PostgreSQL, to demote it or to point it at a new primary.
@@ -98,4 +100,4 @@ def _stated_kind(event: Event, host_events: Sequence[Event]) -> Kind | None:
         return next(
             ("bad change" for reload in reloads if 0 <= event.at_s - reload.at_s < LAG_S), None
         )
-    return _STATED.get(event.line.means) if program_of(event) else None
+    return _STATED.get(event.line.means) if identify_program(event) else None

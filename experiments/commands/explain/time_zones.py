@@ -19,7 +19,7 @@ _MAX_INCIDENTS: Final = 5
 
 
 def infer_zones(files: Sequence[ScanResult]) -> dict[ScanResult, float]:
-    """Return for each file the seconds by which its timestamps without a zone are ahead of UTC.
+    """Return each file's UTC offset in seconds, for the timestamps that have no zone.
 
     The evidence, best first, is the host's syslog; other lines of the file; problems logged at the
     same minute of another hour in files with a zone; the other files of the host, or of all hosts.
@@ -27,13 +27,13 @@ def infer_zones(files: Sequence[ScanResult]) -> dict[ScanResult, float]:
     zone_by_host = {host: zone_s for file in files for host, zone_s in file.syslog_zones.items()}
     anchors = [file for file in files if file.known_zone and file.problem_times]
     anchors = anchors or [file for file in files if file.errors]
-    problem_times = _burst_starts(
+    problem_times = _find_burst_starts(
         [at_s for file in anchors for at_s in file.problem_times], _SAME_MINUTE_S
     )
     offsets = {
         file: zone_by_host.get(file.host)
         or file.zone_s
-        or _zone_from_problem_times(file, problem_times)
+        or _infer_zone_from_problems(file, problem_times)
         for file in files
         if not file.known_zone
     }
@@ -44,17 +44,17 @@ def infer_zones(files: Sequence[ScanResult]) -> dict[ScanResult, float]:
             *resolved.values()
         }
         if zone_s is None:
-            zone_s = likely.pop() if len(likely) == 1 else _zone_from_last_line(file, files)  # noqa: PLW2901
+            zone_s = likely.pop() if len(likely) == 1 else _infer_zone_from_last_line(file, files)  # noqa: PLW2901
         zones[file] = zone_s
     return zones
 
 
-def _burst_starts(times: Sequence[float], gap_s: float) -> list[float]:
+def _find_burst_starts(times: Sequence[float], gap_s: float) -> list[float]:
     return [start_s for start_s, _ in merge_spans(((at_s, at_s) for at_s in times), gap_s)]
 
 
-def _zone_from_problem_times(file: ScanResult, problem_times: Sequence[float]) -> float | None:
-    starts = _burst_starts(file.problem_times, _SAME_INCIDENT_S)
+def _infer_zone_from_problems(file: ScanResult, problem_times: Sequence[float]) -> float | None:
+    starts = _find_burst_starts(file.problem_times, _SAME_INCIDENT_S)
     offsets = sorted(
         (start_s - anchor_s for start_s in starts for anchor_s in problem_times), key=abs
     )
@@ -66,7 +66,7 @@ def _zone_from_problem_times(file: ScanResult, problem_times: Sequence[float]) -
     return None
 
 
-def _zone_from_last_line(file: ScanResult, files: Sequence[ScanResult]) -> float:
+def _infer_zone_from_last_line(file: ScanResult, files: Sequence[ScanResult]) -> float:
     """Choose UTC or the other files' zone, assuming that all logs end at about the same time."""
     named = {other.zone_s for other in files if other.zone_s and other.known_zone}
     if len(named) != 1:

@@ -1,4 +1,4 @@
-"""Draw a real incident with the lanes and marks of a simulated timeline."""
+"""Draw a real incident in the same style as a simulated timeline."""
 
 from __future__ import annotations
 
@@ -8,7 +8,7 @@ from typing import TYPE_CHECKING, Final
 import pandas as pd
 
 from sengu.experiments.commands.explain.incidents import Incident
-from sengu.experiments.commands.explain.log_events import program_of
+from sengu.experiments.commands.explain.log_events import identify_program
 from sengu.experiments.figures.picture import Picture, make_target, to_picture
 from sengu.experiments.figures.timeline import draw_timeline
 from sengu.experiments.simulation.timeline.lanes import CLASS_LANE
@@ -35,7 +35,7 @@ def draw_incident(
     size: str | tuple[float, float],
 ) -> Picture:
     """Draw the timeline of an incident, with the time of day on its axis."""
-    timeline = timeline_of(incident)
+    timeline = build_timeline(incident)
     axes = draw_timeline(timeline, make_target(ax, size), title=title)
     origin_s, unit_s = timeline.origin_s, _AXIS_UNITS_S[axes.get_xlabel().rpartition(" ")[2]]
     axes.xaxis.set_major_formatter(lambda tick, _: clock.time(origin_s + tick * unit_s))
@@ -43,10 +43,10 @@ def draw_incident(
     return to_picture(axes, title)
 
 
-def timeline_of(incident: Incident) -> Timeline:
+def build_timeline(incident: Incident) -> Timeline:
     """Return a timeline of the observed primaries, interruptions and events; the rest is blank."""
     start_s, end_s = incident.window[0] - _MARGIN_S, incident.window[1] + _MARGIN_S
-    marks = [*_marks(incident, start_s, end_s)]
+    marks = [*_list_marks(incident, start_s, end_s)]
     is_redis = any(event.program == "redis" for event in incident.events)
     kind, role = ("process", "master") if is_redis else ("postgresql", "primary")
     bars: list[_Bar] = [
@@ -66,12 +66,14 @@ def timeline_of(incident: Incident) -> Timeline:
     )
 
 
-def _marks(incident: Incident, start_s: float, end_s: float) -> Iterator[tuple[str, float, str]]:
+def _list_marks(
+    incident: Incident, start_s: float, end_s: float
+) -> Iterator[tuple[str, float, str]]:
     """Yield the first of each kind of notable line on each host."""
     seen = set()
     for event in incident.events:
         if start_s <= event.at_s <= end_s and event.line.means not in _UNMARKED:
-            program, server = program_of(event), event.fields.get("server")
+            program, server = identify_program(event), event.fields.get("server")
             label = f"{server} {event.line.event}" if server else f"{program} {event.line.means}"
             if program and (event.host, label) not in seen:
                 seen.add((event.host, label))

@@ -59,7 +59,7 @@ _MONTHS: Final = {
 """Month names; `journalctl` writes them in its user's language."""
 
 
-def _month_number(name: str) -> int:
+def _parse_month(name: str) -> int:
     return _MONTHS[name.rstrip(".").lower()]
 
 
@@ -102,7 +102,7 @@ def find_timestamp(line: str, until_s: float, within: int = 200) -> Stamp | None
     except (ValueError, KeyError):  # such as the 31st of February
         return None
     zone, end = match["zone"], match.end()
-    zone_s = None if zone is None else _zone_offset_s(zone)
+    zone_s = None if zone is None else _parse_zone_offset_s(zone)
     if zone is not None and zone_s is None:  # a word that follows, such as a level
         end = match.start("zone")
     if match["part"]:
@@ -123,19 +123,19 @@ def _parse_seconds(form: str, text: str, year: int) -> tuple[float, bool]:
     if form == "iso":
         day = (int(rest[0]), int(rest[1]), int(rest[2]))
     elif form in ("redis", "web"):
-        day = (int(rest[2]), _month_number(rest[1]), int(rest[0]))
+        day = (int(rest[2]), _parse_month(rest[1]), int(rest[0]))
     elif form == "syslog":
         yearless = len(rest) < 6
-        day = (year if yearless else int(rest[5]), _month_number(rest[0]), int(rest[1]))
+        day = (year if yearless else int(rest[5]), _parse_month(rest[0]), int(rest[1]))
     else:
         yearless = True
-        day = (year, _month_number(rest[1]), int(rest[0]))
+        day = (year, _parse_month(rest[1]), int(rest[0]))
     clock[2] = min(clock[2], 59)  # a leap second
     return datetime(*day, clock[0], clock[1], clock[2], tzinfo=UTC).timestamp(), yearless
 
 
 @lru_cache(maxsize=64)
-def _zone_offset_s(zone: str) -> float | None:
+def _parse_zone_offset_s(zone: str) -> float | None:
     if zone in ZONES:
         return ZONES[zone] * 3600
     digits = zone.strip().replace(":", "")

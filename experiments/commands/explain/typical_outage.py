@@ -40,11 +40,11 @@ class TypicalOutage:
     @property
     def range_s(self) -> tuple[float, float]:
         """The 10th and 90th percentile of its length, in seconds."""
-        return _typical_range(self.down_s)
+        return _compute_typical_range(self.down_s)
 
     def of_stage(self, stage: Stage) -> tuple[float, float]:
         """Return the 10th and 90th percentile of one stage."""
-        return _typical_range([trial.get(stage, 0.0) for trial in self.stages])
+        return _compute_typical_range([trial.get(stage, 0.0) for trial in self.stages])
 
     def explains(self, down_s: float) -> bool:
         """Return whether an outage of this length is within the simulated range."""
@@ -68,6 +68,6 @@ def simulate_typical_outage(
     )
 
 
-def _typical_range(seconds: Sequence[float]) -> tuple[float, float]:
+def _compute_typical_range(seconds: Sequence[float]) -> tuple[float, float]:
     low_s, high_s = np.quantile(seconds, _TYPICAL_QUANTILES)
     return float(low_s), float(high_s)

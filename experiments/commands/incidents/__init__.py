@@ -1,4 +1,4 @@
-"""The incidents of a study: listed, replayed, and reduced to the faults that cause them.
+"""List and replay the incidents of a study, and reduce them to the faults that cause them.
 
 listing       the worst incidents of a study, and lookup by id
 stored_run    simulates the run of a stored incident again

@@ -52,7 +52,8 @@ class Incidents(Rows):
 
 
 _NOT_STORED: Final = (
-    "At least: an earlier version did not store the downtime during a split brain. "
+    '"at least" marks a lower bound: an earlier version did not store the downtime during a '
+    "split brain. "
     "sengu replay ID reports it."
 )
 

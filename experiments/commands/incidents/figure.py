@@ -5,7 +5,11 @@ from __future__ import annotations
 from typing import TYPE_CHECKING, Any, Final
 
 from sengu.experiments.commands.incidents.listing import IncidentError
-from sengu.experiments.commands.incidents.stored_run import NotReproduced, resimulate, run_order_of
+from sengu.experiments.commands.incidents.stored_run import (
+    NotReproduced,
+    load_run_order,
+    resimulate,
+)
 from sengu.experiments.figures.picture import NotDrawable, PlotTarget
 from sengu.experiments.figures.stored_study import StoredStudy
 from sengu.experiments.figures.timeline import MAX_ROWS, draw_timeline, harm_title
@@ -32,20 +36,20 @@ COLUMNS: Final = (
 )
 
 
-def incident_timeline(study: StoredStudy, place: PlotTarget) -> Axes:
+def plot_incident_timeline(study: StoredStudy, place: PlotTarget) -> Axes:
     """Plot all lanes of the chosen incident, or of the one with the most downtime."""
     return _plot_stored(study, place, None)
 
 
-def names_timeline(study: StoredStudy, place: PlotTarget) -> Axes:
+def plot_names_timeline(study: StoredStudy, place: PlotTarget) -> Axes:
     """Plot the published names during the chosen incident, and the effect on users."""
     return _plot_stored(study, place, NAME_KINDS)
 
 
 def _plot_stored(study: StoredStudy, place: PlotTarget, kinds: tuple[str, ...] | None) -> Axes:
-    stored = selected_incident(study)
+    stored = select_incident(study)
     try:
-        replay = resimulate(run_order_of(study.directory, stored), stored, MARGIN_SHARE)
+        replay = resimulate(load_run_order(study.directory, stored), stored, MARGIN_SHARE)
     except (IncidentError, NotReproduced) as error:
         raise NotDrawable(str(error)) from None
     origin_ns = replay.run.recorder.incidents[replay.number].start_ns
@@ -68,7 +72,7 @@ def draw_incident(
     With ``differs``, the subtitle says that the replay differs from the stored incident. Raises
     NotDrawable if only names are to be shown, and none changed.
     """
-    intervals = drop_lanes_down_throughout(timeline.intervals)
+    intervals = drop_always_down_lanes(timeline.intervals)
     if kinds is not None:
         intervals = intervals[intervals["kind"].isin(kinds)]
         if not intervals["kind"].isin(NAME_KINDS[:1]).any():
@@ -76,11 +80,11 @@ def draw_incident(
     marks = timeline.marks[timeline.marks["lane"].isin(set(intervals["lane"]))]
     lanes = Timeline(intervals, marks, timeline.origin_s)
     subtitle = f"Incident {incident['id']}{', replayed with a different result' * differs}"
-    title = incident_title(incident)
+    title = format_incident_title(incident)
     return draw_timeline(lanes, place, title=title, subtitle=subtitle, rows=rows or MAX_ROWS)
 
 
-def drop_lanes_down_throughout(intervals: pd.DataFrame) -> pd.DataFrame:
+def drop_always_down_lanes(intervals: pd.DataFrame) -> pd.DataFrame:
     """Drop the lanes that are down throughout, such as Sentinels that were moved long ago.
 
     The figure starts before the first fault, so everything that the incident affects is up at
@@ -90,7 +94,7 @@ def drop_lanes_down_throughout(intervals: pd.DataFrame) -> pd.DataFrame:
     return intervals[~intervals["lane"].map(dead)]
 
 
-def selected_incident(study: StoredStudy) -> dict[str, Any]:
+def select_incident(study: StoredStudy) -> dict[str, Any]:
     """Return the selected incident; by default the worst by downtime, then by split brain.
 
     Raises NotDrawable if there is none.
@@ -103,17 +107,17 @@ def selected_incident(study: StoredStudy) -> dict[str, Any]:
             raise NotDrawable(f"{study.directory}: no incident '{identity[:100]}'")
     if table.empty:
         raise NotDrawable(f"{study.directory}: the study has no incidents")
-    return _worst_incident(table)
+    return _find_worst_incident(table)
 
 
-def _worst_incident(table: pd.DataFrame) -> dict[str, Any]:
+def _find_worst_incident(table: pd.DataFrame) -> dict[str, Any]:
     filled = table.assign(unserved_s=table["unserved_s"].fillna(table["downtime_s"]))
     order = filled.sort_values(["unserved_s", "split_brain_s"], ascending=False, kind="stable")
     (row,) = table.loc[order.index[:1]].to_dict("records")
     return {str(key): value for key, value in row.items()}
 
 
-def incident_title(incident: dict[str, Any]) -> str:
+def format_incident_title(incident: dict[str, Any]) -> str:
     """Return a title with the cause and the impact: ``Host crash (a01): users down for 12 min``."""
     harm = harm_title(*(float(incident[metric.column]) for metric in HARM))
     target = f" ({incident['target']})" if incident["target"] else ""

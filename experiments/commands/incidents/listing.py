@@ -1,4 +1,4 @@
-"""The worst incidents of a study, by a column, and the incident with a given id.
+"""Find the worst incidents of a study, or look one up by its id.
 
 The table is read in batches, so that a million years need little memory.
 """
@@ -57,7 +57,7 @@ class Filters:
         """The allowed names, by column."""
         return {"design": self.designs, "profile": self.profiles, "cause": self.causes}
 
-    def mask(self, rows: Any) -> Any:
+    def build_mask(self, rows: Any) -> Any:
         """Return a Boolean mask of the rows of an Arrow table that pass the filters."""
         import pyarrow as pa
         import pyarrow.compute as pc
@@ -72,7 +72,7 @@ class Filters:
         return passed
 
 
-def worst_incidents(
+def find_worst_incidents(
     directory: Path | str,
     by: str = "unserved_s",
     limit: int = 10,
@@ -99,11 +99,11 @@ def worst_incidents(
     filters = Filters(
         _as_tuple(design), _as_tuple(profile), _as_tuple(cause), replication, min_downtime_s
     )
-    column = sort_column(by)
+    column = resolve_sort_column(by)
     return _to_frame(_select_worst_rows(Path(directory), column, limit, filters))
 
 
-def sort_column(by: str) -> str:
+def resolve_sort_column(by: str) -> str:
     """Return the column for a sort key or a column name; raise IncidentError if unknown."""
     if by in (*SORTS.values(), "downtime_s"):
         return by
@@ -165,8 +165,8 @@ def _select_worst_rows(
     for batch in _read_batches(directory, COLUMNS):
         for name, values_seen in seen.items():
             values_seen.update(pc.unique(batch[name]).to_pylist())
-        passed = batch.filter(filters.mask(batch))
-        indices = pc.indices_nonzero(filters.mask(batch)).to_pylist()
+        passed = batch.filter(filters.build_mask(batch))
+        indices = pc.indices_nonzero(filters.build_mask(batch)).to_pylist()
         values = _read_column(passed, column).to_pylist()
         order = heapq.nsmallest(limit, range(len(values)), key=lambda n: (sign * values[n], n))
         worst += [(sign * values[n], first + indices[n], _row_as_dict(passed, n)) for n in order]
@@ -183,7 +183,7 @@ def _require_known(
     for name in names:
         if name not in known:
             hint = _suggest_name(name, known) if known else ": the study has no incidents"
-            raise IncidentError(f"{directory}: no incident of {column} '{name[:60]}'{hint}")
+            raise IncidentError(f"{directory}: no incident with {column} '{name[:60]}'{hint}")
 
 
 def _suggest_name(word: str, known: Sequence[str]) -> str:

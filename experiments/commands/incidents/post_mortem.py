@@ -7,7 +7,7 @@ from itertools import dropwhile
 from shlex import quote
 from typing import TYPE_CHECKING, Any, Final
 
-from sengu.experiments.api.markdown import as_code, escape_markdown, table
+from sengu.experiments.api.markdown import escape_markdown, format_code, table
 from sengu.experiments.results.formatting import format_clock, format_elapsed, short_number
 from sengu.experiments.simulation.timeline.lanes import CLASS_LANE
 from sengu.experiments.spec.phrases import pluralise
@@ -62,26 +62,26 @@ def post_mortem(
 
 
 def _format_heading(row: Mapping[str, Any]) -> str:
-    began = escape_markdown(began_with(row))
-    opening, others = describe_start(row, began)
+    trigger = escape_markdown(describe_trigger(row))
+    opening, others = describe_start(row, trigger)
     return (
-        f"# Post-mortem: {began}\n\n"
-        f"Incident {as_code(row['id'])}: design {escape_markdown(row['design'])} under "
+        f"# Post-mortem: {trigger}\n\n"
+        f"Incident {format_code(row['id'])}: design {escape_markdown(row['design'])} under "
         f"{escape_markdown(row['profile'])}. {opening} and was over after "
         f"{format_elapsed(row['duration_s'])}.{others} "
         "Times below are hours:minutes:seconds since then."
     )
 
 
-def describe_start(row: Mapping[str, Any], began_with: str) -> tuple[str, str]:
+def describe_start(row: Mapping[str, Any], trigger: str) -> tuple[str, str]:
     """Return a sentence on the start of the incident, and one on any further faults."""
     day, more = int(row["start_s"] // 86_400) + 1, int(row["faults"]) - 1
     others = "" if more < 1 else f" {pluralise(more, 'more fault')} began meanwhile."
     year = int(row["replication"])
-    return f"It began on day {day} of simulated year {year} with {began_with}", others
+    return f"It began on day {day} of simulated year {year} with {trigger}", others
 
 
-def began_with(row: Mapping[str, Any]) -> str:
+def describe_trigger(row: Mapping[str, Any]) -> str:
     """Describe the first fault of an incident, or the aftermath of an earlier one."""
     if row["cause"] == "aftermath":
         return "the aftermath of an earlier fault"
@@ -144,8 +144,12 @@ def _format_events(timeline: Timeline) -> str:
         (at_s, escape_markdown(str(source)), escape_markdown(str(event)))
         for at_s, source, event in events
     ]
-    events += [(at_s, "users", f"**{state}**") for at_s, state in _state_changes(timeline, "class")]
-    split = dropwhile(lambda change: change[1] == "none", _state_changes(timeline, "split-brain"))
+    events += [
+        (at_s, "users", f"**{state}**") for at_s, state in _list_state_changes(timeline, "class")
+    ]
+    split = dropwhile(
+        lambda change: change[1] == "none", _list_state_changes(timeline, "split-brain")
+    )
     events += [(at_s, "split brain", "ends" if s == "none" else "**begins**") for at_s, s in split]
     rows = [
         (format_clock(at_s), source, event)
@@ -154,10 +158,10 @@ def _format_events(timeline: Timeline) -> str:
     return f"## What happened\n\n{table(('time', 'source', 'event'), rows)}"
 
 
-def _state_changes(timeline: Timeline, kind: str) -> Iterator[tuple[float, str]]:
+def _list_state_changes(timeline: Timeline, kind: str) -> Iterator[tuple[float, str]]:
     bars = timeline.intervals
-    of_kind = bars[bars["kind"] == kind]
-    for state, start_s in of_kind[["state", "start_s"]].itertuples(index=False):
+    kind_bars = bars[bars["kind"] == kind]
+    for state, start_s in kind_bars[["state", "start_s"]].itertuples(index=False):
         yield float(start_s) - timeline.origin_s, str(state)
 
 
@@ -165,13 +169,13 @@ def _format_beliefs(timeline: Timeline) -> str:
     """Format the states, with their start times, of each observer whose belief changed."""
     bars = timeline.intervals
     rows = []
-    for lane, of_lane in bars.groupby("lane", sort=False):
-        kind = str(of_lane["kind"].iloc[0])
-        if kind not in OBSERVERS or of_lane["state"].nunique() < 2:
+    for lane, lane_bars in bars.groupby("lane", sort=False):
+        kind = str(lane_bars["kind"].iloc[0])
+        if kind not in OBSERVERS or lane_bars["state"].nunique() < 2:
             continue
         states = [
             f"{escape_markdown(state)} ({format_clock(float(start_s) - timeline.origin_s)})"
-            for state, start_s in of_lane[["state", "start_s"]].itertuples(index=False)
+            for state, start_s in lane_bars[["state", "start_s"]].itertuples(index=False)
         ]
         omitted = len(states) - MAX_STATES
         more = f", and {omitted} more" if omitted > 0 else ""

@@ -62,10 +62,10 @@ def incidents(
     """
     from sengu.experiments.api.arguments import read_duration, read_integer
     from sengu.experiments.commands.incidents.answer import Incidents
-    from sengu.experiments.commands.incidents.listing import worst_incidents
+    from sengu.experiments.commands.incidents.listing import find_worst_incidents
     from sengu.sim.clock import to_seconds
 
-    frame = worst_incidents(
+    frame = find_worst_incidents(
         directory,
         sort,
         read_integer("limit", limit, 1, 1_000_000),

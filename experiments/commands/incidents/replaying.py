@@ -11,9 +11,9 @@ from sengu.experiments.api.answer import Answer
 from sengu.experiments.api.display import Verbatim
 from sengu.experiments.commands.incidents.listing import find_incident
 from sengu.experiments.commands.incidents.stored_run import (
-    faults_from_trace,
+    extract_faults,
+    load_run_order,
     resimulate,
-    run_order_of,
 )
 from sengu.experiments.simulation.recording.driven_world import RunOrder
 from sengu.experiments.simulation.recording.rows import Point, stage_rows
@@ -53,7 +53,7 @@ class Replay(Answer):
         timeline: the lanes and marks of that period.
         start_ns, end_ns: its start and end, on the kernel's clock.
         difference: one line on how it differs from the stored incident; empty if it does not.
-        losses_end_ns: the start of the next incident, until which lost writes count for this one.
+        losses_end_ns: the next incident's start; writes lost before then count for this one.
     """
 
     incident: dict[str, Any]
@@ -81,12 +81,12 @@ class Replay(Answer):
 
         ``ax`` and ``size`` are as for :meth:`sengu.Results.figure`.
         """
-        from sengu.experiments.commands.incidents.figure import draw_incident, incident_title
+        from sengu.experiments.commands.incidents.figure import draw_incident, format_incident_title
         from sengu.experiments.figures.picture import make_target, to_picture
 
         place, differs = make_target(ax, size), bool(self.difference)
         drawn = draw_incident(self.incident, self.timeline, place, differs=differs)
-        return to_picture(drawn, f"{incident_title(self.incident)} ({self.incident['id']})")
+        return to_picture(drawn, f"{format_incident_title(self.incident)} ({self.incident['id']})")
 
     def parts(self) -> Iterable[str]:
         """Return the first `MAX_LINES` events of the trace."""
@@ -139,7 +139,7 @@ def replay_incident(directory: Path | str, identity: str) -> Replay:
     """
     path = Path(directory)
     stored = find_incident(path, identity)
-    order = run_order_of(path, stored)
+    order = load_run_order(path, stored)
     rerun = resimulate(order, stored, MARGIN_SHARE)
     recorder, records = rerun.run.recorder, rerun.run.world.trace.records
     incident = recorder.incidents[rerun.number]
@@ -155,7 +155,7 @@ def replay_incident(directory: Path | str, identity: str) -> Replay:
         ),
         faults=tuple(
             fault
-            for fault in faults_from_trace(records)
+            for fault in extract_faults(records)
             if fault.start_ns <= incident.end_ns
             and (fault.end_ns is None or fault.end_ns >= incident.start_ns)
         ),

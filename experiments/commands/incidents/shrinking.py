@@ -21,7 +21,7 @@ from sengu.experiments.api.answer import Answer
 from sengu.experiments.api.display import Verbatim
 from sengu.experiments.commands.incidents.listing import IncidentError
 from sengu.experiments.commands.incidents.replaying import Replay, replay_incident
-from sengu.experiments.commands.incidents.stored_run import NotReproduced, faults_from_trace
+from sengu.experiments.commands.incidents.stored_run import NotReproduced, extract_faults
 from sengu.experiments.results.formatting import format_clock, format_elapsed, short_number
 from sengu.experiments.results.metrics import HARM_COLUMNS
 from sengu.experiments.simulation.recording.driven_world import build_run
@@ -118,22 +118,22 @@ def shrink_incident(
         raise IncidentError(f"the fraction must be above 0 and at most 1, not {least_share}")
     original = replay_incident(directory, identity)
     keep = _choose_impact(original, keep)
-    faults = _faults_before_end(original)
+    faults = _list_faults_before_end(original)
     trial = _SubsetRunner(original, keep, least_share)
-    if not trial.still_causes(faults):
+    if not trial.reproduces(faults):
         raise NotReproduced(
             f"{original.incident['id']}: replaying its faults causes only {trial.impact:g} of "
             f"{trial.total:g} ({keep})"
         )
     concurrent = [fault for fault in faults if fault in original.faults]
-    candidates = concurrent if trial.still_causes(concurrent) else faults
-    minimal = tuple(ddmin(candidates, trial.still_causes))
+    candidates = concurrent if trial.reproduces(concurrent) else faults
+    minimal = tuple(ddmin(candidates, trial.reproduces))
     return Shrunk(
         incident=original.incident,
         keep=keep,
         least_share=least_share,
         faults=minimal,
-        kept_share=trial.impact_of(minimal) / trial.total,
+        kept_share=trial.measure_impact(minimal) / trial.total,
         considered=len(faults),
         runs=trial.runs,
         start_ns=original.start_ns,
@@ -158,11 +158,11 @@ def _choose_impact(original: Replay, keep: str | None) -> str:
     return keep
 
 
-def _faults_before_end(original: Replay) -> list[RecordedFault]:
+def _list_faults_before_end(original: Replay) -> list[RecordedFault]:
     """Return the faults and planned work that started before the incident ended."""
     rerun = build_run(original.order, traced=True)
     rerun.kernel.run_until(original.end_ns)
-    faults = faults_from_trace(rerun.world.trace.records)
+    faults = extract_faults(rerun.world.trace.records)
     # A fault that ended later stays active to the end of the replayed period.
     started = (fault for fault in faults if fault.start_ns <= original.end_ns)
     return [fault for fault in started if is_independent(fault, original.order.profile)]
@@ -179,12 +179,12 @@ class _SubsetRunner:
         self.runs = 0
         self._cache: dict[tuple[RecordedFault, ...], float] = {}
 
-    def still_causes(self, faults: Sequence[RecordedFault]) -> bool:
-        self.impact = self.impact_of(tuple(faults))
+    def reproduces(self, faults: Sequence[RecordedFault]) -> bool:
+        self.impact = self.measure_impact(tuple(faults))
         return self.impact >= self.threshold
 
-    def impact_of(self, faults: tuple[RecordedFault, ...]) -> float:
-        """Return the impact of only these faults during the incident, in seconds or writes."""
+    def measure_impact(self, faults: tuple[RecordedFault, ...]) -> float:
+        """Return the incident's impact with only these faults, in seconds or lost writes."""
         if faults not in self._cache:
             self.runs += 1
             self._cache[faults] = self._measure(faults)

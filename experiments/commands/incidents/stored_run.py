@@ -38,7 +38,7 @@ class NotReproduced(SenguError):
     exit_code = 1
 
 
-def run_order_of(directory: Path, incident: Mapping[str, Any]) -> RunOrder:
+def load_run_order(directory: Path, incident: Mapping[str, Any]) -> RunOrder:
     """Return the parameters of the run that the incident belongs to.
 
     Raises IncidentError if the directory contains no study, or an unreadable one: from a later
@@ -57,7 +57,7 @@ def run_order_of(directory: Path, incident: Mapping[str, Any]) -> RunOrder:
 
 @dataclass(frozen=True)
 class IncidentRun:
-    """A run that was simulated until the start of the incident after a given one.
+    """A re-simulated run, stopped at the start of the next incident.
 
     Attributes:
         incident: the replayed row of the incident, with its stored id.
@@ -89,13 +89,13 @@ def resimulate(order: RunOrder, stored: Mapping[str, Any], margin_share: float) 
     Args:
         order: the run.
         stored: the row of the incident, or some of its columns.
-        around_share: the margin to report, as a fraction of its length; at least 15 s.
+        margin_share: the margin to report, as a fraction of its length; at least 15 s.
 
     Raises NotReproduced if no incident occurs at its time.
     """
     run = build_run(order, traced=True)
     collector = Collector(run.world)
-    _, end_ns = _report_window(stored, margin_share, order)
+    _, end_ns = _compute_report_window(stored, margin_share, order)
     run.kernel.run_until(end_ns)
     stored_end_ns = order.start_ns + from_seconds(stored["end_s"])
     # If the incident lasts longer than the stored one, follow it to its end.
@@ -113,12 +113,12 @@ def resimulate(order: RunOrder, stored: Mapping[str, Any], margin_share: float) 
     match = _find_matching(stored, rows)
     if match is None:
         raise NotReproduced(
-            f"{stored['id']}: this version of sengu has no incident at that time, "
-            "but the study has: "
+            f"{stored['id']}: this version of sengu simulates no incident at that time, "
+            "but the study recorded one: "
             f"{stored['cause']} {stored['target']}".rstrip()
         )
     incident = {**match, **{name: stored[name] for name in _ID_COLUMNS}}
-    start_ns, last_ns = _report_window(match, margin_share, order)
+    start_ns, last_ns = _compute_report_window(match, margin_share, order)
     difference = _describe_difference(stored, incident)
     return IncidentRun(
         incident, int(match["incident"]), difference, run, collector, start_ns, min(last_ns, end_ns)
@@ -134,7 +134,9 @@ def _run_until_next_incident(run: DrivenWorld, end_ns: int) -> None:
         run.kernel.run_until(min(run.kernel.now + _STEP_NS, end_ns))
 
 
-def _report_window(incident: Mapping[str, Any], share: float, order: RunOrder) -> tuple[int, int]:
+def _compute_report_window(
+    incident: Mapping[str, Any], share: float, order: RunOrder
+) -> tuple[int, int]:
     """Return the period in which an incident is reported."""
     start_ns, end_ns = (
         order.start_ns + from_seconds(incident[key]) for key in ("start_s", "end_s")
@@ -152,11 +154,11 @@ def _find_matching(
         return rows[number]
     overlapping = [row for row in rows if row["start_s"] <= end_s and row["end_s"] >= start_s]
 
-    def overlap(row: Mapping[str, Any]) -> tuple[bool, float]:
+    def rank_by_overlap(row: Mapping[str, Any]) -> tuple[bool, float]:
         shared_s = min(row["end_s"], end_s) - max(row["start_s"], start_s)
         return row["start_s"] == start_s, shared_s
 
-    return max(overlapping, key=overlap, default=None)
+    return max(overlapping, key=rank_by_overlap, default=None)
 
 
 def _describe_difference(stored: Mapping[str, Any], incident: Mapping[str, Any]) -> str:
@@ -174,7 +176,7 @@ def _describe_difference(stored: Mapping[str, Any], incident: Mapping[str, Any])
     return f"{stored['id']} differs from the stored incident: {listed}{others}"
 
 
-def faults_from_trace(records: Sequence[Record]) -> tuple[RecordedFault, ...]:
+def extract_faults(records: Sequence[Record]) -> tuple[RecordedFault, ...]:
     """Return the faults of a trace in order of their start; a missing end is None."""
     faults: dict[int, RecordedFault] = {}
     for record in records:

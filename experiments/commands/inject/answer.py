@@ -24,10 +24,10 @@ from sengu.experiments.commands.inject.milestones import outcome
 from sengu.experiments.commands.inject.remarks import remarks_on
 from sengu.experiments.commands.inject.report import TrialReport
 from sengu.experiments.commands.inject.tables import (
+    build_full_table,
+    build_main_table,
     describe_user_impact,
     format_csv,
-    full_table,
-    main_table,
 )
 from sengu.experiments.simulation.logs.formats import FORMS, Form
 from sengu.experiments.simulation.recording.garbage import collect_after_run
@@ -166,7 +166,7 @@ class Trials(Answer):
         """
         import pandas as pd
 
-        report = TrialReport(self._config(trial))
+        report = TrialReport(self._get_config(trial))
         rows = [
             (
                 report.trial.since_start_s(record.time_ns),
@@ -195,7 +195,7 @@ class Trials(Answer):
 
         rows = MAX_ROWS if rows is None else read_integer("rows", rows, 1, 1000)
         return draw_trial(
-            self._config(trial), display_title(self.design), make_target(ax, size), rows
+            self._get_config(trial), display_title(self.design), make_target(ax, size), rows
         )
 
     def logs(self, directory: Path | str, trial: int = 0) -> list[Path]:
@@ -208,12 +208,12 @@ class Trials(Answer):
         from sengu.experiments.api.outputs import generate_directory
         from sengu.experiments.simulation.logs.folder import write_drill
 
-        config = self._config(trial)
+        config = self._get_config(trial)
         return generate_directory(
             "directory", Path(directory), lambda folder: write_drill(config, folder, self._form)
         )
 
-    def _config(self, trial: int) -> TrialConfig:
+    def _get_config(self, trial: int) -> TrialConfig:
         return self._configs[read_integer("trial", trial, 0, len(self._configs) - 1)]
 
     @property
@@ -225,7 +225,7 @@ class Trials(Answer):
         return TrialReport(self._configs[0])
 
     def parts(self) -> Iterable[Table | str]:
-        return [describe_user_impact(self.rows), main_table(self.rows, self._title)]
+        return [describe_user_impact(self.rows), build_main_table(self.rows, self._title)]
 
     def printed(self) -> Iterable[Table | str]:
         if len(self.rows) > 1:
@@ -236,11 +236,11 @@ class Trials(Answer):
         """Return the output of ``--all``: every event of one trial, or every column of several."""
         if len(self.rows) > 1:
             title = f"{self._title}; times in seconds, milestones since the first fault"
-            return [describe_user_impact(self.rows), full_table(self.rows, title)]
+            return [describe_user_impact(self.rows), build_full_table(self.rows, title)]
         return self._describe_trial(complete=True)
 
     def _describe_trial(self, *, complete: bool) -> list[str]:
-        lines = self._report.event_lines(complete=complete)
+        lines = self._report.format_events(complete=complete)
         return [f"{self._report.summary()}\n", Verbatim("\n".join(lines))]
 
     def json(self) -> object:

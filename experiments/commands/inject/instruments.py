@@ -58,22 +58,22 @@ class Instruments:
         if stream.uniform() < _P_EXTRA_POLL:
             self._write_s += WRITE_POLL_S
 
-    def address_observed_s(self, changed_s: float) -> float:
+    def observe_address_s(self, changed_s: float) -> float:
         """Return when the poll of the Sentinels reads an address that changed at ``changed_s``."""
-        return _next_poll(changed_s, self._address_phase_s, ADDRESS_POLL_S)
+        return _find_next_poll(changed_s, self._address_phase_s, ADDRESS_POLL_S)
 
-    def first_write(self, promoted_s: float) -> float:
+    def observe_first_write_s(self, promoted_s: float) -> float:
         """Return when a polled SET first succeeds on a server promoted at ``promoted_s``."""
         return promoted_s + self._write_s
 
-    def role_observed_s(self, changed_s: float, *, killed: bool = False) -> float:
+    def observe_role_s(self, changed_s: float, *, killed: bool = False) -> float:
         """Return when the poll of the old master observes a change of role or link.
 
         ``killed`` means that the change closed the poller's connection, which costs one poll.
         """
         period_s = self.setup.role_poll_s
-        return _next_poll(changed_s, self._role_phase_s, period_s) + killed * period_s
+        return _find_next_poll(changed_s, self._role_phase_s, period_s) + killed * period_s
 
 
-def _next_poll(at_s: float, phase_s: float, period_s: float) -> float:
+def _find_next_poll(at_s: float, phase_s: float, period_s: float) -> float:
     return phase_s + math.ceil((at_s - phase_s) / period_s) * period_s

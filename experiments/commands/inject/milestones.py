@@ -9,7 +9,7 @@ from collections.abc import Callable, Mapping
 from typing import Final
 
 from sengu.experiments.commands.inject.instruments import DEFAULT_SETUP, Setup
-from sengu.experiments.commands.inject.redis_milestones import redis_milestones
+from sengu.experiments.commands.inject.redis_milestones import measure_redis_milestones
 from sengu.experiments.simulation.trials.event_log import EventLog, Milestones
 from sengu.experiments.simulation.trials.harm import harm_of
 from sengu.experiments.simulation.trials.trial import Trial
@@ -20,7 +20,9 @@ from sengu.sim.clock import NS_PER_S
 
 _ColumnBuilder = Callable[[Trial, EventLog, Setup], Milestones]
 
-_MEASURED_STORES: Final[Mapping[type[Store], _ColumnBuilder]] = {RedisStore: redis_milestones}
+_MEASURED_STORES: Final[Mapping[type[Store], _ColumnBuilder]] = {
+    RedisStore: measure_redis_milestones
+}
 """The store types whose real failovers were measured, with the builders of their columns."""
 
 _LOGGED_EVENTS: Final = {
@@ -41,7 +43,7 @@ def milestones(trial: Trial, setup: Setup = DEFAULT_SETUP) -> Milestones:
     )
     row = measured(trial, log, setup) if measured is not None else {}
     store = next((other for other in stores if type(other) not in _MEASURED_STORES), None)
-    return row | _store_milestones(trial, log, store) if store is not None else row
+    return row | _measure_store_milestones(trial, log, store) if store is not None else row
 
 
 def outcome(trial: Trial) -> Milestones:
@@ -65,7 +67,7 @@ def outcome(trial: Trial) -> Milestones:
     return row
 
 
-def _store_milestones(trial: Trial, log: EventLog, store: Store) -> Milestones:
+def _measure_store_milestones(trial: Trial, log: EventLog, store: Store) -> Milestones:
     row: Milestones = {
         column: event.at_s for column, name in _LOGGED_EVENTS.items() if (event := log.first(name))
     }

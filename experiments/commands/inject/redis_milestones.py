@@ -39,14 +39,14 @@ _PER_SENTINEL_EVENTS: Final = {
 _HOST_FAULTS: Final = ("down", "hang", "isolate")
 
 
-def redis_milestones(trial: Trial, log: EventLog, setup: Setup) -> Milestones:
+def measure_redis_milestones(trial: Trial, log: EventLog, setup: Setup) -> Milestones:
     """Return the measured columns as the instruments of ``setup`` would have recorded them."""
     instruments = Instruments(trial.world.kernel, setup)
-    row = _failover_columns(trial, log) | _sentinel_columns(trial, log)
-    row |= _address_columns(trial, log, instruments)
-    row |= _master_columns(trial, log, instruments, row)
-    row |= _write_columns(trial, log, setup)
-    return row | _count_columns(trial, log)
+    row = _build_failover_columns(trial, log) | _build_sentinel_columns(trial, log)
+    row |= _build_address_columns(trial, log, instruments)
+    row |= _build_master_columns(trial, log, instruments, row)
+    row |= _build_write_columns(trial, log, setup)
+    return row | _build_count_columns(trial, log)
 
 
 def sentinels_of(trial: Trial) -> tuple[Sentinel, ...]:
@@ -55,7 +55,7 @@ def sentinels_of(trial: Trial) -> tuple[Sentinel, ...]:
     return next((manager.programs for manager in managers if isinstance(manager, Sentinels)), ())
 
 
-def _failover_columns(trial: Trial, log: EventLog) -> Milestones:
+def _build_failover_columns(trial: Trial, log: EventLog) -> Milestones:
     row: Milestones = {}
     sdowns = log.all("+sdown", role="master", name=trial.old_master)
     events_by_column = {
@@ -73,17 +73,17 @@ def _failover_columns(trial: Trial, log: EventLog) -> Milestones:
     return row
 
 
-def _column_prefixes(trial: Trial) -> dict[str, str]:
+def _map_column_prefixes(trial: Trial) -> dict[str, str]:
     """Map each Sentinel process (``s1@a``) to its column prefix (``S1``)."""
     return {
         sentinel.name: sentinel.name.partition("@")[0].upper() for sentinel in sentinels_of(trial)
     }
 
 
-def _sentinel_columns(trial: Trial, log: EventLog) -> Milestones:
+def _build_sentinel_columns(trial: Trial, log: EventLog) -> Milestones:
     row: Milestones = {}
     master = trial.old_master
-    for process, prefix in _column_prefixes(trial).items():
+    for process, prefix in _map_column_prefixes(trial).items():
         events = {
             column: log.first(name, entity=process) for column, name in _PER_SENTINEL_EVENTS.items()
         } | {
@@ -96,7 +96,7 @@ def _sentinel_columns(trial: Trial, log: EventLog) -> Milestones:
     return row
 
 
-def _address_columns(trial: Trial, log: EventLog, instruments: Instruments) -> Milestones:
+def _build_address_columns(trial: Trial, log: EventLog, instruments: Instruments) -> Milestones:
     """Return when each Sentinel reports the new address.
 
     The leader does so from +promoted-slave, the others from +switch-master. First and last exclude
@@ -105,12 +105,12 @@ def _address_columns(trial: Trial, log: EventLog, instruments: Instruments) -> M
     row: Milestones = {}
     failed_hosts = {fault.target for fault in trial.config.faults if fault.kind in _HOST_FAULTS}
     reachable = []
-    for process, prefix in _column_prefixes(trial).items():
+    for process, prefix in _map_column_prefixes(trial).items():
         promoted = log.first("+promoted-slave", entity=process)
         switched = log.first("+switch-master", entity=process)
         changed = min((event.at_s for event in (promoted, switched) if event), default=None)
         if changed is not None:
-            row[f"{prefix}_addr_visible"] = observed_s = instruments.address_observed_s(changed)
+            row[f"{prefix}_addr_visible"] = observed_s = instruments.observe_address_s(changed)
             if process.partition("@")[2] not in failed_hosts:
                 reachable.append(observed_s)
     if reachable:
@@ -118,7 +118,7 @@ def _address_columns(trial: Trial, log: EventLog, instruments: Instruments) -> M
     return row
 
 
-def _master_columns(
+def _build_master_columns(
     trial: Trial, log: EventLog, instruments: Instruments, earlier_columns: Milestones
 ) -> Milestones:
     """Return the new master's first write, and the old master's restart, demotion and resync."""
@@ -132,11 +132,11 @@ def _master_columns(
         ]
         if accepting_ns:
             writable_s = (min(accepting_ns) - trial.fault_ns) / NS_PER_S
-            row["new_master_first_write"] = instruments.first_write(writable_s)
+            row["new_master_first_write"] = instruments.observe_first_write_s(writable_s)
     demotion = log.first("role", entity=old, role="slave")
     if demotion is None:
         return row
-    demoted_s = instruments.role_observed_s(demotion.at_s, killed=True)
+    demoted_s = instruments.observe_role_s(demotion.at_s, killed=True)
     row["old_demoted"] = demoted_s
     recoveries = {
         "restart": log.first("started", entity=old),
@@ -148,7 +148,7 @@ def _master_columns(
             row[f"demote_after_{action}"] = demoted_s - event.at_s
     linked = [event.at_s for event in log.all("link-up", entity=old) if event.at_s >= demotion.at_s]
     if linked:
-        row["old_link_up"] = linked_s = instruments.role_observed_s(linked[0])
+        row["old_link_up"] = linked_s = instruments.observe_role_s(linked[0])
         if restart := recoveries["restart"]:
             row["linkup_after_restart"] = linked_s - restart.at_s
     accepting_starts = [start for start, _ in trial.servers[old].accepting if start < trial.end_ns]
@@ -160,7 +160,7 @@ def _master_columns(
     return row
 
 
-def _write_columns(trial: Trial, log: EventLog, setup: Setup) -> Milestones:
+def _build_write_columns(trial: Trial, log: EventLog, setup: Setup) -> Milestones:
     """Count acknowledged and lost writes, before the fault, after it and after a restart.
 
     The most recently acknowledged writes are lost first: those after the restart (``ret_lost``),
@@ -194,7 +194,7 @@ def _write_columns(trial: Trial, log: EventLog, setup: Setup) -> Milestones:
     }
 
 
-def _count_columns(trial: Trial, log: EventLog) -> Milestones:
+def _build_count_columns(trial: Trial, log: EventLog) -> Milestones:
     attempts = log.all("+try-failover")
     master = trial.old_master
     row: Milestones = {
@@ -203,7 +203,7 @@ def _count_columns(trial: Trial, log: EventLog) -> Milestones:
         "n_switch": len(log.all("+switch-master")),
         "n_sdown": len(log.all("+sdown", role="master", name=master)),
         "n_unsdown": len(log.all("-sdown", role="master", name=master)),
-        "final_master": _final_master(trial),
+        "final_master": _find_final_master(trial),
     }
     if attempts:
         # A Sentinel logs its new epoch immediately before +try-failover.
@@ -223,7 +223,7 @@ def _count_columns(trial: Trial, log: EventLog) -> Milestones:
     return row
 
 
-def _final_master(trial: Trial) -> str:
+def _find_final_master(trial: Trial) -> str:
     """Return the master address that most running Sentinels report at the end."""
     running = [sentinel.answer for sentinel in sentinels_of(trial) if sentinel.process.running]
     return max(sorted(set(running)), key=running.count, default="")

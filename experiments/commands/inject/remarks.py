@@ -78,7 +78,7 @@ def _describe_outlook(trial: Trial) -> str:
         return (
             f"Operators cannot help: {outlook}"
             if targets
-            else "The profile's operators do not help"
+            else "The profile's operators cannot fix this"
         )
     outlook = outlook if targets else "this lasts until an operator acts"
     return f"No operator is on call: {outlook}. To add one: --profile evidence-2026"
@@ -103,13 +103,15 @@ def _affects_no_link(trial: Trial, fault: FaultCommand) -> bool:
 
 
 def _has_no_effect(trial: Trial, index: int, fault: FaultCommand) -> bool:
-    at_ns, events = trial.start_ns + fault.at_ns, _logged_events(trial)
+    at_ns, events = trial.start_ns + fault.at_ns, _list_logged_events(trial)
     if any(event.time_ns == at_ns and event.entity == fault.target for event in events):
         return False
     others = trial.config.faults[:index] + trial.config.faults[index + 1 :]
-    return _logged_events(run_trial(replace(trial.config, faults=others), trace_names)) == events
+    return (
+        _list_logged_events(run_trial(replace(trial.config, faults=others), trace_names)) == events
+    )
 
 
-def _logged_events(trial: Trial) -> list[Record]:
+def _list_logged_events(trial: Trial) -> list[Record]:
     """Return the events that the systems log, excluding the faults themselves."""
     return [record for record in trial.world.trace.records if record.entity != _FAULT_ENTITY]

@@ -34,7 +34,7 @@ _CLIENT_EVENTS: Final = frozenset({"connected", "disconnected", "calls-fail", "c
 
 
 class TrialReport:
-    """The report on one trial, which it runs while recording outages and split brains."""
+    """A report that runs one trial, and records its outages and split brains."""
 
     def __init__(self, config: TrialConfig) -> None:
         self._affected = AffectedApplications()
@@ -79,8 +79,8 @@ class TrialReport:
             sentences.append("No redundancy at the end.")
         return " ".join([*sentences, *[f"{describe_lost_writes(harms)}."] * bool(harms)])
 
-    def event_lines(self, *, complete: bool) -> Iterator[str]:
-        """Yield a heading and one line for each event; unless ``complete``, the main ones only."""
+    def format_events(self, *, complete: bool) -> Iterator[str]:
+        """Yield a heading and a line for each main event, or for every event if ``complete``."""
         start_ns = self.trial.start_ns
         changes = (record for record in self._changes if record.time_ns >= start_ns)
         records = sorted([*self.events, *changes], key=lambda record: record.time_ns)
@@ -111,7 +111,9 @@ def select_main_events(records: Sequence[Record]) -> list[Record]:
             essential.add(index)
         elif is_marked(record) or record.event in _CLIENT_EVENTS:
             by_event.setdefault(record.event, []).append(index)
-    candidates = essential.union(*(_burst_starts(records, group) for group in by_event.values()))
+    candidates = essential.union(
+        *(_find_burst_starts(records, group) for group in by_event.values())
+    )
     counts: Counter[str] = Counter()
     priority = {}
     for index in sorted(candidates):
@@ -122,7 +124,7 @@ def select_main_events(records: Sequence[Record]) -> list[Record]:
     return [records[index] for index in sorted(selected)]
 
 
-def _burst_starts(records: Sequence[Record], indices: Sequence[int]) -> Iterator[int]:
+def _find_burst_starts(records: Sequence[Record], indices: Sequence[int]) -> Iterator[int]:
     """Yield the index of the first event of each burst."""
     yield indices[0]
     for previous, index in pairwise(indices):

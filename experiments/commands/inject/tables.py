@@ -49,7 +49,7 @@ class ColumnQuantiles(NamedTuple):
     largest: float
 
 
-def column_quantiles(rows: Sequence[Milestones]) -> list[ColumnQuantiles]:
+def compute_quantiles(rows: Sequence[Milestones]) -> list[ColumnQuantiles]:
     """Return the quantiles of every numeric column, in order of first appearance."""
     results = []
     for column in columns(rows):
@@ -78,10 +78,10 @@ def describe_user_impact(rows: Sequence[Milestones]) -> str:
     return sentence
 
 
-def main_table(rows: Sequence[Milestones], title: str) -> Table:
+def build_main_table(rows: Sequence[Milestones], title: str) -> Table:
     """Tabulate the impact and the main milestones, over the trials in which each occurred."""
-    by_column = {stats.column: stats for stats in column_quantiles(rows)}
-    table = _empty_table(title, "", "trials")
+    by_column = {stats.column: stats for stats in compute_quantiles(rows)}
+    table = _make_empty_table(title, "", "trials")
     for column, (label, formatter) in _HARMS.items():
         if (stats := by_column.get(column)) and stats.largest:
             table.add_row(label, *_format_quantiles(stats, formatter))
@@ -93,15 +93,15 @@ def main_table(rows: Sequence[Milestones], title: str) -> Table:
     return table
 
 
-def full_table(rows: Sequence[Milestones], title: str) -> Table:
+def build_full_table(rows: Sequence[Milestones], title: str) -> Table:
     """Return the quantiles of every column, under its name in the CSV file."""
-    table = _empty_table(title, "column", "n")
-    for stats in column_quantiles(rows):
+    table = _make_empty_table(title, "column", "n")
+    for stats in compute_quantiles(rows):
         table.add_row(stats.column, *_format_quantiles(stats, _format_decimal))
     return table
 
 
-def _empty_table(title: str, name: str, count: str) -> Table:
+def _make_empty_table(title: str, name: str, count: str) -> Table:
     table = Table(title=title, title_justify="left", box=None, pad_edge=False)
     table.add_column(name, no_wrap=True)
     for heading in (count, "min", "p10", "median", "p90", "max"):
@@ -124,9 +124,9 @@ def format_csv(rows: Sequence[Milestones]) -> str:
     names = columns(rows)
     writer.writerow(["trial", *names])
     for trial, row in enumerate(rows):
-        writer.writerow([trial, *(_csv_cell(row.get(name, "")) for name in names)])
+        writer.writerow([trial, *(_format_csv_cell(row.get(name, "")) for name in names)])
     return text.getvalue()
 
 
-def _csv_cell(value: object) -> object:
+def _format_csv_cell(value: object) -> object:
     return round(value, 6) if isinstance(value, float) else value

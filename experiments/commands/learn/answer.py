@@ -122,7 +122,7 @@ def read_parse_options(dates: str | None, unit: str | None, column: Pairs) -> Pa
 
 
 def read_period(since: str | None, until: str | None) -> Span:
-    """Parse the ends of the observation period that the user gave."""
+    """Parse the user-supplied start and end of the observation period."""
     return Span(_parse_date("since", since), _parse_date("until", until))
 
 

@@ -83,8 +83,8 @@ class CauseClassifier:
                 return cause if cause == NO_FAULT else self._find_or_add(cause)
         if description == REBOOT:
             raise ValueError(
-                "cannot tell whether this reboot was planned; use the output of last -x, or add "
-                f"--cause {REBOOT}=host-crash or --cause {REBOOT}={NO_FAULT}"
+                "cannot determine whether this reboot was planned; use the output of last -x, or "
+                f"add --cause {REBOOT}=host-crash or --cause {REBOOT}={NO_FAULT}"
             )
         for cause, pattern in _KEYWORDS:
             if re.search(pattern, text):

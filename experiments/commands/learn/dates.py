@@ -82,8 +82,8 @@ def detect_date_order(cells: Iterable[Cell], user_order: Order | None) -> Order:
         day, month = (evidence[order] for order in ORDERS)
         raise month.error(
             f"{format_value(month.text)} has the month first, "
-            f"and {format_value(day.text)} on line {day.line} "
-            "the day; use one format for all dates"
+            f"but {format_value(day.text)} on line {day.line} "
+            "has the day first; use one format for all dates"
         )
     if evidence:
         return next(iter(evidence))
@@ -168,7 +168,9 @@ def read_length(text: str, unit: str) -> float:
         if unit not in ("min", "h"):
             first, second = clock.groups()
             readings = f"{int(first)} h {int(second)} min or {int(first)} min {int(second)} s"
-            raise ValueError(f"{format_value(text)} can be {readings}; add --unit h or --unit min")
+            raise ValueError(
+                f"{format_value(text)} could mean {readings}; add --unit h or --unit min"
+            )
         text = f"{text}:00" if unit == "h" else f"0:{text}"
         return sum(
             int(part) * size for part, size in zip(text.split(":"), (3600, 60, 1), strict=True)

@@ -62,12 +62,12 @@ class FaultEffect:
         lengths = (lasts.quantile((part + 0.5) / _BINS) for part in range(_BINS))
         return (
             self.targets
-            * sum(shares[self._nearest_duration_s(length_s)] for length_s in lengths)
+            * sum(shares[self._find_nearest_duration_s(length_s)] for length_s in lengths)
             / _BINS
         )
 
-    def failover_time_s(self, record: str) -> float | None:
-        """Return the longest outage that a failover ends; None if users wait for the repair.
+    def find_failover_time_s(self, record: str) -> float | None:
+        """Return the longest failover time, or None if users must wait for the repair.
 
         If the text of the record names a host or site, every trial there must fail over. Otherwise
         most trials must.
@@ -84,13 +84,13 @@ class FaultEffect:
         """Return whether most outages last as long as the fault."""
         down = [
             trial
-            for trial in self.by_duration[self._nearest_duration_s(length_s)]
+            for trial in self.by_duration[self._find_nearest_duration_s(length_s)]
             if trial.down_s > 0
         ]
         waiting = sum(trial.serving == "after repair" for trial in down)
         return waiting > len(down) / 2
 
-    def _nearest_duration_s(self, length_s: float) -> float:
+    def _find_nearest_duration_s(self, length_s: float) -> float:
         return min(
             self.by_duration, key=lambda tried_s: abs(log(max(tried_s, 1e-9) / max(length_s, 1e-9)))
         )

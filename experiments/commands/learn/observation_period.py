@@ -36,7 +36,9 @@ def infer_period(starts: Sequence[datetime], stated: Span, now: datetime) -> Obs
     """Return the period in which outages were recorded; raise ValueError if it is unknown."""
     if stated.since is None and len(starts) < 2:
         subject = "one outage" if starts else "a list without outages"
-        raise ValueError(f"{subject} does not show the observation period; add --since 2024-01-01")
+        raise ValueError(
+            f"cannot infer the observation period from {subject}; add --since 2024-01-01"
+        )
     starts = sorted(starts)
     gaps = [later - earlier for earlier, later in pairwise(starts)] or [timedelta()]
     mean_gap, longest = sum(gaps, timedelta()) / len(gaps), max(gaps)

@@ -162,7 +162,7 @@ def _read_table(rows: Sequence[_Row], file: str, options: ParseOptions) -> Recor
     table = _find_header(rows, file, options)
     rows = [row for row in table.rows if not _SUMS.match(next(filter(None, row.cells), "").strip())]
     rows, recoveries = _split_by_state(rows, table.headers)
-    rows, without_impact = _keep_customer_impact(rows, table)
+    rows, without_impact = _filter_by_customer_impact(rows, table)
     dated = [table.roles[role] for role in ("start", "date", "end") if role in table.roles]
     cells = [
         Cell(row.cells[index], file, row.line)
@@ -176,13 +176,13 @@ def _read_table(rows: Sequence[_Row], file: str, options: ParseOptions) -> Recor
     _reject_time_series(outages, file)
     if recoveries and not any(outage.lasted_s for outage in outages):
         outages = _pair_recoveries(outages, [reader.outage(row) for row in recoveries])
-    notes = [*_note_unread_end(table, order), *_note_minor(outages)]
+    notes = [*_note_possible_end_column(table, order), *_note_low_severity(outages)]
     if without_impact:
         notes.append(f"{without_impact} incidents without customer impact are excluded")
     return Records(outages, notes=tuple(notes))
 
 
-def _keep_customer_impact(rows: list[_Row], table: _Table) -> tuple[list[_Row], int]:
+def _filter_by_customer_impact(rows: list[_Row], table: _Table) -> tuple[list[_Row], int]:
     """Keep the rows with a customer impact, if the table records it; count the others."""
     index = table.roles.get("start")
     if index is None or "impact" not in table.headers[index].lower():
@@ -191,7 +191,7 @@ def _keep_customer_impact(rows: list[_Row], table: _Table) -> tuple[list[_Row], 
     return with_impact, len(rows) - len(with_impact)
 
 
-def _note_minor(outages: Sequence[Outage]) -> Iterator[str]:
+def _note_low_severity(outages: Sequence[Outage]) -> Iterator[str]:
     """Yield a note on low-severity outages, and how to exclude them."""
     marks = Counter(
         word for outage in outages for word in re.findall(r"\[(\w+ \w+)\]$", outage.what)
@@ -216,8 +216,8 @@ def _reject_time_series(outages: Sequence[Outage], file: str) -> None:
         raise SpecError(file, 0, 0, message)
 
 
-def _note_unread_end(table: _Table, order: Order) -> Iterator[str]:
-    """Yield a note on an unrecognised column that may be the end of outages."""
+def _note_possible_end_column(table: _Table, order: Order) -> Iterator[str]:
+    """Yield a note if an unrecognised column may contain the end times of outages."""
     if {"end", "length"} & table.roles.keys() or not table.rows:
         return
     for index, cell in enumerate(table.rows[0].cells[: len(table.headers)]):
@@ -254,7 +254,7 @@ def _split_by_state(rows: list[_Row], headers: Sequence[str]) -> tuple[list[_Row
 
 
 def _pair_recoveries(outages: Sequence[Outage], recoveries: Sequence[Outage]) -> tuple[Outage, ...]:
-    """End each outage when the same monitor was up again."""
+    """Set the end of each outage to the next recovery of the same monitor."""
     return tuple(
         replace(
             outage,

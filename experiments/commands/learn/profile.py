@@ -26,10 +26,10 @@ from sengu.experiments.commands.learn.outage_tables import LOW_SEVERITY_MARK
 from sengu.experiments.commands.learn.rates import (
     Exposure,
     apportion_unclassified,
+    compute_rate_per_year,
     estimate_duration,
     estimate_observed,
     estimate_unobserved,
-    mean_rate_per_year,
 )
 from sengu.experiments.commands.learn.significance import describe_last_year, describe_trend
 from sengu.experiments.commands.learn.yearly_counts import FaultCount
@@ -190,7 +190,7 @@ def _estimate_from_outages(
         raise SpecError("records", 0, 0, str(error)) from None
     recorded = recorded.within(period)
     outages = recorded.counted
-    assumed = " (assumed: set since and until)" if period.assumed else ""
+    assumed = " (assumed; override with --since and --until)" if period.assumed else ""
     summary = [
         f"{_format_count(len(outages), 'outage')} in {period.years:.3g} years, "
         f"from {period}{assumed}."
@@ -256,7 +256,8 @@ def _calibrate_to_design(
     expected = {
         cause: number
         for cause, effect in effects.items()
-        if (number := _outage_rate(causes.faults[cause], effect, least_s) * period.years) > 0
+        if (number := _compute_outage_rate(causes.faults[cause], effect, least_s) * period.years)
+        > 0
     }
     base_rate = sum(expected.values()) / period.years
     summary = [
@@ -277,7 +278,7 @@ def _calibrate_to_design(
     }
 
     def estimate_rates(outages_per_round: Mapping[str, float]) -> Iterator[tuple[str, FaultSpec]]:
-        """Yield each fault, given its outages per round of injections on all targets."""
+        """Yield each fault with its rate, given the outages per round of injections."""
         for cause in {**observed, **expected}:
             fault, effect = causes.faults[cause], effects.get(cause)
             exposure = _compute_exposure(
@@ -305,12 +306,14 @@ def _calibrate_to_design(
 def _describe_missed_failovers(
     recorded: _ClassifiedOutages, effects: Mapping[str, FaultEffect], design: str
 ) -> Iterator[str]:
-    """Yield a note on outages that lasted far longer than the design's failover there."""
+    """Yield a note on outages that lasted far longer than a simulated failover."""
     for cause, outages in recorded.known.items():
         effect = effects.get(cause)
         longer, expected_s = [], 0.0
         for outage in outages:
-            failover_s = effect.failover_time_s(outage.where or outage.what) if effect else None
+            failover_s = (
+                effect.find_failover_time_s(outage.where or outage.what) if effect else None
+            )
             if (
                 failover_s
                 and outage.lasted_s
@@ -335,12 +338,12 @@ def _compute_exposure(
         return Exposure(period.years, effect.targets if effect else 1.0, description)
     one_in = effect.targets / outages_per_round
     subject = f"one in {one_in:.2g} such faults" if one_in > 1.05 else "each such fault"
-    return Exposure(period.years, outages_per_round, f"{subject} is an outage in {design}")
+    return Exposure(period.years, outages_per_round, f"{subject} causes an outage in {design}")
 
 
-def _outage_rate(fault: FaultSpec, effect: FaultEffect, least_s: float) -> float:
+def _compute_outage_rate(fault: FaultSpec, effect: FaultEffect, least_s: float) -> float:
     """Return the outages a year that the fault causes at the base profile's rate."""
-    return mean_rate_per_year(fault) * effect.outages(fault.lasts, least_s)
+    return compute_rate_per_year(fault) * effect.outages(fault.lasts, least_s)
 
 
 def _estimate_without_design(
@@ -386,8 +389,8 @@ def _count_targets(fault: FaultSpec, outages: Sequence[Outage], context: Learnin
             outages[0].place,
             0,
             0,
-            f"{quote_examples([outages[0].what])} needs the number of your {group}; add "
-            f"--design my-design.yaml, or --count {group}=3",
+            f"the rate of {quote_examples([outages[0].what])} depends on how many {group} you "
+            f"have; add --design my-design.yaml, or --count {group}=3",
         )
     return count
 
@@ -399,7 +402,9 @@ def _estimate_from_hosts(
     machines = sorted({name for file in records for name in file.machines})
     since, until = context.span.since or datetime.min, context.span.until or datetime.max
     down = (
-        outage for name in machines for outage in merge_overlapping(_list_outages_of(name, records))
+        outage
+        for name in machines
+        for outage in merge_overlapping(_list_host_outages(name, records))
     )
     classified = _classify((outage for outage in down if since <= outage.start < until), causes)
     spans = [
@@ -428,7 +433,7 @@ def _estimate_from_hosts(
     return summary, faults
 
 
-def _list_outages_of(machine: str, records: Sequence[Records]) -> Iterator[Outage]:
+def _list_host_outages(machine: str, records: Sequence[Records]) -> Iterator[Outage]:
     return (outage for file in records for outage in file.outages if outage.where == machine)
 
 

@@ -44,7 +44,7 @@ def learn(
     seed: int = 0,
     workers: int = 0,
 ) -> Profile:
-    """Estimate a profile from your own outage records: your MTBFs replace published rates.
+    """Estimate a profile from your own outage records, to replace the published failure rates.
 
     Each rate comes with the number of events and years behind it. The description summarises the
     records, and says whether the last year was significantly worse than the others.

@@ -64,7 +64,7 @@ def apportion_unclassified(
 ) -> RateFactors:
     """Apportion the outages without a cause among all causes, by their likelihood.
 
-    ``known`` has the recorded outages of each cause, and ``expected`` the number that the base
+    ``observed`` has the recorded outages of each cause, and ``expected`` the number that the base
     profile predicts for the same period.
     """
     unobserved = sum(number for cause, number in expected.items() if not observed.get(cause))
@@ -100,7 +100,9 @@ def estimate_unobserved(
 ) -> FaultSpec:
     """Return the fault at ``factor`` times the base rate, capped by the records' upper bound."""
     assert fault.every is not None
-    max_per_year = _rate_interval(unclassified, exposure.years)[1] / exposure.outages_per_round
+    max_per_year = (
+        _compute_rate_interval(unclassified, exposure.years)[1] / exposure.outages_per_round
+    )
     evidence = _describe_evidence(0, exposure)
     if unclassified:
         evidence = f"its share of {unclassified} outages without a cause; {exposure.description}"
@@ -114,7 +116,7 @@ def _scale_rate(every: Distribution, factor: float, max_per_year: float) -> Dist
     mean_s = every.mean_s / factor
     match every:
         case Counted():
-            low, high = _rate_interval(round(every.events), every.years)
+            low, high = _compute_rate_interval(round(every.events), every.years)
         case Ranged():
             low, high = YEAR_S / every.high_s, YEAR_S / every.low_s
         case _:
@@ -136,14 +138,14 @@ def _round_duration_s(seconds: float) -> float:
 
 
 def _describe_evidence(outages: int, exposure: Exposure) -> str:
-    low, high = _rate_interval(outages, exposure.years)
+    low, high = _compute_rate_interval(outages, exposure.years)
     upper = _format_rate(high)
     between = f"between {_format_rate(low)} and {upper}" if outages else f"{upper} at most"
     observed = f"{outages or 'none'} in {exposure.years:.3g} years"
     return f"{observed}, so {between} (95 %); {exposure.description}"
 
 
-def _rate_interval(events: int, years: float) -> tuple[float, float]:
+def _compute_rate_interval(events: int, years: float) -> tuple[float, float]:
     """Return the 95 % confidence interval of a Poisson rate, per year."""
     interval = poisson_rate(events, years)
     assert interval.low is not None
@@ -158,7 +160,7 @@ def _format_rate(per_year: float) -> str:
 
 
 def _round_significant(number: float, digits: int = 2) -> float:
-    """Round to significant digits, but never before the decimal point; return an int if whole."""
+    """Round to significant digits, keeping all integer digits; return an int if whole."""
     rounded = round(number, max(0, digits - 1 - math.floor(math.log10(number)))) if number else 0
     return int(rounded) if rounded == int(rounded) else rounded
 
@@ -177,7 +179,7 @@ def fit_durations(lengths_s: Sequence[float]) -> Distribution | None:
 def estimate_duration(
     fault: FaultSpec, outages: Sequence[Outage], effect: FaultEffect | None
 ) -> Distribution | None:
-    """Fit the duration of a fault to the recorded outages, if they measure it.
+    """Fit the duration of a fault to the recorded outages, if they reflect that duration.
 
     If the design fails over, an outage ends long before its fault does.
     """
@@ -191,7 +193,7 @@ def estimate_duration(
     return fitted if fitted.median_s > fault.lasts.median_s else None
 
 
-def mean_rate_per_year(fault: FaultSpec) -> float:
+def compute_rate_per_year(fault: FaultSpec) -> float:
     """Return the mean rate of the fault on each target, per year."""
     lasts_s = fault.lasts.mean_s if fault.lasts is not None else 0.0
     return YEAR_S / (fault.every.mean_s + lasts_s) if fault.every is not None else 0.0

@@ -42,15 +42,15 @@ def describe_last_year(outages: Sequence[Outage], period: ObservationPeriod) -> 
         return ""
     in_year = [outage for outage in outages if begins <= outage.start < ends]
     expected = len(outages) / period.years * part
-    p_value = poisson_tail(len(in_year), expected)
+    p_value = compute_poisson_tail(len(in_year), expected)
     if len(in_year) < expected:
-        p_value = 1 - poisson_tail(len(in_year) + 1, expected)
+        p_value = 1 - compute_poisson_tail(len(in_year) + 1, expected)
     comparisons = [(pluralise(len(in_year), "outage"), _format_count(expected), p_value)]
     lengths = [outage.lasted_s for outage in outages if outage.lasted_s]
     if lengths and in_year:
         total_s = sum(outage.lasted_s or 0.0 for outage in in_year)
         expected_s = expected * sum(lengths) / len(lengths)
-        p_value = compound_poisson_tail(total_s, expected, lengths)
+        p_value = compute_compound_poisson_tail(total_s, expected, lengths)
         p_value = p_value if total_s >= expected_s else 1 - p_value
         comparisons.append(
             (f"{format_seconds(total_s)} of downtime", format_seconds(expected_s), p_value)
@@ -71,18 +71,18 @@ def describe_trend(cause: str, outages: Sequence[Outage], period: ObservationPer
     if before < _MIN_YEAR_FRACTION or part < _MIN_YEAR_FRACTION:
         return ""
     # Without a trend, the outages would be split between the periods by their lengths.
-    p_value = binomial_tail(len(in_year), others, part / (part + before))
+    p_value = compute_binomial_tail(len(in_year), others, part / (part + before))
     if p_value > _TREND_P_VALUE:
         return ""
     per_year = others / before
     return (
         f"{cause} got worse: {len(in_year)} in {year}, "
-        f"and {_format_count(per_year)} a year before. "
-        f"By chance that happens in 1 of {1 / p_value:,.0f} cases."
+        f"up from {_format_count(per_year)} a year. "
+        f"The probability of this happening by chance is 1 in {1 / p_value:,.0f}."
     )
 
 
-def binomial_tail(count: int, others: int, share: float) -> float:
+def compute_binomial_tail(count: int, others: int, share: float) -> float:
     """Return P(at least ``count`` of all outages fall into this ``share`` of the time)."""
     from scipy.special import betainc
 
@@ -101,14 +101,14 @@ def _format_count(expected: float) -> str:
     return f"{expected:.0f}" if expected >= 3 else f"{expected:.1f}".removesuffix(".0")
 
 
-def poisson_tail(count: int, expected: float) -> float:
+def compute_poisson_tail(count: int, expected: float) -> float:
     """Return P(at least ``count`` outages) for a Poisson distribution with this mean."""
     from scipy.special import gammainc
 
     return float(gammainc(count, expected)) if count else 1.0
 
 
-def compound_poisson_tail(total: float, expected: float, lengths: Sequence[float]) -> float:
+def compute_compound_poisson_tail(total: float, expected: float, lengths: Sequence[float]) -> float:
     """Return P(total duration >= ``total``), each outage drawn from ``lengths`` (Panjer)."""
     step = total / _STEPS
     if not step:

@@ -1,4 +1,4 @@
-"""Count the faults that cause an outage over whole simulated years, in which masters move.
+"""Count outage-causing faults over whole simulated years, so that failovers are included.
 
 After a failover the master is elsewhere, and other faults matter. Of three links between zones, one
 is critical at first, and two once the master is in the zone without applications.

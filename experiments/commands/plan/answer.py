@@ -20,22 +20,21 @@ from sengu.experiments.commands.plan.runbook import (
     find_initial_masters,
     list_health_checks,
 )
-from sengu.experiments.commands.plan.strategies import RolloutStrategy, longest_wait_s
+from sengu.experiments.commands.plan.strategies import RolloutStrategy, compute_longest_wait_s
 from sengu.experiments.results.formatting import format_seconds
 from sengu.experiments.spec.phrases import pluralise
 
 if TYPE_CHECKING:
     from rich.table import Table
 
-_SPLIT_BRAIN_LOSS: Final = ", and writes of new connections to the wrong master are lost too"
+_SPLIT_BRAIN_LOSS: Final = ", and writes on new connections to the wrong master are also lost"
 _WAIT_NOTE: Final = "After each step, wait until {waits} and these health checks pass:"
 _NAIVE_ORDER: Final = "hosts in name order, each as soon as the previous one answers."
 
 
 def _format_worst(strategy: RolloutStrategy) -> str:
-    return (
-        f"at worst {round(max(longest_wait_s(trial.writes) for trial in strategy.courses), 1):g} s"
-    )
+    worst_s = max(compute_longest_wait_s(trial.writes) for trial in strategy.courses)
+    return f"at worst {round(worst_s, 1):g} s"
 
 
 class PlanNotes(NamedTuple):
@@ -65,17 +64,17 @@ class PlanNotes(NamedTuple):
 
     @property
     def left(self) -> Mapping[str, str]:
-        """The released name of `skipped_hosts`."""
+        """A backward-compatible alias of `skipped_hosts`."""
         return self.skipped_hosts
 
     @property
     def strangers(self) -> tuple[str, ...]:
-        """The released name of `unknown_hosts`."""
+        """A backward-compatible alias of `unknown_hosts`."""
         return self.unknown_hosts
 
     @property
     def invented(self) -> frozenset[str]:
-        """The released name of `assumed_hosts`."""
+        """A backward-compatible alias of `assumed_hosts`."""
         return self.assumed_hosts
 
 
@@ -118,9 +117,9 @@ class Plan(Rows):
             line.what.split()[-1].rpartition("@")[2] for line in self.steps
         }
         self._prerequisites = [*names.needs]
-        self.writes_stop_s = round(longest_wait_s(best.middle.writes), 1)
-        self.careless_s = round(longest_wait_s(careless.middle.writes), 1)
-        self.two_masters_s = round(longest_wait_s(best.middle.two_masters), 1)
+        self.writes_stop_s = round(compute_longest_wait_s(best.middle.writes), 1)
+        self.careless_s = round(compute_longest_wait_s(careless.middle.writes), 1)
+        self.two_masters_s = round(compute_longest_wait_s(best.middle.two_masters), 1)
         self.writes_lost = round(best.middle.lost)
         self.careless_lost = round(careless.middle.lost)
 
@@ -150,7 +149,7 @@ class Plan(Rows):
         yield from self.first
         yield "Start only if the health checks below pass. Fix any failure first."
         yield Verbatim("\n".join(["", *self._list_commands(), ""]))
-        served = "all clients write" if self.design.spec.stores else "all users are served"
+        served = "all clients can write" if self.design.spec.stores else "all users are served"
         waits = served if self.best.manner.waits == "served" else "all replicas have caught up"
         yield _WAIT_NOTE.format(waits=waits)
         yield Verbatim("\n".join(["", *(f"    {check}" for check in self.healthy_again), ""]))
@@ -211,7 +210,7 @@ class Plan(Rows):
         sets = " ".join(f"--set {shlex.quote(setting)}" for setting in change.settings)
         yield (
             f"Recommended first: {change.text}{price}. Then users {self.impact_phrase} for "
-            f"{round(longest_wait_s(rollout.middle.writes), 1):g} s{lost}. "
+            f"{round(compute_longest_wait_s(rollout.middle.writes), 1):g} s{lost}. "
             f"To plan with this change, add `{sets}`."
         )
 
@@ -259,17 +258,17 @@ class Plan(Rows):
 
     @property
     def warnings(self) -> list[str]:
-        """Second failures that would end service; hosts that depend on each other are grouped."""
+        """Warnings about second failures that would cause an outage, grouped by host."""
         groups: dict[frozenset[str], list[str]] = {}
         warnings = []
         for host, others in self.dangers.items():
             groups.setdefault(frozenset((host, *others)), []).append(host)
-        for hosts, away in groups.items():
-            if len(away) == len(hosts) > 2:
+        for hosts, down_hosts in groups.items():
+            if len(down_hosts) == len(hosts) > 2:
                 named = ", ".join(sorted(hosts))
                 warnings.append(f"While one of {named} is down, losing another causes an outage.")
                 continue
-            for host in away:
+            for host in down_hosts:
                 lost = " or ".join(self.dangers[host])
                 warnings.append(
                     f"While {host} is down, losing {lost} causes an outage until it is back."
@@ -321,7 +320,7 @@ class Plan(Rows):
             f"{pluralise(self.careless_lost, 'lost write')}: the master's host first, and each "
             "host as soon as the previous one answers."
         )
-        if two_s := round(longest_wait_s(self.careless.middle.two_masters), 1):
+        if two_s := round(compute_longest_wait_s(self.careless.middle.two_masters), 1):
             yield f"It also lets two masters accept writes for {two_s:g} s{_SPLIT_BRAIN_LOSS}."
 
     def _build_table(self) -> Table:

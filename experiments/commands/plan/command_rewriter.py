@@ -12,7 +12,11 @@ from pathlib import PurePath
 from typing import Final
 
 from sengu.experiments.api.designs import Design
-from sengu.experiments.commands.plan.shell_quoting import expand_markers, local_word, remote_word
+from sengu.experiments.commands.plan.shell_quoting import (
+    expand_markers,
+    mark_local_word,
+    mark_remote_word,
+)
 from sengu.models.assembly.configs.config import Config
 from sengu.models.assembly.configs.deployment import Deployment
 from sengu.models.assembly.configs.programs import SYSTEMD
@@ -41,7 +45,7 @@ _REDIS_CLI: Final = re.compile(r"redis-cli (?:-h (\S+)( -p \S+)?|--cluster call 
 _PACKAGE_BIN_DIRS: Final = ("/usr/bin", "/usr/sbin", "/bin", "/sbin", ".")
 _PACKAGES: Final = {"etcd-server": "etcd"}
 _SYNC_STANDBY_WARNING: Final = (
-    "Commits block while no synchronous standby runs, which this prediction omits. For the "
+    "Commits block while no synchronous standby is running; this prediction omits that. For the "
     "maintenance, run on each host: `ALTER SYSTEM SET synchronous_standby_names = ''; "
     "SELECT pg_reload_conf()`. Restore it afterwards."
 )
@@ -55,7 +59,7 @@ _RPM_NAMES: Final = {
 _POD_PREREQUISITES: Final = (
     "kubectl must use the namespace of the pods: `kubectl config set-context --current "
     "--namespace NAME`.",
-    "`kubectl get pods -o wide` must show these names, each on a node of its own. If not, pass "
+    "`kubectl get pods -o wide` must show these names, each on a separate node. If not, pass "
     "its output along with the manifests; `sengu check` shows what would block a drain.",
 )
 
@@ -79,13 +83,13 @@ class CommandRewriter:
         self._logins = dict(self._find_logins())
 
     def _find_logins(self) -> Iterator[tuple[str, str]]:
-        """Yield the SSH address or real name of each host that has another name in the design."""
+        """Yield each host whose SSH address or real name differs from its name in the design."""
         files = (aliases for config in self.deployment.configs for aliases in own_aliases(config))
         words = {word for aliases in files for word in aliases.names}
         for word in sorted(words | {folder.name for folder in self.deployment.copies}):
             aliases, name = self.deployment.machines.words(word), as_name(word)
             if name in self.design.hosts and name not in (word, *aliases):
-                yield name, next(filter(is_address, aliases), local_word(word))
+                yield name, next(filter(is_address, aliases), mark_local_word(word))
 
     def __call__(self, command: str, store: str = "") -> str:
         """Return the rewritten command; ``store`` is the data store that it concerns."""
@@ -142,10 +146,11 @@ class CommandRewriter:
             config for config in self.deployment.configs if folder in PurePath(config.name).parents
         )
         return bool(
-            self.host(folder.name, as_name(folder.name)) or any(map(self._host_of, configs))
+            self.host(folder.name, as_name(folder.name))
+            or any(map(self._find_config_host, configs))
         )
 
-    def _host_of(self, config: Config) -> str:
+    def _find_config_host(self, config: Config) -> str:
         own_names = (
             word for aliases in own_aliases(config) for word in (*aliases.addresses, *aliases.names)
         )
@@ -157,13 +162,17 @@ class CommandRewriter:
         return self.host(*words)
 
     def _find_own_configs(self, program: ConfiguredProgram, host: str) -> list[Config]:
-        return [config for config in self.deployment.of(program) if self._host_of(config) == host]
+        return [
+            config
+            for config in self.deployment.of(program)
+            if self._find_config_host(config) == host
+        ]
 
     def _find_configs(self, program: ConfiguredProgram, host: str) -> list[Config]:
         """Return a host's configurations; a host without any is assumed to be like the others."""
         return self._find_own_configs(program, host) or self.deployment.of(program)
 
-    def _path_on_host(self, path: str) -> str:
+    def _map_to_host_path(self, path: str) -> str:
         """Map a copy (``db1/etc/patroni.yml``, ``db1/patroni/a.yml``) to its path on the host."""
         file = PurePath(path)
         _, etc, rest = f"/{file.as_posix()}".rpartition("/etc/")
@@ -174,12 +183,12 @@ class CommandRewriter:
     def _find_unit(self, program: str, host: str) -> Config | None:
         files = self.deployment.of(SYSTEMD)
         units = [unit for unit in files if program and started_program(unit.root) == program]
-        return min(units, key=lambda unit: self._host_of(unit) != host, default=None)
+        return min(units, key=lambda unit: self._find_config_host(unit) != host, default=None)
 
     # Program by program ------------------------------------------------------------------------
 
     def _rewrite_units(self, command: str, host: str) -> str:
-        """Use the names of the user's systemd units; apt cannot upgrade an unpackaged program."""
+        """Substitute the user's systemd unit names, and handle programs that apt cannot upgrade."""
         install = re.search(r"apt-get update && apt-get install --only-upgrade ([\w-]+)", command)
         program = _PACKAGES.get(install[1], install[1]) if install else ""
         unit = self._find_unit(program, host)
@@ -189,14 +198,14 @@ class CommandRewriter:
         ):
             if program == "patroni":  # "Upgrading" in its manual
                 pip = "pip3" if str(file.parent) == "/usr/local/bin" else file.parent / "pip"
-                return f"ssh {host} {remote_word(str(pip))} install --upgrade patroni"
+                return f"ssh {host} {mark_remote_word(str(pip))} install --upgrade patroni"
             self.needs[f"{file} is not packaged: replace INSTALL with your command."] = None
             then = "" if program == "consul" else f" && systemctl restart {program}"
             command = f"ssh {host} 'INSTALL{then}'"
 
         def rename_unit(match: re.Match[str]) -> str:
             own_unit = self._find_unit(match[2], host)
-            return match[1] + ((own_unit and _unit_name(own_unit)) or match[2])
+            return match[1] + ((own_unit and _parse_unit_name(own_unit)) or match[2])
 
         return re.sub(r"(systemctl \w+ (?:--now )?)([\w-]+)(?![\w@-])", rename_unit, command)
 
@@ -211,19 +220,19 @@ class CommandRewriter:
         for config in self._find_own_configs(PATRONI_FILES, host):
             if member := _read_option(config.root, "name"):
                 command = command.replace(
-                    f"--candidate {host} ", f"--candidate {remote_word(member)} "
+                    f"--candidate {host} ", f"--candidate {mark_remote_word(member)} "
                 )
         if (scope := _read_option(files[0].root, "scope")) and "patronictl" in command:
             order = rf"( (?:list|switchover|--wait) ){re.escape(as_name(scope))}(?!\S)"
-            command = re.sub(order, lambda match: match[1] + remote_word(scope), command)
+            command = re.sub(order, lambda match: match[1] + mark_remote_word(scope), command)
         started = _parse_exec_start(unit) if unit else ["patroni"]
         named = [word for word in started[1:] if word.startswith("/") and "%" not in word]
-        file = next(iter(named), self._path_on_host(files[0].name))
+        file = next(iter(named), self._map_to_host_path(files[0].name))
         if not file:
             file = CONFIG_FILE
             self.needs[f"Check that Patroni's configuration file is {file} on all hosts."] = None
         if re.fullmatch(r"/etc/patroni/\d+-.+\.yml", file) and not named:
-            instance_unit = remote_word(f"patroni@{PurePath(file).stem}")
+            instance_unit = mark_remote_word(f"patroni@{PurePath(file).stem}")
             command = re.sub(
                 r"(systemctl \w+ )patroni\b", lambda match: match[1] + instance_unit, command
             )
@@ -233,7 +242,9 @@ class CommandRewriter:
             if str(folder) in (*_PACKAGE_BIN_DIRS, "/usr/local/bin")
             else folder / "patronictl"
         )
-        return command.replace(PATRONICTL, f"{remote_word(str(tool))} -c {remote_word(file)}")
+        return command.replace(
+            PATRONICTL, f"{mark_remote_word(str(tool))} -c {mark_remote_word(file)}"
+        )
 
     def _rewrite_postgresql(self, command: str, host: str) -> str:
         """Rewrite port, data directory, account and replication slots, without Patroni."""
@@ -251,7 +262,7 @@ class CommandRewriter:
         if (port := current_conninfo.get("port", "")).isdecimal() and port != "5432":
             command = command.replace("postgres psql", f"postgres -- psql -p {port}")
         if "pg_promote" in command:
-            others = (config.root for config in files if self._host_of(config) != host)
+            others = (config.root for config in files if self._find_config_host(config) != host)
             slots = (_read_option(root, "primary_slot_name") for root in others)
             create_slot = "SELECT pg_create_physical_replication_slot('{}', true); "
             create_slots = "".join(
@@ -281,7 +292,7 @@ class CommandRewriter:
         return command
 
     def _rewrite_for_rpm(self, command: str) -> str:
-        """Translate apt to dnf, and add the restart that only Debian's packages are known to do."""
+        """Translate apt commands to dnf, adding the restart that Debian's packages perform."""
         command = command.replace("/etc/mysql/mysql.conf.d/", "/etc/my.cnf.d/")
         for debian, rpm in _RPM_NAMES.items():
             command = re.sub(rf"(?<=[ ']){re.escape(debian)}(?![\w-])", rpm, command)
@@ -328,7 +339,7 @@ class CommandRewriter:
             keys = {"--cacert": "trusted-ca-file", "--cert": "cert-file", "--key": "key-file"}
             for option, key in keys.items() if scheme == "https" else ():
                 words += [option, *root.values(key)[:1]] if root.values(key) else []
-            return f"{match[0]} {' '.join(map(remote_word, words))}"
+            return f"{match[0]} {' '.join(map(mark_remote_word, words))}"
 
         return re.sub(r"ssh (\S+) etcdctl", add_options, command)
 
@@ -345,7 +356,7 @@ class CommandRewriter:
         if not is_local or port not in ("", "8500", "-1"):
             endpoint = f"{'127.0.0.1' if is_local else host}:{port or 8500}"
             command = command.replace(
-                "consul info", f"consul info -http-addr={remote_word(endpoint)}"
+                "consul info", f"consul info -http-addr={mark_remote_word(endpoint)}"
             )
         if any(is_enabled(root.at("acl", "enabled")) for root in roots):
             self.needs["Consul needs a token: enter it with `read -rs TOKEN`."] = None
@@ -388,10 +399,10 @@ class CommandRewriter:
         address = socket.rpartition("@")[2].replace("*:", ":")
         if not address.startswith("/"):
             address = f"TCP:{'127.0.0.1' if address.startswith(':') else ''}{address}"
-        return command.replace("/run/haproxy/admin.sock", remote_word(address))
+        return command.replace("/run/haproxy/admin.sock", mark_remote_word(address))
 
     def _rewrite_mysql(self, command: str) -> str:
-        def port_on(host: str) -> str:
+        def find_port(host: str) -> str:
             lines = (
                 line
                 for file in self._find_configs(MYSQL_FILES, host)
@@ -402,11 +413,11 @@ class CommandRewriter:
 
         def add_client_port(match: re.Match[str]) -> str:
             self.needs["`mysql` needs an administrator's account in your ~/.my.cnf."] = None
-            return f"{match[0]} -P {port}" if (port := port_on(match[1])) else match[0]
+            return f"{match[0]} -P {port}" if (port := find_port(match[1])) else match[0]
 
         def add_source_port(match: re.Match[str]) -> str:
             return (
-                f"{match[0]}, {match[1]}_PORT={port}" if (port := port_on(match[2])) else match[0]
+                f"{match[0]}, {match[1]}_PORT={port}" if (port := find_port(match[2])) else match[0]
             )
 
         lines = [line for root in self._list_roots(MYSQL_FILES) for line in root.everywhere()]
@@ -447,7 +458,7 @@ class CommandRewriter:
             old, new = (*line.words[1:], "", "")[:2]
             if f" {old.upper()} " in command and "redis-cli" in command:
                 if new:
-                    command = command.replace(f" {old.upper()} ", f" {local_word(new)} ")
+                    command = command.replace(f" {old.upper()} ", f" {mark_local_word(new)} ")
                 else:
                     problem = f"This runbook needs {old.upper()}, which rename-command disables."
                     self.needs[f"{problem} Enable it first."] = None
@@ -466,7 +477,7 @@ class CommandRewriter:
         versions = (
             store.version for store in (self.design.redis | self.design.redis_cluster).values()
         )
-        paths = (self._path_on_host(config.name) for config in files)
+        paths = (self._map_to_host_path(config.name) for config in files)
         if any("valkey" in text for text in (*versions, *paths)):
             return re.sub(r"\bredis-(cli|server|sentinel)\b", r"valkey-\1", command)
         return command
@@ -478,7 +489,7 @@ class CommandRewriter:
             config.root
             for config in self._find_configs(SENTINEL_FILES if is_sentinel else REDIS_FILES, host)
         ]
-        port = _port_of(roots[0]) if is_sentinel and roots else ""
+        port = _read_port(roots[0]) if is_sentinel and roots else ""
         port = port or ("" if is_sentinel else self._find_redis_ports(store).get(host, ""))
         if match[3]:
             words = f"redis-cli --cluster call {host}:{port or default_port}"
@@ -487,7 +498,7 @@ class CommandRewriter:
         else:
             words = match[0]
         root = next(
-            (candidate for candidate in roots if _port_of(candidate) == port),
+            (candidate for candidate in roots if _read_port(candidate) == port),
             next(iter(roots), None),
         )
         if root is None:
@@ -499,7 +510,7 @@ class CommandRewriter:
                 "--key": "tls-key-file",
             }
             tls_options = (
-                f" {name} {local_word(file)}"
+                f" {name} {mark_local_word(file)}"
                 for name, key in keys.items()
                 if (file := _read_option(root, key))
             )
@@ -515,7 +526,7 @@ class CommandRewriter:
         return words
 
     def _find_redis_ports(self, store: str) -> dict[str, str]:
-        """Return the Redis port of a store on each host, as its peers or its own file give it."""
+        """Return a store's Redis port on each host, from its own or its peers' configuration."""
         by_host: dict[str, str] = {}
         for host, port in self._list_redis_peers(store):
             by_host.setdefault(self.host(host), port)
@@ -526,10 +537,10 @@ class CommandRewriter:
                 and program.host not in by_host
             ):
                 own = [
-                    _port_of(file.root)
+                    _read_port(file.root)
                     for file in self._find_own_configs(REDIS_FILES, program.host)
                 ]
-                others = [*by_host.values(), *map(_port_of, self._list_roots(REDIS_FILES))]
+                others = [*by_host.values(), *map(_read_port, self._list_roots(REDIS_FILES))]
                 ports = [port for port in others if port in own] or own or others
                 by_host[program.host] = ports[0] if ports else ""
         return {host: port for host, port in by_host.items() if port.isdecimal()}
@@ -557,7 +568,7 @@ def _read_option(root: Directive, *keys: str) -> str:
     return "" if is_placeholder(value := root.text(*keys)) else value
 
 
-def _port_of(root: Directive) -> str:
+def _read_port(root: Directive) -> str:
     port = _read_option(root, "port")
     port = _read_option(root, "tls-port") if port == "0" else port
     return port if port.isdecimal() else "26379" if root.last("sentinel") else "6379"
@@ -577,17 +588,17 @@ def _parse_exec_start(unit: Config) -> list[str]:
     )
 
 
-def _unit_name(unit: Config) -> str:
+def _parse_unit_name(unit: Config) -> str:
     """Return the name of a unit; empty for a template, whose instance is unknown."""
     names = (part.removesuffix(".d") for part in PurePath(unit.name).parts[-2:])
     name = next((part for part in names if part.endswith(".service")), "").removesuffix(".service")
-    return "" if name.endswith("@") else remote_word(name) if name else ""
+    return "" if name.endswith("@") else mark_remote_word(name) if name else ""
 
 
 def _rewrite_for_pod(command: str, pod: str) -> str:
-    """Replace ssh by kubectl exec; in a pod, the tools of Patroni and Redis find their server."""
+    """Replace ssh with kubectl exec in a command that targets a pod."""
     command = command.replace(f"ssh {pod} {PATRONICTL}", f"kubectl exec {pod} -- patronictl")
-    # Spilo's container runs as root, which is no role of PostgreSQL.
+    # Spilo's container runs as root, which is not a PostgreSQL role.
     psql = f"kubectl exec -i {pod} -- psql -U postgres"
     command = command.replace(f"ssh {pod} runuser -u postgres psql", psql)
     command = command.replace(f"ssh {pod} runuser -u postgres", f"kubectl exec -i {pod} --")

@@ -90,7 +90,7 @@ def _read_text(file: Path) -> str:
 
 
 def place_master(design: DesignSpec, host: str, store: str = "") -> list[str]:
-    """Return the overrides that put the master of a store, or of the only one, on a host.
+    """Return the overrides that move a data store's master to a host.
 
     Raises ArgumentError unless exactly one store matches.
     """

@@ -6,7 +6,7 @@ import re
 from collections.abc import Iterable, Iterator
 from typing import TYPE_CHECKING, Final
 
-from sengu.experiments.api.markdown import as_code, escape_markdown
+from sengu.experiments.api.markdown import escape_markdown, format_code
 from sengu.experiments.commands.plan.runbook import RunbookStep
 from sengu.experiments.results.formatting import format_seconds
 from sengu.experiments.simulation.world.planned_rounds import PATIENCE_S
@@ -67,7 +67,7 @@ def _escape_prose(text: str) -> str:
 def _render_check(check: str) -> str:
     """Render ``COMMAND   # expected output``."""
     command, _, expected = check.partition("   # ")
-    return f"- {as_code(command)}: {_escape_prose(expected)}"
+    return f"- {format_code(command)}: {_escape_prose(expected)}"
 
 
 def _render_step(step: RunbookStep, impact: str) -> Iterator[str]:
@@ -83,11 +83,11 @@ def _render_step(step: RunbookStep, impact: str) -> Iterator[str]:
     yield f"**Stop here if** users {impact} for more than {worst_s} s.\n"
     kind = step.what.partition(" ")[0]
     back = _ROLLBACKS[kind] + _PARTIAL_SWITCHOVER * (kind == "hand" and bool(step.back))
-    yield f"**Rollback.** {back.format(as_code(step.back))}\n"
+    yield f"**Rollback.** {back.format(format_code(step.back))}\n"
 
 
 def _render_checkboxes(commands: Iterable[str]) -> Iterator[str]:
     """Yield a checkbox for each command, followed by the condition to wait for."""
     for entry in commands:
         command, _, until = entry.partition("   # ")
-        yield f"- [ ] {as_code(command)}" + (f" {_escape_prose(until)}" if until else "")
+        yield f"- [ ] {format_code(command)}" + (f" {_escape_prose(until)}" if until else "")

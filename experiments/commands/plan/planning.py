@@ -108,14 +108,14 @@ def _place_current_masters(
     Also return the host of Consul's leader, if known, and a note for each file that was used.
     """
     leader, notes = "", {}
-    for program, words, file in (
+    for program, aliases, file in (
         report for folder in paths for report in read_reported_masters(folder)
     ):
         with suppress(ArgumentError):
-            host = rewriter.host(*words)
+            host = rewriter.host(*aliases)
             leader = host if program else leader
             design = design if program else Design.of(design, place_master(design.spec, host))
-            notes[file] = f"{file} reports {host or words[0]} as the leader"
+            notes[file] = f"{file} reports {host or aliases[0]} as the leader"
     for word in masters:
         store, _, host = word.rpartition("=")
         host = read_choice("masters", rewriter.host(host) or host, [*design.spec.hosts])
@@ -143,7 +143,7 @@ def _assume_consul_leader(design: DesignSpec, work: Work, reported: str) -> str:
 
 
 def _list_config_errors(deployment: Deployment, paths: Sequence[Path]) -> Iterator[str]:
-    """Yield the errors that `sengu check` finds; maintenance triggers every kind of failover."""
+    """Yield the errors that `sengu check` finds in the configuration files."""
     errors = (
         finding for finding in check_configs(deployment.configs) if finding.rule.level == "error"
     )

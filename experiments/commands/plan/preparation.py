@@ -60,7 +60,7 @@ def find_best_saving(
 
 
 def _propose_changes(design: DesignSpec) -> Iterator[ProposedChange]:
-    """Yield the changes of `sengu improve` that need no new host, and some for maintenance only."""
+    """Yield maintenance-specific changes, and those of `sengu improve` that add no host."""
     for system in SYSTEMS:
         kinds = (kind for kind in system.changes if kind is not propose_more_voters)
         changes = (change for kind in kinds for change in kind(design, system))
@@ -69,13 +69,13 @@ def _propose_changes(design: DesignSpec) -> Iterator[ProposedChange]:
         if 0 < len(group.replicas) <= group.min_replicas_to_write:
             fewer = len(group.replicas) - 1
             text = f"Set min-replicas-to-write {fewer} in Redis {name} during the maintenance"
-            price = "also in its files; a crash may then lose writes, so restore it afterwards"
+            price = "in its files too; a crash may then lose writes, so restore it afterwards"
             yield ProposedChange(
                 text, (f"redis.{name}.min-replicas-to-write={fewer}",), price=price
             )
     for name, patroni in design.patroni.items():
         if patroni.synchronous_mode_strict:
-            text = "Turn off synchronous_mode_strict of Patroni during the maintenance"
+            text = "Turn off Patroni's synchronous_mode_strict during the maintenance"
             price = "a crash may then lose writes, so turn it on again afterwards"
             yield ProposedChange(text, (f"patroni.{name}.synchronous-mode-strict=no",), price=price)
     for name, address in design.keepalived.items():

@@ -1,7 +1,8 @@
 """Simulate one rollout from steady state, and measure its impact on clients.
 
-It is a trial with an operator in place of a fault script. The times are not *downtime*: a runbook
-reports how long an average client waits, even if too few wait for the service to count as down.
+A rollout is a trial driven by an operator, not a fault script. The times are not *downtime*: a
+runbook reports how long an average client waits, even if too few wait for the service to count as
+down.
 """
 
 from __future__ import annotations
@@ -109,7 +110,7 @@ def simulate_rollout(
     ended = inject_faults(replace(trial, config=replace(trial.config, until_ns=until_ns)))
     lost = ended.writes_lost
 
-    def gaps(by_name: Mapping[str, Intervals]) -> tuple[Gap, ...]:
+    def to_gaps(by_name: Mapping[str, Intervals]) -> tuple[Gap, ...]:
         return tuple(
             Gap(name, float(share), to_seconds(start - begin_ns), to_seconds(end - begin_ns))
             for name, intervals in by_name.items()
@@ -123,11 +124,11 @@ def simulate_rollout(
         to_seconds(planned.ended_ns - begin_ns),
         planned.given_up,
         all(writes.served(name) for name in world.applications),
-        gaps(writes.unserved()),
-        gaps(reads.unserved()),
+        to_gaps(writes.unserved()),
+        to_gaps(reads.unserved()),
         lost,
         lost / _sum_write_rates(ended),
-        gaps(split_brain),
+        to_gaps(split_brain),
     )
 
 
@@ -167,10 +168,10 @@ class _ServiceMeters:
         active = [
             instance for instance in self.world.applications[application] if instance.is_in_rotation
         ]
-        return sum(map(self._served_share, active)) / len(active) if active else 0.0
+        return sum(map(self._compute_served_share, active)) / len(active) if active else 0.0
 
-    def _served_share(self, instance: Application) -> float:
-        """Return the share of an instance's requests that its stores and callees serve."""
+    def _compute_served_share(self, instance: Application) -> float:
+        """Return the share of an instance's requests that its dependencies can serve."""
         if not (instance.process.running and all(map(self.serves, instance.pools))):
             return 0.0
         served = min(

@@ -1,6 +1,6 @@
 """Runbook steps: commands, conditions to wait for, and the predicted user impact.
 
-The commands at a data store are those that the simulated rollout executed: see ``execute`` in
+The commands for a data store are those that the simulated rollout executed: see ``execute`` in
 ``models/base/stores/runbook.py``.
 """
 
@@ -10,7 +10,7 @@ from collections.abc import Callable, Collection, Iterable, Iterator
 from typing import NamedTuple
 
 from sengu.experiments.commands.plan.rollout import RolloutResult
-from sengu.experiments.commands.plan.strategies import RolloutStrategy, longest_wait_s
+from sengu.experiments.commands.plan.strategies import RolloutStrategy, compute_longest_wait_s
 from sengu.experiments.simulation.world.planned_rounds import Step
 from sengu.models.assembly.design.design import DesignSpec
 from sengu.models.assembly.systems import SYSTEMS
@@ -47,9 +47,9 @@ def build_runbook(
             round(start_s, 1),
             _describe_step(step),
             tuple(names(command, step.target) for command in step.typed),
-            round(longest_wait_s(trial_result.writes, start_s, end_s), 1),
-            round(longest_wait_s(trial_result.reads, start_s, end_s), 1),
-            round(longest_wait_s(trial_result.two_masters, start_s, end_s), 1),
+            round(compute_longest_wait_s(trial_result.writes, start_s, end_s), 1),
+            round(compute_longest_wait_s(trial_result.reads, start_s, end_s), 1),
+            round(compute_longest_wait_s(trial_result.two_masters, start_s, end_s), 1),
             round(max(_measure_write_stop_s(trial, step) for trial in best.courses), 1),
             names(resumes.get(step.target, "") if step.kind == "pause" else step.back, step.target),
         )
@@ -63,7 +63,7 @@ def _measure_write_stop_s(trial: RolloutResult, step: Step) -> float:
     """Return the seconds for which users could not write in the same step of another trial."""
     ends_s = (*trial.starts_s[1:], float("inf"))
     return sum(
-        longest_wait_s(trial.writes, start_s, end_s)
+        compute_longest_wait_s(trial.writes, start_s, end_s)
         for other, start_s, end_s in zip(trial.steps, trial.starts_s, ends_s, strict=True)
         if (other.kind, other.target, other.old) == (step.kind, step.target, step.old)
     )

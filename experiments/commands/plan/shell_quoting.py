@@ -1,4 +1,4 @@
-"""Shell quoting of text from the user's files, for wherever it ends up in a runbook command.
+"""Shell quoting for user-supplied text in runbook commands.
 
 Commands are templates that several rewrites change in turn, so a word may land inside quotes. A
 rewrite therefore inserts an inert marker, and `expand_markers` quotes it last, for its context.
@@ -14,19 +14,19 @@ _MARKER: Final = re.compile("\0([0-9a-f]*)\0")
 _TOKEN: Final = re.compile(rf"{_MARKER.pattern}|\$\(|.", re.DOTALL)
 
 
-def local_word(text: str) -> str:
-    """Mark a text that must stay one word for the operator's own shell."""
+def mark_local_word(text: str) -> str:
+    """Mark text to be quoted as a single word for the local shell."""
     is_plain = shlex.quote(text) == text
     return text if is_plain else f"\0{text.encode(errors='surrogatepass').hex()}\0"
 
 
-def remote_word(text: str) -> str:
-    """Mark a text that must stay one word for both the local and the remote shell of ssh."""
-    return local_word(shlex.quote(text))
+def mark_remote_word(text: str) -> str:
+    """Mark text to be quoted as a single word for both the local and the remote (ssh) shell."""
+    return mark_local_word(shlex.quote(text))
 
 
 def expand_markers(command: str) -> str:
-    """Replace each marker by its text, quoted for the quotes that are open at that point."""
+    """Replace each marker with its text, escaped for the surrounding quotes."""
     opened, parts, is_escaped = [""], [], False
     for token in _TOKEN.finditer(command):
         symbol, inner = token[0], opened[-1]

@@ -53,12 +53,13 @@ def compute_cost(trial: RolloutResult) -> tuple[bool, float]:
     time in split brain.
     """
     unfinished = trial.given_up or not trial.served
-    return unfinished, longest_wait_s(trial.writes) + trial.lost_s + longest_wait_s(
-        trial.two_masters
-    )
+    split_brain_s = compute_longest_wait_s(trial.two_masters)
+    return unfinished, compute_longest_wait_s(trial.writes) + trial.lost_s + split_brain_s
 
 
-def longest_wait_s(gaps: Iterable[Gap], start_s: float = 0.0, end_s: float = float("inf")) -> float:
+def compute_longest_wait_s(
+    gaps: Iterable[Gap], start_s: float = 0.0, end_s: float = float("inf")
+) -> float:
     """Return the total wait of the most affected application or store, in seconds."""
     waits: dict[str, float] = {}
     for gap in gaps:
@@ -141,14 +142,14 @@ def _split_by_store(design: DesignSpec, work: Work) -> dict[str, Work]:
         if program.system.stores_data:
             hosts.setdefault(program.group, set()).add(program.host)
     parts = {
-        store: tuple(target for target in work.targets if target.rpartition("@")[2] in among)
-        for store, among in sorted(hosts.items())
+        store: tuple(target for target in work.targets if target.rpartition("@")[2] in store_hosts)
+        for store, store_hosts in sorted(hosts.items())
     }
     return {store: work._replace(targets=part) for store, part in parts.items() if part}
 
 
 def choose_cheapest(strategies: Sequence[RolloutStrategy]) -> RolloutStrategy:
-    """Return the cheapest strategy; a later one must save enough to justify its commands."""
+    """Return the cheapest strategy, preferring earlier ones unless the saving is substantial."""
     best = strategies[0]
     for strategy in strategies[1:]:
         (is_unfinished, cost_s), (is_best_unfinished, best_s) = strategy.cost, best.cost

@@ -8,7 +8,7 @@ from pathlib import Path
 from sengu.experiments.api.answer import Answer
 from sengu.experiments.api.arguments import ArgumentError, writing_to
 from sengu.experiments.api.display import Verbatim
-from sengu.experiments.commands.run.figures import KINDS, METRICS, figure_of
+from sengu.experiments.commands.run.figures import KINDS, METRICS, draw_figure
 from sengu.experiments.figures.picture import NotDrawable, make_target, save
 from sengu.experiments.figures.stored_study import PlotOptions
 from sengu.experiments.spec.phrases import join_words
@@ -47,7 +47,7 @@ def plot_study(
         place = make_target(None, size)
     except ValueError as error:
         raise ArgumentError("size", str(error)) from None
-    figure = figure_of(kind, directory, choice, place)
+    figure = draw_figure(kind, directory, choice, place)
     for path in out:
         with writing_to("out", path):
             save(figure, path)

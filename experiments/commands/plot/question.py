@@ -67,14 +67,14 @@ def plot(
     * `pareto`: downtime against split brain, with the number of hosts
     * `paired`: one design against another, year by year
     * `convergence`: the running mean as years are added
-    * `names`: the time in which names had no address, a wrong one, or two
+    * `names`: how long each name resolved to no address, a wrong one, or two
     * `load`: the share of requests that each instance receives
 
     For example:
 
     Args:
         kind: one of the figures above.
-        directory: a results directory, written by --out of sengu run, compare or sweep.
+        directory: a results directory, written by sengu run, compare or sweep with --out.
         incident: the id of an incident, for timeline and names.
         out: the file to write: .png, .svg or .pdf. Default: KIND.png.
         size: the figure size: slide, document (160 mm wide, small font), or one such as 120x80mm.
@@ -83,8 +83,8 @@ def plot(
         by: for waterfall, stage or cause. For curve, the parameter on the x-axis.
         metric: the metric: downtime, split-brain or writes-lost. For heat also worst-year, pages,
             false-failovers, missed-failovers, needless-failovers; for convergence also
-            availability, recovery-debt. For curve those of heat, split-brain-risk, true-failovers,
-            detection-time, busiest-share, peak-load, overload, or a JSON key; A,B draws two panels.
+            availability, recovery-debt. For curve, as for heat, or split-brain-risk, overload,
+            true-failovers, detection-time, busiest-share, peak-load, a JSON key; A,B draws both.
         rows: for timeline, the maximum number of rows. Default: 8.
         title: replace the generated title.
         xlabel: replace the label of the x-axis.

@@ -10,7 +10,7 @@ from typing import TYPE_CHECKING, Any, Final, NamedTuple
 from markupsafe import Markup
 
 from sengu.experiments.api.display import render_html
-from sengu.experiments.commands.incidents.listing import IncidentError, worst_incidents
+from sengu.experiments.commands.incidents.listing import IncidentError, find_worst_incidents
 from sengu.experiments.figures.picture import NotDrawable
 from sengu.experiments.results.formatting import format_minutes
 from sengu.experiments.results.metrics import DOWNTIME, SPLIT_BRAIN
@@ -31,12 +31,12 @@ class Image(NamedTuple):
     alt: str
 
 
-def metrics_table(review: Review) -> Markup:
+def render_metrics_table(review: Review) -> Markup:
     """Render all metrics, as `sengu run --all` prints them."""
     return Markup(render_html(render_summary(review.all_summaries)))
 
 
-def definitions(review: Review) -> Iterator[tuple[str, str]]:
+def list_definitions(review: Review) -> Iterator[tuple[str, str]]:
     """Yield the name and definition of each measured metric that has a definition."""
     summary = review.all_summaries[0]
     for name, metric in METRICS.items():
@@ -44,7 +44,7 @@ def definitions(review: Review) -> Iterator[tuple[str, str]]:
             yield without_unit(summary.label_of(name)), metric.meaning.format(period=summary.period)
 
 
-def comparison_tables(review: Review) -> Markup:
+def render_comparison_tables(review: Review) -> Markup:
     """Render the paired differences, as `sengu compare --all` prints them; empty for one design."""
     if not review.recommendations:
         return Markup()
@@ -53,7 +53,7 @@ def comparison_tables(review: Review) -> Markup:
     return Markup("\n".join(map(render_html, tables)))
 
 
-def downtime_figures(review: Review) -> Iterator[Image]:
+def render_downtime_figures(review: Review) -> Iterator[Image]:
     """Yield the downtime by cause, by stage and by year, and the comparison of several designs."""
     for profile in review.profiles:
         for by in ("cause", "stage"):
@@ -62,7 +62,7 @@ def downtime_figures(review: Review) -> Iterator[Image]:
             yield from _render_figure(review, kind, profile=profile)
 
 
-def incident_figures(review: Review) -> Iterator[Image]:
+def render_incident_figures(review: Review) -> Iterator[Image]:
     """Yield timelines of the incidents with the most downtime, and of the longest split brain."""
     count = review.plan.incidents
     for point in review.plan.study.points if count else ():
@@ -70,13 +70,15 @@ def incident_figures(review: Review) -> Iterator[Image]:
         for column, limit in ((DOWNTIME.column, count), (SPLIT_BRAIN.column, 1)):
             filters: dict[str, Any] = {"design": point.design_name, "profile": point.profile_name}
             with suppress(IncidentError):  # there was no incident
-                rows = worst_incidents(review.stored.directory, column, limit, **filters)
+                rows = find_worst_incidents(review.stored.directory, column, limit, **filters)
                 incident_ids |= dict.fromkeys(rows[rows[column] > 0]["id"])
         for incident in incident_ids:
             yield from _render_figure(review, "timeline", incident=incident)
 
 
-def sensitivity_rows(review: Review, profile: str) -> Iterator[tuple[str, list[tuple[str, bool]]]]:
+def list_sensitivity_rows(
+    review: Review, profile: str
+) -> Iterator[tuple[str, list[tuple[str, bool]]]]:
     """Yield each varied setting, with each design's downtime and whether it is the lowest."""
     for setting, stored in {"unchanged": review.stored, **review.variations}.items():
         downtimes = {
@@ -98,7 +100,7 @@ def sensitivity_rows(review: Review, profile: str) -> Iterator[tuple[str, list[t
 
 
 def _render_figure(review: Review, kind: str, **choice: Any) -> Iterator[Image]:
-    """Yield a figure of `sengu plot`, unless the study has nothing to draw it from."""
+    """Yield a figure of `sengu plot`, unless the study has no data for it."""
     with suppress(NotDrawable):
         picture = review.results.figure(kind, **choice)
         title = " ".join(picture.figure.axes[0].get_title(loc="left").split())

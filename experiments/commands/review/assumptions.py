@@ -53,11 +53,11 @@ class Assumption(NamedTuple):
 
     @property
     def status(self) -> str:
-        """The classification of the entry's source; see `source_status`."""
-        return source_status(self.source)
+        """The classification of the entry's source; see `classify_source`."""
+        return classify_source(self.source)
 
 
-def source_status(source: str) -> str:
+def classify_source(source: str) -> str:
     """Classify a source as ``assumed``, ``partly assumed``, ``sourced`` or ``as stated``."""
     assumed, cited = bool(_ASSUMED.search(source)), bool(_CITED.search(source))
     if assumed:
@@ -65,13 +65,15 @@ def source_status(source: str) -> str:
     return "sourced" if cited else "as stated"
 
 
-def caveats(review: Review) -> Iterator[tuple[str, str]]:
+def list_caveats(review: Review) -> Iterator[tuple[str, str]]:
     """Yield the caveats that a reader should check before trusting the page, as (label, text)."""
     if failed := review.stored.failed:
         yield "Failed runs", f"{pluralise(failed, 'run')} failed; no number includes them."
     for name in review.designs:
         suffix = f" ({name})" * (len(review.designs) > 1)
-        yield from ((label + suffix, text) for label, text in _provenance_caveats(review, name))
+        yield from (
+            (label + suffix, text) for label, text in _list_provenance_caveats(review, name)
+        )
     widest = max((design.spec for design in review.designs.values()), key=lambda d: len(d.sites))
     for name, profile in review.profiles.items():
         yield "Failure rates", f"Profile {name}. {describe_assumed_sites(widest, name, profile)}"
@@ -84,7 +86,7 @@ def caveats(review: Review) -> Iterator[tuple[str, str]]:
         )
 
 
-def _provenance_caveats(review: Review, name: str) -> Iterator[tuple[str, str]]:
+def _list_provenance_caveats(review: Review, name: str) -> Iterator[tuple[str, str]]:
     """Yield what was guessed or omitted when the design was drafted from configuration files."""
     design = review.designs[name].spec
     if design.provenance is None:
@@ -109,7 +111,7 @@ def main_cause(year: YearlyTotal, profile: ProfileSpec) -> str:
     seconds = defaultdict[str, float](float)
     for fault in year.faults:
         seconds[fault.source.cause] += fault.mean_of("down_s")
-    entries = [entry for entry in profile_entries(profile) if seconds[entry.name]]
+    entries = [entry for entry in list_profile_entries(profile) if seconds[entry.name]]
     if not entries:
         return ""
     entry = max(entries, key=lambda entry: seconds[entry.name])
@@ -118,7 +120,9 @@ def main_cause(year: YearlyTotal, profile: ProfileSpec) -> str:
     return f"{cause}, with {share} of the downtime: {entry.text} ({entry.status})."
 
 
-def profile_entries(profile: ProfileSpec, review: Review | None = None) -> Iterator[Assumption]:
+def list_profile_entries(
+    profile: ProfileSpec, review: Review | None = None
+) -> Iterator[Assumption]:
     """Yield the faults, planned work and operators of a profile.
 
     With a ``review``, faults that affect nothing in its designs are omitted.
@@ -131,13 +135,13 @@ def profile_entries(profile: ProfileSpec, review: Review | None = None) -> Itera
     if people := profile.people:
         tasks = [
             f"{task} in {_format_typical(duration)}"
-            for task, duration in operator_tasks(people).items()
+            for task, duration in list_operator_tasks(people).items()
         ]
         text = f"a crew of {people.crew}; they {join_words(tasks)}"
         yield Assumption("operators", text, people.source)
 
 
-def operator_tasks(people: PeopleSpec) -> dict[str, Distribution]:
+def list_operator_tasks(people: PeopleSpec) -> dict[str, Distribution]:
     """Return the operators' tasks, each with the distribution of its duration."""
     return {
         "acknowledge a page": people.acknowledge,
@@ -161,5 +165,5 @@ def _describe_fault(fault: FaultSpec) -> str:
 
 
 def _format_typical(distribution: Distribution) -> str:
-    """Format the median of a distribution that has one as a parameter, or else its mean."""
+    """Format a distribution's median if it is a parameter, or else its mean."""
     return format_seconds(getattr(distribution, "median_s", distribution.mean_s))

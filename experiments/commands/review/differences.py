@@ -20,7 +20,7 @@ Path = tuple[str, ...]
 
 
 def describe_differences(first: DesignSpec, other: DesignSpec) -> str:
-    """Describe how ``other`` differs in one sentence; empty if it does not, or in too many ways."""
+    """Describe in one sentence how ``other`` differs; empty if identical or too different."""
     changes = differences(first, other)
     if not 0 < len(changes) <= MAX_DIFFERENCES:
         return ""
@@ -31,13 +31,13 @@ def describe_differences(first: DesignSpec, other: DesignSpec) -> str:
 def differences(first: DesignSpec, other: DesignSpec) -> list[str]:
     """List how ``other`` differs from ``first``: hosts, then programs, then options."""
     return [
-        *_host_differences(first, other),
-        *_program_differences(first, other),
-        *_option_differences(first, other),
+        *_compare_hosts(first, other),
+        *_compare_programs(first, other),
+        *_compare_options(first, other),
     ]
 
 
-def _host_differences(first: DesignSpec, other: DesignSpec) -> Iterator[str]:
+def _compare_hosts(first: DesignSpec, other: DesignSpec) -> Iterator[str]:
     """Yield the hosts that were added, moved or removed."""
     site_count = len(first.sites)
     known_sites = {*first.sites}
@@ -48,7 +48,9 @@ def _host_differences(first: DesignSpec, other: DesignSpec) -> Iterator[str]:
         is_new_site = host.site not in known_sites
         site_count += is_new_site
         known_sites.add(host.site)
-        location = f"a {_ordinal(site_count)} site ({host.site})" if is_new_site else host.site
+        location = (
+            f"a {_format_ordinal(site_count)} site ({host.site})" if is_new_site else host.site
+        )
         if name in first.hosts:
             yield f"{name} at {location}"
             continue
@@ -58,14 +60,15 @@ def _host_differences(first: DesignSpec, other: DesignSpec) -> Iterator[str]:
             yield f"one more host ({name}) at {location}"
         else:
             servers[system] = servers.get(system, 0) + 1
-            yield f"a {_ordinal(servers[system])} {system.singular} server ({name}) at {location}"
+            ordinal = _format_ordinal(servers[system])
+            yield f"a {ordinal} {system.singular} server ({name}) at {location}"
     if removed := [name for name in first.hosts if name not in other.hosts]:
         yield f"no {' and no '.join(removed)}"
 
 
-def _program_differences(first: DesignSpec, other: DesignSpec) -> Iterator[str]:
+def _compare_programs(first: DesignSpec, other: DesignSpec) -> Iterator[str]:
     """Yield changes in the number or placement of programs on the hosts that both designs have."""
-    before, after = _hosts_by_system(first), _hosts_by_system(other)
+    before, after = _group_hosts_by_system(first), _group_hosts_by_system(other)
     common_hosts = {*first.hosts} & {*other.hosts}
     for system in {**before, **after}:
         old, new = (
@@ -79,7 +82,7 @@ def _program_differences(first: DesignSpec, other: DesignSpec) -> Iterator[str]:
             yield f"{system.plural} on {', '.join(new)}"
 
 
-def _hosts_by_system(design: DesignSpec) -> dict[System, list[str]]:
+def _group_hosts_by_system(design: DesignSpec) -> dict[System, list[str]]:
     hosts: dict[System, list[str]] = {}
     for program in design.programs():
         if program.text:
@@ -88,17 +91,17 @@ def _hosts_by_system(design: DesignSpec) -> dict[System, list[str]]:
 
 
 def _count_by_system(design: DesignSpec) -> dict[System, int]:
-    return {system: len(hosts) for system, hosts in _hosts_by_system(design).items()}
+    return {system: len(hosts) for system, hosts in _group_hosts_by_system(design).items()}
 
 
-def _ordinal(number: int) -> str:
+def _format_ordinal(number: int) -> str:
     return _ORDINALS[number] if 1 < number < len(_ORDINALS) else "further"
 
 
-def _option_differences(first: DesignSpec, other: DesignSpec) -> Iterator[str]:
+def _compare_options(first: DesignSpec, other: DesignSpec) -> Iterator[str]:
     """Yield the changed options of programs and of the network."""
     placed = {tuple(map(str, program.place)) for program in (*first.programs(), *other.programs())}
-    for path, old, new in _changed_values(resolved_tree(first), resolved_tree(other)):
+    for path, old, new in _find_changed_values(resolved_tree(first), resolved_tree(other)):
         is_text = path[0] in ("title", "description", "provenance")
         if is_text or (path[0] == "hosts" and path[-1] == "site"):
             continue
@@ -125,7 +128,7 @@ def _format_value(value: Any) -> str:
     return "" if value is None or isinstance(value, Mapping) else f" {value or 'none'}"
 
 
-def _changed_values(
+def _find_changed_values(
     before: Mapping[str, Any], after: Mapping[str, Any], prefix: Path = ()
 ) -> Iterator[tuple[Path, Any, Any]]:
     for key in dict.fromkeys([*before, *after]):
@@ -134,6 +137,6 @@ def _changed_values(
         if old == new:
             continue
         if isinstance(old, dict) and isinstance(new, dict):
-            yield from _changed_values(old, new, path)
+            yield from _find_changed_values(old, new, path)
         else:
             yield path, old, new

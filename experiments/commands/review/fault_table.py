@@ -26,7 +26,7 @@ class Cell(NamedTuple):
     colour: str = ""
 
 
-def fault_rows(outcomes: Sequence[FaultOutcome], design: DesignSpec) -> Iterator[list[Cell]]:
+def build_fault_rows(outcomes: Sequence[FaultOutcome], design: DesignSpec) -> Iterator[list[Cell]]:
     """Yield a row for each group of harmful faults with equal effects, the worst first.
 
     The cells are the fault, the outage, the split brain, the lost writes and the recovery.

@@ -9,11 +9,11 @@ from datetime import UTC, datetime
 from functools import cache
 from typing import TYPE_CHECKING, Final
 
-from sengu.experiments.api.evidence import systems_used
+from sengu.experiments.api.evidence import list_systems_used
 from sengu.experiments.api.prices import list_paid_hosts
 from sengu.experiments.commands.review import appendix, assumptions, verdict
 from sengu.experiments.commands.review.differences import describe_differences
-from sengu.experiments.commands.review.fault_table import fault_rows
+from sengu.experiments.commands.review.fault_table import build_fault_rows
 from sengu.experiments.figures.drawings.drawing import draw
 from sengu.experiments.figures.drawings.html import environment
 from sengu.experiments.figures.palette import css_variables
@@ -35,7 +35,7 @@ _HELPERS: Final = {
     "verdict": verdict,
     "describe_differences": describe_differences,
     "draw": draw,
-    "fault_rows": fault_rows,
+    "build_fault_rows": build_fault_rows,
     "format_seconds": format_seconds,
     "format_assumptions": format_assumptions,
     "finding_command": finding_command,
@@ -48,20 +48,20 @@ _HELPERS: Final = {
 
 def render_page(review: Review) -> str:
     """Render the whole document. Equal reviews give identical bytes, except for the date."""
-    template = _page_environment().get_template("page.html")
+    template = _make_environment().get_template("page.html")
     return template.render(
         _HELPERS,
         review=review,
-        systems=systems_used(design.spec for design in review.designs.values()),
+        systems=list_systems_used(design.spec for design in review.designs.values()),
         colours=css_variables(),
-        date=_today(),
+        date=_format_today(),
         version=program_version(),
         digest=source_digest(),
     )
 
 
 @cache
-def _page_environment() -> Environment:
+def _make_environment() -> Environment:
     """Return a Jinja environment that keeps each number on the same line as its unit."""
 
     def finalize(value: object) -> object:
@@ -70,7 +70,7 @@ def _page_environment() -> Environment:
     return environment("sengu.experiments.commands.review").overlay(finalize=finalize, cache_size=9)
 
 
-def _today() -> str:
+def _format_today() -> str:
     """Return the date, or that of SOURCE_DATE_EPOCH for a reproducible page.
 
     https://reproducible-builds.org/specs/source-date-epoch/

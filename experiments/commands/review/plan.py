@@ -92,15 +92,16 @@ def plan_page(
     ranges = _read_ranges(varied)
     values = [f"{path}={value}" for path, ends in ranges.items() for value in ends]
 
-    words = ["sengu", "review", *map(_cli_argument, sources)]
-    words += [word for source in profile_sources for word in ("--profile", _cli_argument(source))]
+    words = ["sengu", "review", *map(_name_source, sources)]
+    words += [word for source in profile_sources for word in ("--profile", _name_source(source))]
     words += ["--years", str(years), "--seed", str(seed)]
     words += ["--horizon", horizon] if horizon != "1y" else []
     words += ["--long-split-brain", long_split_brain] if long_s != LONG_SPLIT_BRAIN_S else []
     words += [word for setting in settings for word in ("--set", setting)]
     for path, (low, high) in ranges.items():
         words += ["--sensitivity", f"{path}={low},{high}"]
-    words += _slo_options(slo) + _decision_options(decide, worth, max_years) + _cost_options(prices)
+    words += _format_slo_options(slo) + _format_decision_options(decide, worth, max_years)
+    words += _format_cost_options(prices)
 
     # The first points are every design under the first profile.
     by_name = dict(zip((point.design_name for point in study.points), sources, strict=False))
@@ -109,7 +110,7 @@ def plan_page(
         study=study,
         designs={name: Design.of(source, for_design) for name, source in by_name.items()},
         design_words={
-            name: design_words(_cli_argument(by_name[name]), for_design) for name in by_name
+            name: design_words(_name_source(by_name[name]), for_design) for name in by_name
         },
         variations={value: make_study(settings=[*settings, value]) for value in values},
         command=shlex.join(words) + option_for_scripts(point.design for point in study.points),
@@ -120,7 +121,7 @@ def plan_page(
     )
 
 
-def _cost_options(prices: Prices) -> list[str]:
+def _format_cost_options(prices: Prices) -> list[str]:
     by_name = {"host": prices.host, "minute": prices.minute}
     return [
         f"--{name}-costs={prices.format_argument(price)}"
@@ -138,14 +139,14 @@ def _read_ranges(varied: Varied) -> dict[str, Sequence[str]]:
     return {variation.path: variation.values for variation in variations}
 
 
-def _slo_options(slo: SloRequest | None) -> list[str]:
+def _format_slo_options(slo: SloRequest | None) -> list[str]:
     if slo is None:
         return []
     at_most = [] if slo.at_most == AT_MOST else ["--at-most", f"{100 * slo.at_most:.10g}%"]
     return ["--promise", f"{100 * slo.share:.10g}%", *at_most]
 
 
-def _decision_options(decide: str | None, worth: float, max_years: int | None) -> list[str]:
+def _format_decision_options(decide: str | None, worth: float, max_years: int | None) -> list[str]:
     if decide is None:
         return []
     words = ["--decide", decide]
@@ -154,6 +155,6 @@ def _decision_options(decide: str | None, worth: float, max_years: int | None) -
     return words if is_default else [*words, "--max-years", str(max_years)]
 
 
-def _cli_argument(source: DesignLike | ProfileLike) -> str:
+def _name_source(source: DesignLike | ProfileLike) -> str:
     """Return the command-line argument for a design or profile."""
     return str(source) if isinstance(source, (str, Path)) else getattr(source, "name", "a-dict")

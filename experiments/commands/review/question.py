@@ -20,8 +20,8 @@ _OTHER_FORMATS = (".pdf", ".png", ".jpg", ".jpeg", ".svg", ".docx", ".pptx", ".m
 """Suffixes that indicate a format other than HTML."""
 
 
-def _returning_path(function: Callable[P, Page]) -> Callable[P, Path]:
-    """Make the Python function return the path of the page; the command prints the answer."""
+def _return_page_path(function: Callable[P, Page]) -> Callable[P, Path]:
+    """Decorate a function to return the page's path instead of the `Page`."""
 
     @wraps(function)
     def wrapper(*args: P.args, **kwargs: P.kwargs) -> Path:
@@ -30,7 +30,7 @@ def _returning_path(function: Callable[P, Page]) -> Callable[P, Path]:
     return wrapper
 
 
-@_returning_path
+@_return_page_path
 @question(
     examples=(
         "sengu review deck-redis deck-redis-never-moved --profile cloud-2015 --decide split-brain",

@@ -46,7 +46,7 @@ Key = TypeVar("Key")
 
 
 class DesignReview(NamedTuple):
-    """The single faults of one design. ``findings`` are ranked under the first profile."""
+    """The single-fault results of one design, with findings ranked under the first profile."""
 
     spec: DesignSpec
     outcomes: Sequence[FaultOutcome]
@@ -96,7 +96,7 @@ class Review:
     @property
     def profiles(self) -> dict[str, ProfileSpec]:
         """The profiles by name."""
-        return _profiles_of(self.plan)
+        return _collect_profiles(self.plan)
 
     @cached_property
     def all_summaries(self) -> list[DesignSummary]:
@@ -109,8 +109,8 @@ class Review:
             summary for summary in self.all_summaries if summary.design == design and summary.runs
         ]
 
-    def title_of(self, name: str) -> str:
-        """Return the title that a design's file states; empty if it adds nothing to the name."""
+    def get_title(self, name: str) -> str:
+        """Return a design's title, or "" if it only repeats the name."""
         design = self.plan.designs[name]
         return "" if (title := display_title(design)) in (name, design.name) else title
 
@@ -158,7 +158,7 @@ def run_review(
     )
 
 
-def _profiles_of(plan: PagePlan) -> dict[str, ProfileSpec]:
+def _collect_profiles(plan: PagePlan) -> dict[str, ProfileSpec]:
     return {point.profile_name: point.profile for point in plan.study.points}
 
 
@@ -178,7 +178,7 @@ def _estimate_years(
     plan: PagePlan, specs: Mapping[Key, DesignSpec], map_over: MapInOrder
 ) -> dict[tuple[Key, str], YearlyTotal]:
     """Return the annual estimate of each design under each profile."""
-    profiles = _profiles_of(plan)
+    profiles = _collect_profiles(plan)
     keys = [*product(specs, profiles)]
     jobs = [(specs[key], profiles[profile], plan.study.seed) for key, profile in keys]
     return dict(zip(keys, map_over(_run_estimate, jobs), strict=True))
@@ -195,7 +195,9 @@ def _estimate_fixes(
     specs = {settings: Design.of(design, settings).spec for settings in fixes}
     annual = _estimate_years(plan, specs, map_over)
     return {
-        settings: ChangedDesign(spec, {name: annual[settings, name] for name in _profiles_of(plan)})
+        settings: ChangedDesign(
+            spec, {name: annual[settings, name] for name in _collect_profiles(plan)}
+        )
         for settings, spec in specs.items()
     }
 

@@ -43,9 +43,7 @@ class Verdict(NamedTuple):
 
 
 class HeadlineNumber(NamedTuple):
-    """An annual figure with its sampling error, and a remark such as its range with uncertain
-    rates.
-    """
+    """An annual figure with its confidence interval and an optional remark."""
 
     label: str
     estimate: str
@@ -57,7 +55,7 @@ def build_verdict(review: Review) -> Verdict:
     """Return the verdict on a single design, or the recommendation among several."""
     title, lines = review.designs[review.subject].verdict.text, list[tuple[str, str]]()
     if len(review.designs) > 1:
-        title, lines = _comparison_verdict(review)
+        title, lines = _build_comparison_verdict(review)
     for slo in review.results.promised:
         under = f"Under {slo.profile}, " * (len(review.profiles) > 1)
         met = _SLO_VERDICTS[slo.answer].format(share=percent(slo.share), rate=slo.rate)
@@ -65,7 +63,7 @@ def build_verdict(review: Review) -> Verdict:
     return Verdict(title, lines + [("Decision", text) for text in review.results.decisions])
 
 
-def _comparison_verdict(review: Review) -> Verdict:
+def _build_comparison_verdict(review: Review) -> Verdict:
     recommendations = review.recommendations
     has_profiles = len(recommendations) > 1
     recommended = {advice.design for advice in recommendations.values()}
@@ -87,9 +85,9 @@ def _comparison_verdict(review: Review) -> Verdict:
     return Verdict(title, [*lines, ("Difference", contrast)])
 
 
-def headline_numbers(year: YearlyTotal) -> list[HeadlineNumber]:
+def build_headline_numbers(year: YearlyTotal) -> list[HeadlineNumber]:
     """Return the availability, downtime, split brain and lost writes of an annual estimate."""
-    numbers = [_availability(year)]
+    numbers = [_build_availability(year)]
     for harm, label in HEADLINE.items():
         value, rates = year.interval_of(harm), format_rate_range(year, harm)
         estimate, interval = value.text_parts(formatter_for(harm))
@@ -100,7 +98,7 @@ def headline_numbers(year: YearlyTotal) -> list[HeadlineNumber]:
     return numbers
 
 
-def _availability(year: YearlyTotal) -> HeadlineNumber:
+def _build_availability(year: YearlyTotal) -> HeadlineNumber:
     downtime = year.interval_of("down_s")
     if not downtime.estimate:
         return HeadlineNumber("availability", "no downtime seen", "")
@@ -133,7 +131,7 @@ def describe_sample(review: Review) -> str:
     return describe_method(review.annual[review.subject, next(iter(review.profiles))])
 
 
-def yearly_cost(year: YearlyTotal, hosts: int, prices: Prices) -> str:
+def describe_yearly_cost(year: YearlyTotal, hosts: int, prices: Prices) -> str:
     """Describe the annual cost of downtime and hosts; empty without prices."""
     parts = [f"{prices.format(hosts * prices.host)} for hosts"] if prices.host else []
     if prices.minute:
@@ -143,7 +141,7 @@ def yearly_cost(year: YearlyTotal, hosts: int, prices: Prices) -> str:
     return f"Cost a year: {join_words(parts)}." if parts else ""
 
 
-def annual_effects(
+def list_annual_effects(
     review: Review, change: ProposedChange
 ) -> Iterator[tuple[str, list[tuple[str, str, str]], str]]:
     """Yield the effect of a fix under each profile: (profile, [(label, old, new)], cost)."""
@@ -159,4 +157,8 @@ def annual_effects(
             if after.reduction(harm, before).is_significant
         ]
         changed_figures = [(label, old, new) for label, old, new in figures if old != new]
-        yield profile, changed_figures, hosts_note + yearly_cost(after, hosts, review.plan.prices)
+        yield (
+            profile,
+            changed_figures,
+            hosts_note + describe_yearly_cost(after, hosts, review.plan.prices),
+        )

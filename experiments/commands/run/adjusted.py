@@ -32,7 +32,7 @@ class Adjusted(Rows):
 
     @property
     def rows(self) -> list[dict[str, Any]]:
-        """The released rows, whose downtime excludes split brain, then the headline downtime."""
+        """The rows of earlier releases (downtime without split brain), then the total downtime."""
         released = (CLASS_DOWN._replace(label=DOWNTIME.label), *ADJUSTED[1:])
         headline = (mean for mean in self.found if mean.metric == DOWNTIME)
         return [
@@ -50,9 +50,9 @@ class Adjusted(Rows):
 
 
 ADJUSTED_CAPTION: Final = (
-    "In brackets: 95 % CI. Adjusted: corrected for faults and repairs that were more frequent or\n"
-    "longer than expected, or less so (control variates). Worth: the factor by which the years\n"
-    "would have to grow for the same precision; 1 means no gain. "
+    "In brackets: 95 % CI. Adjusted: corrected for chance variation in the number and length of\n"
+    "faults and repairs (control variates). Worth: how many times more years the same precision\n"
+    "would otherwise need; 1 means no gain. "
     f"{ROUGH_NOTE}"
 )
 

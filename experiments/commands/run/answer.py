@@ -23,7 +23,7 @@ from sengu.experiments.api.designs import load_scripts
 from sengu.experiments.api.display import Renderable, Verbatim, format_notes, format_paragraph
 from sengu.experiments.api.studies import continue_study, derive_exit_status
 from sengu.experiments.commands.compare.answer import Comparison
-from sengu.experiments.commands.run.data_frames import plain_tables, with_varied
+from sengu.experiments.commands.run.data_frames import convert_tables, with_varied
 from sengu.experiments.commands.run.headline import headline
 from sengu.experiments.commands.run.promises import (
     Promises,
@@ -125,7 +125,7 @@ class Results(Answer):
         In a sweep, each table has a column per varied parameter (durations in s). For monthly
         figures, use ``tables.incidents.groupby("month")`` or `by`.
         """
-        return plain_tables(self._stored.tables)
+        return convert_tables(self._stored.tables)
 
     def by(self, period: str = "month") -> pd.DataFrame:
         """Return the harm in each month, including months without an incident.
@@ -139,7 +139,9 @@ class Results(Answer):
 
         Raises ValueError if the period is unknown or longer than the runs.
         """
-        return with_varied(self._by_period(period), list(dict.fromkeys(self.tables.runs["design"])))
+        return with_varied(
+            self._group_by_period(period), list(dict.fromkeys(self.tables.runs["design"]))
+        )
 
     def exceeds(
         self, amount: str | float, *, per: str = "month", metric: str = "downtime"
@@ -164,7 +166,7 @@ class Results(Answer):
             more_than = float(amount)
         else:
             more_than = read_duration("amount", amount, least_ns=0) / NS_PER_S
-        periods = self._by_period(per)
+        periods = self._group_by_period(per)
         if column == DOWNTIME.column and downtime_column(periods) != column:
             warnings.warn(NOT_STORED, stacklevel=user_stacklevel())
             column = downtime_column(periods)
@@ -196,7 +198,7 @@ class Results(Answer):
         status = derive_exit_status(self._stored)
         return status._replace(exit_code=status.exit_code or slo_exit_code(self.promised))
 
-    def _by_period(self, period: str) -> pd.DataFrame:
+    def _group_by_period(self, period: str) -> pd.DataFrame:
         read_choice("period", period, list(PERIODS))
         tables = self.tables
         periods = by_period(tables.runs, tables.incidents, period)
@@ -205,7 +207,7 @@ class Results(Answer):
         return periods
 
     def split_brain_risk(self, longer_than: str | None = None) -> pd.DataFrame:
-        """Return the probability of a year in which an incident has a long split brain.
+        """Return the probability that a year has a long split brain.
 
         There is one row per design and profile, with the columns chance (0 to 1), low and high (its
         95 % CI; ``high`` is the upper bound if none was seen), seen (such years) and periods (all
@@ -299,7 +301,7 @@ class Results(Answer):
         """
         from sengu.experiments.commands.incidents.question import replay
 
-        return replay(self.directory, self._incident_id(incident))
+        return replay(self.directory, self._resolve_incident_id(incident))
 
     @expose_to_python
     def shrink(self, incident: IncidentLike = 0, *, keep: str | None = None) -> Shrunk:
@@ -309,9 +311,9 @@ class Results(Answer):
         """
         from sengu.experiments.commands.incidents.question import shrink
 
-        return shrink(self.directory, self._incident_id(incident), keep=keep)
+        return shrink(self.directory, self._resolve_incident_id(incident), keep=keep)
 
-    def _incident_id(self, incident: IncidentLike) -> str:
+    def _resolve_incident_id(self, incident: IncidentLike) -> str:
         """Return the id of an incident, or of the first of several."""
         if isinstance(incident, str):
             return incident
@@ -361,18 +363,18 @@ class Results(Answer):
         Raises ValueError for an unknown kind, and NotDrawable (a ValueError) if the study lacks
         the data for the figure.
         """
-        from sengu.experiments.commands.run.figures import KINDS, figure_of
+        from sengu.experiments.commands.run.figures import KINDS, draw_figure
         from sengu.experiments.figures.picture import Picture, make_target
         from sengu.experiments.figures.stored_study import PlotOptions
 
         read_choice("kind", kind, list(KINDS))
-        identity = None if incident is None else self._incident_id(incident)
+        identity = None if incident is None else self._resolve_incident_id(incident)
         threshold_s = self._stored.long_split_brain_s
         rows = None if rows is None else read_integer("rows", rows, 1, 1000)
         selection = tuple(as_list(designs)), profile, by, metric, identity, threshold_s, rows
         choice = PlotOptions(*selection, title, xlabel, tuple(as_list(ylabel)))
         place = make_target(ax, size)
-        return Picture(figure_of(kind, self.directory, choice, place), KINDS[kind].line)
+        return Picture(draw_figure(kind, self.directory, choice, place), KINDS[kind].line)
 
     def __repr__(self) -> str:
         summaries = self._stored.summaries()
@@ -502,7 +504,7 @@ class Summary(Renderable):
                 return summary
         names = ", ".join(dict.fromkeys(summary.design for summary in self.designs))
         under = "" if profile is None else f" under '{str(profile)[:60]}'"
-        raise ValueError(f"no design '{str(design)[:60]}'{under}; there are {names}")
+        raise ValueError(f"no design '{str(design)[:60]}'{under}; choose from {names}")
 
     def parts(self) -> Iterable[Table | str]:
         return [render_summary(self.designs), *format_notes(self.notes)]
@@ -521,5 +523,5 @@ class Overview(Summary):
             runs = "/".join(
                 str(number) for number in sorted({summary.runs for summary in summaries})
             )
-            tables.append(render_sweep(summaries, f"under {profile}, {runs} runs a point"))
+            tables.append(render_sweep(summaries, f"under {profile}, {runs} runs per point"))
         return tables

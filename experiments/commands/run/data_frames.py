@@ -15,7 +15,7 @@ if TYPE_CHECKING:
 MONTHS_A_YEAR = 12
 
 
-def plain_tables(stored: Tables) -> Tables:
+def convert_tables(stored: Tables) -> Tables:
     """Return the tables with plain numeric types and derived columns.
 
     Numbers are ``int64`` or ``float64``; a count column with failed runs becomes ``float64`` with

@@ -10,7 +10,7 @@ from pathlib import Path
 from typing import TYPE_CHECKING, Final, NamedTuple, cast
 
 from sengu.experiments.api.arguments import read_choice
-from sengu.experiments.commands.incidents.figure import incident_timeline, names_timeline
+from sengu.experiments.commands.incidents.figure import plot_incident_timeline, plot_names_timeline
 from sengu.experiments.figures.picture import NotDrawable, PlotTarget, added_panels
 from sengu.experiments.figures.stored_study import PlotOptions, StoredStudy
 from sengu.experiments.results.metrics import (
@@ -53,7 +53,7 @@ class Kind(NamedTuple):
     draw: Callable[[StoredStudy, PlotTarget], Axes]
 
 
-def figure_of(
+def draw_figure(
     kind: str,
     directory: Path | str,
     choice: PlotOptions | None = None,
@@ -85,7 +85,7 @@ def figure_of(
     return cast("Figure", ax.get_figure(root=True))
 
 
-def _metric(study: StoredStudy, kind: str) -> str:
+def _resolve_metric(study: StoredStudy, kind: str) -> str:
     known = METRICS[kind]
     word = canonical_spelling(study.choice.metric or "downtime", known)
     return known[read_choice("metric", word, [*known])]
@@ -102,14 +102,14 @@ def _describe_leaders(study: StoredStudy, metrics: Sequence[Metric]) -> str:
     return describe_leaders(advice, summaries, metrics)
 
 
-def _nines(study: StoredStudy, place: PlotTarget) -> Axes:
+def _draw_nines(study: StoredStudy, place: PlotTarget) -> Axes:
     from sengu.experiments.figures.nines import plot_nines
 
     summaries, title = study.finished_summaries, _describe_leaders(study, HARM)
     return plot_nines(summaries, place.axes(), title=title, seed=study.seed, grow=place.grows)
 
 
-def _ccdf(study: StoredStudy, place: PlotTarget) -> Axes:
+def _draw_ccdf(study: StoredStudy, place: PlotTarget) -> Axes:
     from sengu.experiments.figures.ccdf import plot_downtime_distribution
 
     return plot_downtime_distribution(
@@ -117,7 +117,7 @@ def _ccdf(study: StoredStudy, place: PlotTarget) -> Axes:
     )
 
 
-def _waterfall(study: StoredStudy, place: PlotTarget) -> Axes:
+def _draw_waterfall(study: StoredStudy, place: PlotTarget) -> Axes:
     from sengu.experiments.figures.stored_study import downtime_parts
     from sengu.experiments.figures.waterfall import plot_waterfall
 
@@ -127,7 +127,7 @@ def _waterfall(study: StoredStudy, place: PlotTarget) -> Axes:
     return plot_waterfall(parts, place.axes(), by=by, sample=study.sample, grow=place.grows)
 
 
-def _curve(study: StoredStudy, place: PlotTarget) -> Axes:
+def _draw_curve(study: StoredStudy, place: PlotTarget) -> Axes:
     from sengu.experiments.figures.curve import plot_curve
     from sengu.experiments.figures.stored_study import full_path
     from sengu.experiments.study.analysis.sweep import swept_values
@@ -145,7 +145,7 @@ def _curve(study: StoredStudy, place: PlotTarget) -> Axes:
     words = dict.fromkeys(word.strip() for word in (study.choice.metric or "downtime").split(","))
     if len(words) > 2:
         raise NotDrawable("a curve has one metric, or two for a trade-off")
-    metrics = [_swept_metric(word, numbers) for word in words]
+    metrics = [_find_swept_metric(word, numbers) for word in words]
     runs = study.runs(*(metric.column for metric in metrics if metric.column))
     title, label = (
         finding_title(runs, summaries, metrics, [along]),
@@ -156,7 +156,7 @@ def _curve(study: StoredStudy, place: PlotTarget) -> Axes:
     )
 
 
-def _swept_metric(word: str, numbers: Collection[str]) -> Metric:
+def _find_swept_metric(word: str, numbers: Collection[str]) -> Metric:
     """Look up a metric by its command-line word, or by its name in JSON and summaries."""
     known = {metric.word: metric for metric in SWEPT}
     if word in numbers:
@@ -165,18 +165,18 @@ def _swept_metric(word: str, numbers: Collection[str]) -> Metric:
     return known[read_choice("metric", canonical_spelling(word, known), [*known])]
 
 
-def _heat(study: StoredStudy, place: PlotTarget) -> Axes:
+def _draw_heat(study: StoredStudy, place: PlotTarget) -> Axes:
     from sengu.experiments.figures.heat import plot_heat
     from sengu.experiments.study.analysis.sweep_conclusion import finding_title
 
-    summaries, number = study.finished_summaries, _metric(study, "heat")
-    metric = _swept_metric(number, [number])
+    summaries, number = study.finished_summaries, _resolve_metric(study, "heat")
+    metric = _find_swept_metric(number, [number])
     runs = study.runs(*filter(None, [metric.column]))
     title = finding_title(runs, summaries, [metric])
     return plot_heat(summaries, place.axes(), title=title, metric=number, seed=study.seed)
 
 
-def _pareto(study: StoredStudy, place: PlotTarget) -> Axes:
+def _draw_pareto(study: StoredStudy, place: PlotTarget) -> Axes:
     from sengu.experiments.figures.pareto import plot_pareto
     from sengu.experiments.figures.stored_study import count_hosts
     from sengu.experiments.study.analysis.pareto import TRADED, dominated_designs
@@ -190,13 +190,13 @@ def _pareto(study: StoredStudy, place: PlotTarget) -> Axes:
     return plot_pareto(summaries, hosts, place.axes(), dominated, title=title, seed=study.seed)
 
 
-def _paired(study: StoredStudy, place: PlotTarget) -> Axes:
+def _draw_paired(study: StoredStudy, place: PlotTarget) -> Axes:
     from sengu.experiments.figures.paired import plot_paired
     from sengu.experiments.study.analysis.comparison_table import confidences_of
     from sengu.experiments.study.analysis.paired_comparison import ranking_by
     from sengu.experiments.study.analysis.verdict import verdicts
 
-    metric = next(harm for harm in HARM if harm.column == _metric(study, "paired"))
+    metric = next(harm for harm in HARM if harm.column == _resolve_metric(study, "paired"))
     study.require_single_profile()
     runs = study.runs(metric.column)
     names = list(dict.fromkeys(runs["design"]))
@@ -205,18 +205,18 @@ def _paired(study: StoredStudy, place: PlotTarget) -> Axes:
     confidence = confidences_of(study.stopping).get(metric, 0.95)
     ranking = ranking_by(runs, study.selected_summaries, metric, confidence)
     if ranking is None:
-        raise NotDrawable(f"no year that both {' and '.join(names)} have finished")
+        raise NotDrawable(f"{' and '.join(names)} have no completed year in common")
     (verdict,) = verdicts(ranking)
     return plot_paired(runs, place.axes(), verdict, first=names[0], seed=study.seed)
 
 
-def _convergence(study: StoredStudy, place: PlotTarget) -> Axes:
+def _draw_convergence(study: StoredStudy, place: PlotTarget) -> Axes:
     from sengu.experiments.figures.convergence import convergence_table, plot_convergence
     from sengu.experiments.results.sample import NEEDED
 
     stopping = study.stopping
     goal = None if stopping is None else stopping.precision
-    metric = _metric(study, "convergence")
+    metric = _resolve_metric(study, "convergence")
     if study.choice.metric is None and isinstance(goal, Decision):
         metric = goal.metric
     runs, incidents = (study.table(name, NEEDED[name]) for name in ("runs", "incidents"))
@@ -224,21 +224,21 @@ def _convergence(study: StoredStudy, place: PlotTarget) -> Axes:
     return plot_convergence(
         steps,
         place.axes(),
-        needed=_years_needed(study, metric),
+        needed=_estimate_years_needed(study, metric),
         stopped_at=stopping.looks[-1].years if stopping and stopping.reached else None,
         error_share=goal.error_share if isinstance(goal, Precision) else None,
-        period=_period(study),
+        period=_get_period(study),
         seed=study.seed,
         grow=place.grows,
     )
 
 
-def _period(study: StoredStudy) -> str:
+def _get_period(study: StoredStudy) -> str:
     """Return the word for one run: "year" or "run"."""
     return "run" if any(point.period == "run" for point in study.finished_summaries) else "year"
 
 
-def _years_needed(study: StoredStudy, word: str) -> dict[tuple[str, str], int]:
+def _estimate_years_needed(study: StoredStudy, word: str) -> dict[tuple[str, str], int]:
     """Return the years required by each design and profile whose sample is too small."""
     number = {"availability": "availability"} | {metric.word: metric.number for metric in HARM}
     means = {
@@ -248,25 +248,25 @@ def _years_needed(study: StoredStudy, word: str) -> dict[tuple[str, str], int]:
     return {point: mean.needed for point, mean in means.items() if mean and mean.needed}
 
 
-def _names(study: StoredStudy, place: PlotTarget) -> Axes:
+def _draw_names(study: StoredStudy, place: PlotTarget) -> Axes:
     from sengu.experiments.figures.dns_names import plot_name_states
 
     if study.choice.incident is not None:
-        return names_timeline(study, place)
+        return plot_names_timeline(study, place)
     return plot_name_states(
         study.finished_summaries, place.axes(), seed=study.seed, grow=place.grows
     )
 
 
-def _load(study: StoredStudy, place: PlotTarget) -> Axes:
+def _draw_load(study: StoredStudy, place: PlotTarget) -> Axes:
     from sengu.experiments.figures.load import plot_loads
 
     columns = ["replication", "application", "backend", "requests", "share", "overloaded_s"]
     loads = study.table("loads", columns)
-    return plot_loads(loads, place.axes(), seed=study.seed, period=_period(study))
+    return plot_loads(loads, place.axes(), seed=study.seed, period=_get_period(study))
 
 
-def _tornado(study: StoredStudy, place: PlotTarget) -> Axes:
+def _draw_tornado(study: StoredStudy, place: PlotTarget) -> Axes:
     from sengu.experiments.figures.tornado import plot_tornado
     from sengu.experiments.results.schema import ResultsError
     from sengu.experiments.study.analysis.one_at_a_time import as_frame, load_effects
@@ -279,17 +279,19 @@ def _tornado(study: StoredStudy, place: PlotTarget) -> Axes:
 
 
 KINDS: Final[Mapping[str, Kind]] = {
-    "nines": Kind("availability, downtime and harm of each design", _nines),
-    "ccdf": Kind("the distribution of yearly downtime", _ccdf),
-    "waterfall": Kind("downtime by stage or by cause", _waterfall),
-    "timeline": Kind("one incident, second by second; by default the worst", incident_timeline),
-    "tornado": Kind("the effect of each parameter; needs a sensitivity study", _tornado),
-    "curve": Kind("a metric against a parameter of a sweep, with intervals", _curve),
-    "heat": Kind("a metric over two parameters of a sweep", _heat),
-    "pareto": Kind("downtime against split brain, with the number of hosts", _pareto),
-    "paired": Kind("one design against another, year by year", _paired),
-    "convergence": Kind("the running mean as years are added", _convergence),
-    "names": Kind("the time in which names had no address, a wrong one, or two", _names),
-    "load": Kind("the share of requests that each instance receives", _load),
+    "nines": Kind("availability, downtime and harm of each design", _draw_nines),
+    "ccdf": Kind("the distribution of yearly downtime", _draw_ccdf),
+    "waterfall": Kind("downtime by stage or by cause", _draw_waterfall),
+    "timeline": Kind(
+        "one incident, second by second; by default the worst", plot_incident_timeline
+    ),
+    "tornado": Kind("the effect of each parameter; needs a sensitivity study", _draw_tornado),
+    "curve": Kind("a metric against a parameter of a sweep, with intervals", _draw_curve),
+    "heat": Kind("a metric over two parameters of a sweep", _draw_heat),
+    "pareto": Kind("downtime against split brain, with the number of hosts", _draw_pareto),
+    "paired": Kind("one design against another, year by year", _draw_paired),
+    "convergence": Kind("the running mean as years are added", _draw_convergence),
+    "names": Kind("how long each name resolved to no address, a wrong one, or two", _draw_names),
+    "load": Kind("the share of requests that each instance receives", _draw_load),
 }
 """The figures by name."""

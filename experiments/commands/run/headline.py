@@ -46,7 +46,7 @@ def headline(
         yield from format_paragraph([*warnings, _RARE_FAULTS])
     yield from format_paragraph(rates)
     for profile in dict.fromkeys(summary.profile for summary in summaries):
-        yield _profile_table(
+        yield _build_profile_table(
             profile, [summary for summary in summaries if summary.profile == profile], stores
         )
     omits_mistakes = any(summary.unknown and summary.profile != MISTAKES for summary in summaries)
@@ -59,7 +59,7 @@ def headline(
     yield f"In brackets: 95 % confidence interval (CI) of the sampling error.{rough}{notes}"
 
 
-def _profile_table(
+def _build_profile_table(
     profile: str, summaries: Sequence[DesignSummary], stores: Sequence[str] | None
 ) -> Table:
     from rich import box
@@ -81,10 +81,10 @@ def _profile_table(
     table.add_row(
         "downtime", *(format_cell(downtime, number=DOWNTIME.format) for downtime in downtimes)
     )
-    if any(ranges := [_rate_range(summary) for summary in summaries]):
+    if any(ranges := [_format_rate_range(summary) for summary in summaries]):
         table.add_row("  with uncertain rates", *(text or "-" for text in ranges))
     if _has_several_causes(summaries):
-        causes = (_worst_cause(summary, format_cell) for summary in summaries)
+        causes = (_format_worst_cause(summary, format_cell) for summary in summaries)
         table.add_row("  most of it from", *causes)
     if stores is not None and not stores:
         return table
@@ -98,7 +98,7 @@ def _profile_table(
         for store, values in per_store:
             table.add_row(f"  of {store}", *map(cell, values))
         if name == SPLIT_BRAIN.number:
-            table.add_row(*risk_row(summaries))
+            table.add_row(*build_risk_row(summaries))
     return table
 
 
@@ -113,7 +113,7 @@ def _has_several_causes(summaries: Iterable[DesignSummary]) -> bool:
     return len(causes) > 1
 
 
-def _rate_range(summary: DesignSummary) -> str:
+def _format_rate_range(summary: DesignSummary) -> str:
     """Format the downtime interval under uncertain rates, or "" if it is uninformative."""
     interval = summary.rate_range(DOWNTIME.number)
     if interval is None or not interval.estimate or interval.is_too_wide:
@@ -121,7 +121,7 @@ def _rate_range(summary: DesignSummary) -> str:
     return interval.ci(DOWNTIME.format, brief=True)
 
 
-def risk_row(summaries: Sequence[DesignSummary]) -> list[str]:
+def build_risk_row(summaries: Sequence[DesignSummary]) -> list[str]:
     """Return the row of the split-brain risk: its label, then a cell per summary."""
     name = SPLIT_BRAIN_RISK.number
     label = max(summaries, key=lambda summary: summary.runs).label_of(name)
@@ -135,7 +135,7 @@ def _describe_sample(summaries: Iterable[DesignSummary]) -> str:
     return f"{runs} simulated {'years' if periods == {'year'} else 'runs'} of each design"
 
 
-def _worst_cause(summary: DesignSummary, format_cell: Callable[..., str]) -> str:
+def _format_worst_cause(summary: DesignSummary, format_cell: Callable[..., str]) -> str:
     """Format the cause with the most downtime, and its annual downtime."""
     causes = summary.unserved_minutes_by_cause
     worst = max(causes, key=lambda name: causes[name].estimate, default="")

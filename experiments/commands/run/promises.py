@@ -61,7 +61,7 @@ def slo_exit_code(verdicts: Sequence[Promise]) -> int:
 def add_site_losses(
     sentences: list[str], slo: SloRequest, study: Study, execution: Execution
 ) -> None:
-    """Append a sentence for each lasting outage after a site loss, which few years contain."""
+    """Append a warning for each site loss that causes a lasting outage, however rare it is."""
     allowed = format_elapsed(allowed_s("month", slo.share))
     designs = {point.design_name: point.design for point in study.points}
     for name, design in designs.items():

@@ -64,8 +64,8 @@ def run(
             writes-lost; differences below this share count as a tie.
         dask: the address of a Dask scheduler, or ``"local"`` to start one on this machine.
         promise, at_most: a monthly SLO such as 0.9995, and the share of months that may miss it.
-        long_split_brain: split-brain risk is the probability of a year with a longer one.
-        fresh_start: start every year from the design file, not in service lives of ten years.
+        long_split_brain: the duration above which a split brain counts towards split-brain risk.
+        fresh_start: start every year from the initial state, instead of in ten-year service lives.
 
     Raises SpecError for an invalid file, ValueError for another invalid argument, or StudyError.
     """
@@ -138,7 +138,7 @@ def resume(
 
 @question(examples=("sengu adjust results",), typed={"directory": "DIR"})
 def adjust(directory: Path | str) -> Adjusted:
-    """Get narrower intervals from the same years.
+    """Narrow the confidence intervals of a study without simulating more years.
 
     By chance, some simulated years have more or longer faults than expected. That deviation is
     known, so its effect can be subtracted (control variates). This helps most for split brain, and

@@ -188,7 +188,7 @@ def splitting(
     dask: str | None = None,
     settings: Sequence[str] = (),
 ) -> SplitMeans:
-    """Estimate a mean by splitting years in which faults overlap into weighted branches.
+    """Estimate a mean by multilevel splitting of the years in which faults overlap.
 
     Args:
         designs: one or more names, paths or objects.

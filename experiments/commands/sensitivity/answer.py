@@ -137,7 +137,7 @@ def analyse_sensitivity(
         estimates = effects(stored, ranges, metric)
         frame = as_frame(estimates)
         save_effects(frame, stored.directory)
-        table = effects_table(estimates, metric)
+        table = build_effects_table(estimates, metric)
         return Sensitivity(frame, table, results)
     values, errors = point_means(stored, metric, len(cube))
     try:
@@ -150,7 +150,7 @@ def analyse_sensitivity(
         f"{annual_heading(metric)}, by {method}: {indices.blocks} samples{excluded}; sampling"
         f" noise is at most {100 * min(indices.noise_share, 1.0):.0f} % of the variance"
     )
-    return Sensitivity(indices.table, indices_table(indices.table, title), results)
+    return Sensitivity(indices.table, build_indices_table(indices.table, title), results)
 
 
 def _sample_cube(method: Method, ranges: Sequence[Range], samples: int, seed: int) -> Floats:
@@ -187,10 +187,10 @@ def _list_points(
 
 
 ORDER_BY: Final = ("ST", "mu_star")
-"""The indices by which `indices_table` sorts its rows."""
+"""The indices by which `build_indices_table` sorts its rows."""
 
 
-def effects_table(estimates: Sequence[Effect], metric: str) -> Table:
+def build_effects_table(estimates: Sequence[Effect], metric: str) -> Table:
     """Return a table of one-at-a-time effects that fits in 100 columns."""
     number = MEASURES[metric].format
     table = number_table(
@@ -209,7 +209,7 @@ def effects_table(estimates: Sequence[Effect], metric: str) -> Table:
     return table
 
 
-def indices_table(table: pd.DataFrame, title: str) -> Table:
+def build_indices_table(table: pd.DataFrame, title: str) -> Table:
     """Return a table of Morris or Sobol indices that fits in 100 columns."""
     by = next(name for name in ORDER_BY if name in table)
     columns = [name for name in table.columns if name not in ("parameter", "low", "high")]

@@ -56,7 +56,7 @@ def sensitivity(
             profile begin with ``profile.``
         metric: the metric to analyse: downtime, split-brain, writes-lost, false-failovers,
             missed-failovers, needless-failovers or pages.
-        method: the method: one-at-a-time or, to vary all settings together, morris (few runs) or
+        method: one-at-a-time or, to vary all settings together, morris (few runs) or
             sobol (shares of the variance).
         samples: the number of samples for morris and sobol; a power of two for sobol.
         years: see :func:`run` for this and the remaining arguments, and for the errors.

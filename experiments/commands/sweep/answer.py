@@ -92,17 +92,17 @@ class Sweep(Results):
 
     def parts(self) -> Iterable[Table | str]:
         """Yield the table, the conclusion, and notes that explain it."""
-        yield from self._parts(complete=False)
+        yield from self._build_parts(complete=False)
         yield from format_notes(self.notes)
 
     def printed(self) -> Iterable[Table | str]:
-        return self._parts(complete=False)
+        return self._build_parts(complete=False)
 
     def details(self) -> Iterable[Table | str]:
         """Yield the output of ``--all``: every column, with its intervals."""
-        return self._parts(complete=True)
+        return self._build_parts(complete=True)
 
-    def _parts(self, *, complete: bool) -> Iterable[Table | str]:
+    def _build_parts(self, *, complete: bool) -> Iterable[Table | str]:
         summaries, points = self._points, read_points(self._stored)
         runs = max(summary.runs + summary.failed for summary in summaries)
         sample = pluralise(runs, summaries[0].period)

@@ -40,19 +40,19 @@ from sengu.experiments.commands.tune.patch import (
     patch_of,
     wrap_long_command,
 )
-from sengu.experiments.commands.tune.search import Goal, extreme_settings, search_timeouts
+from sengu.experiments.commands.tune.search import Goal, find_extreme_settings, search_timeouts
 from sengu.experiments.commands.tune.timeouts import (
     TimeOut,
     Values,
+    find_option,
+    format_settings,
     list_timeouts,
-    option_at,
-    settings_of,
 )
 from sengu.experiments.commands.tune.wording import (
-    choice_table,
+    build_choice_table,
+    choose_master_term,
     describe_baseline,
     describe_result,
-    master_term,
 )
 from sengu.experiments.study.analysis.assumed_rates import describe_rates
 from sengu.experiments.study.analysis.sweep import read_variation
@@ -109,9 +109,9 @@ def tune_timeouts(
             map_over,
             progress.make_counter,
         )
-        evaluator.find_sensitive(extreme_settings(evaluator, timeouts))
+        evaluator.find_sensitive(find_extreme_settings(evaluator, timeouts))
         (baseline,) = evaluator.measure([current_values])
-        emit(describe_baseline(baseline, master_term(design.spec)))
+        emit(describe_baseline(baseline, choose_master_term(design.spec)))
         goal = Goal(baseline, bounds)
         best, candidates = search_timeouts(evaluator, timeouts, goal)
         tried = remeasure_close_candidates(evaluator, best, candidates)
@@ -148,7 +148,7 @@ class _DesignBuilder:
 
     def __call__(self, values: Values) -> DesignSpec | None:
         """Return the design with these values, or None if they are invalid."""
-        settings = settings_of(self.timeouts, values) or self._noop_override
+        settings = format_settings(self.timeouts, values) or self._noop_override
         try:
             with warnings.catch_warnings():
                 warnings.simplefilter("error")
@@ -172,7 +172,7 @@ class _DesignBuilder:
 
 
 def _is_editable(design_input: DesignInput, timeout: TimeOut) -> bool:
-    """Return whether the timeout can be set in the files; an assumed program has no file."""
+    """Return whether the timeout can be set in the user's configuration files."""
     if design_input.deployment is None or timeout.system == "patroni":
         return True
     return any(edits_of(design_input.deployment, path, timeout.tried[0]) for path in timeout.paths)
@@ -199,7 +199,7 @@ def _select_timeouts(
             for timeout in available
             if name in timeout.names
         ]
-        other = None if named else option_at(design_input.design.spec, name, tried)
+        other = None if named else find_option(design_input.design.spec, name, tried)
         if not named and (other is None or not tried):
             read_choice("vary", name, names)
         wanted += named or filter(None, [other])
@@ -248,18 +248,18 @@ class Tuning(Rows):
 
     @property
     def best(self) -> Measured:
-        """The results with the best values."""
+        """The results for the best values."""
         return self.choices.get(BEST, self.choices[TODAY])
 
     @property
     def _summary(self) -> list[str]:
-        leader = master_term(self.design.spec)
+        leader = choose_master_term(self.design.spec)
         return describe_result(self.time_outs, self.choices, self.silences, leader)
 
     @property
     def settings(self) -> list[str]:
         """The best values as ``--set`` takes them; empty if the current ones are best."""
-        return settings_of(self.time_outs, self.best.values)
+        return format_settings(self.time_outs, self.best.values)
 
     @property
     def _changes(self) -> dict[tuple[str, ...], str]:
@@ -296,9 +296,9 @@ class Tuning(Rows):
     @property
     def rows(self) -> list[dict[str, Any]]:
         """One row per choice: its values, its results and their confidence intervals."""
-        return [self._row(name, result) for name, result in self.choices.items()]
+        return [self._build_row(name, result) for name, result in self.choices.items()]
 
-    def _row(self, name: str, result: Measured) -> dict[str, object]:
+    def _build_row(self, name: str, result: Measured) -> dict[str, object]:
         row: dict[str, object] = {"choice": name}
         for timeout, value in zip(self.time_outs, result.values, strict=True):
             row[f"{timeout.system}.{timeout.key}"] = value
@@ -349,7 +349,7 @@ class Tuning(Rows):
             yield "None of the tried values meets the bound. These come closest:"
         yield from self._summary
         yield from self.rates
-        yield choice_table(self.time_outs, self.choices)
+        yield build_choice_table(self.time_outs, self.choices)
         if self.patch is not None and self._changes:
             yield "\n".join(["In your files:", *(f"  {line}" for line in self.patch.changes)])
             if self.patch.by_hand:

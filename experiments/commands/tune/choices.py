@@ -1,4 +1,4 @@
-"""Alternatives to the best setting, and the failure rates for which it stays best."""
+"""Alternatives to the best setting, and the failure rates at which it remains the best."""
 
 from __future__ import annotations
 
@@ -46,7 +46,7 @@ class Silences(NamedTuple):
 def remeasure_close_candidates(
     evaluator: CandidateEvaluator, best: Measured, tried: Sequence[Measured]
 ) -> list[Measured]:
-    """Return the candidates, measuring precisely those that seem as good as the best."""
+    """Return the candidates, re-measuring the close rivals of the best with a full sample."""
 
     def is_rival(candidate: Measured) -> bool:
         fewer = candidate.mean_of("needless_failovers") <= best.mean_of("needless_failovers")
@@ -109,13 +109,19 @@ def estimate_silences(
         means = {limit: best.mean_of(metric) for metric, limit in goal.at_most.items()}
         factors = [limit / mean for limit, mean in means.items() if mean > 0]
     else:
-        factors = [_break_even_factor(best, other) for other in choices.values()]
+        factors = [_compute_break_even_factor(best, other) for other in choices.values()]
     factor = min((value for value in factors if value > 1), default=None)
     main_cause = max(by_cause, key=lambda cause: by_cause[cause])
     return Silences(longer_s, per_year, factor and factor * per_year, main_cause)
 
 
-def _break_even_factor(best: Measured, other: Measured) -> float:
-    """Return the factor on transient faults at which ``other`` wins, or 0 if it never does."""
-    without, more = (other.trouble_s(times) - best.trouble_s(times) for times in (0.0, 1.0))
-    return (without + MIN_GAIN_S) / (without - more) if more < without else 0.0
+def _compute_break_even_factor(best: Measured, other: Measured) -> float:
+    """Return the multiple of the transient fault rate at which ``other`` wins, or 0 if none."""
+    gap_at_zero_s, gap_at_base_s = (
+        other.trouble_s(times) - best.trouble_s(times) for times in (0.0, 1.0)
+    )
+    return (
+        (gap_at_zero_s + MIN_GAIN_S) / (gap_at_zero_s - gap_at_base_s)
+        if gap_at_base_s < gap_at_zero_s
+        else 0.0
+    )

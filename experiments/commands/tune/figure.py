@@ -1,4 +1,4 @@
-"""Plot the trade-off between detection time and false failovers, a point for each setting."""
+"""Plot the trade-off between detection time and false failovers, one point per setting."""
 
 from __future__ import annotations
 
@@ -35,16 +35,16 @@ def plot_choices(
     others = [candidate for candidate in tried if candidate.values not in named]
     with house_style(em(ax)):
         ax.set_xscale("log")
-        ax.plot(*_coordinates(others), ".", color=MUTED, markersize=0.6 * em(ax), linestyle="none",
-                gid="tried")  # fmt: skip
+        ax.plot(*_get_coordinates(others), ".", color=MUTED, markersize=0.6 * em(ax),
+                linestyle="none", gid="tried")  # fmt: skip
         for name, candidate in choices.items():
             edge = _COLOURS.get(name, MUTED)
-            ax.plot(*_coordinates([candidate]), "o", color=_COLOURS.get(name, WHITE),
+            ax.plot(*_get_coordinates([candidate]), "o", color=_COLOURS.get(name, WHITE),
                     markersize=em(ax), markeredgecolor=edge, markeredgewidth=2.2,
                     gid=name)  # fmt: skip
         ax.margins(_MARGIN)
         ax.set_ylim(bottom=-0.04 * ax.get_ylim()[1])
-        ax.set_xlabel("users wait when the master's host dies")
+        ax.set_xlabel("outage when the master's host dies")
         ax.set_ylabel("needless failovers a year")
         set_log_ticks(ax.xaxis, unit_s=1)
         ax.grid(True)
@@ -55,14 +55,14 @@ def plot_choices(
     return ax
 
 
-def _coordinates(candidates: Sequence[Measured]) -> tuple[list[float], list[float]]:
+def _get_coordinates(candidates: Sequence[Measured]) -> tuple[list[float], list[float]]:
     return [candidate.wait_s for candidate in candidates], [
         candidate.mean_of("needless_failovers") for candidate in candidates
     ]
 
 
 def _label_points(ax: Axes, choices: Mapping[str, Measured]) -> None:
-    """Label each point above it, or below it if another label is close."""
+    """Place a label above each point, or below it if another label is nearby."""
     taken: list[tuple[float, float]] = []
     for name, candidate in choices.items():
         x, y = ax.transData.transform((candidate.wait_s, candidate.mean_of("needless_failovers")))

@@ -1,7 +1,7 @@
 """Evaluate each candidate setting on the same incidents.
 
 Most faults have the same impact whatever the timeouts are. The shortest and longest candidates
-show which faults do not; the others are simulated only with the current values.
+reveal which faults are sensitive; the others are simulated only with the current values.
 """
 
 from __future__ import annotations
@@ -62,7 +62,7 @@ class Measured(YearlyTotal):
         return self.in_trouble_s + (silences - 1) * transient_s
 
     def yearly(self, of: str) -> float:
-        """Call `mean_of`, of which this is the released name."""
+        """Return `mean_of`; this is a backward-compatible alias."""
         return self.mean_of(of)
 
 
@@ -89,7 +89,7 @@ class CandidateEvaluator:
     ) -> None:
         self.today, self._seed, self._map_over = today, seed, map_over
         self._design, self._build = design, build
-        self._profile = _with_random_arrivals(profile)
+        self._profile = _make_arrivals_exponential(profile)
         self._designs: dict[Values, DesignSpec | None] = {}
         self.sources = list_sources(design, self._profile)
         self.sensitive = self.sources
@@ -97,7 +97,7 @@ class CandidateEvaluator:
         self._make_counter, self._on_finished = make_counter, make_counter(0)
 
     def accepts(self, values: Values) -> bool:
-        """Return whether the programs accept these values unchanged; even the current may fail."""
+        """Return whether the programs would accept these values without adjusting them."""
         if values not in self._designs:
             self._designs[values] = self._build(values)
         return self._designs[values] is not None
@@ -140,7 +140,7 @@ class CandidateEvaluator:
             self._on_finished(1)
 
 
-def _with_random_arrivals(profile: ProfileSpec) -> ProfileSpec:
+def _make_arrivals_exponential(profile: ProfileSpec) -> ProfileSpec:
     """Return the profile with exponential times between faults, and without planned work.
 
     Otherwise the estimate would fall back on whole years, which are too noisy to rank timeouts.

@@ -51,7 +51,7 @@ def patch_of(edits: Iterable[Edit]) -> Patch:
     files: dict[str, list[Edit]] = {}
     for edit in edits:
         files.setdefault(edit.mark.source, []).append(edit)
-    folder = _patch_directory([Path(file) for file in files])
+    folder = _choose_patch_directory([Path(file) for file in files])
     text = b""
     changes: list[str] = []
     by_hand: list[str] = []
@@ -88,7 +88,7 @@ def edited(content: bytes, edits: Sequence[Edit]) -> tuple[bytes, list[Edit]]:
     ), rejected
 
 
-def _patch_directory(files: Sequence[Path]) -> Path:
+def _choose_patch_directory(files: Sequence[Path]) -> Path:
     """Return the working directory if it contains all files, else their common parent.
 
     ``patch`` rejects paths outside its directory.
@@ -144,7 +144,7 @@ def edits_of(deployment: Deployment, path: Sequence[str], value: str) -> list[Ed
 
 
 def edits_for(deployment: Deployment, values: Mapping[tuple[str, ...], str]) -> Edits:
-    """Yield the edits for several values; an option that no file has is left to the operator."""
+    """Yield the edits for several values, with a manual edit for an option that no file sets."""
     for path, value in values.items():
         edits = edits_of(deployment, path, value)
         yield from edits

@@ -53,7 +53,7 @@ def tune(
     workers: int = 0,
     settings: Sequence[str] = (),
 ) -> Tuning:
-    """Recommend timeouts, and write them into your configuration files.
+    """Recommend timeouts, and generate a patch for your configuration files.
 
     A short timeout restores service sooner after a real failure, but also replaces masters that
     were only briefly unreachable. sengu simulates candidate values on the same incidents. It

@@ -15,7 +15,7 @@ from statistics import fmean, stdev
 from typing import Final
 
 from sengu.experiments.commands.tune.measuring import CandidateEvaluator, Measured
-from sengu.experiments.commands.tune.timeouts import TimeOut, Values, distance
+from sengu.experiments.commands.tune.timeouts import TimeOut, Values, compute_distance
 
 MIN_GAIN_S: Final = 2.0
 """Chosen: the smallest gain, per outage or per year, that is worth a change."""
@@ -65,7 +65,7 @@ class Goal:
         ) if self.at_most else candidate.trouble_s()
 
     def is_better(self, candidate: Measured, other: Measured) -> bool:
-        """Return whether a candidate is significantly better than another, by enough to matter."""
+        """Return whether a candidate beats another by a significant and worthwhile margin."""
         if self.excess(candidate) != self.excess(other):
             return self.excess(candidate) < self.excess(other)
         if not self.at_most:
@@ -80,15 +80,15 @@ class Goal:
 def search_timeouts(
     evaluator: CandidateEvaluator, timeouts: Sequence[TimeOut], goal: Goal
 ) -> tuple[Measured, list[Measured]]:
-    """Return the best candidate, and the screening results of all, starting with the current."""
+    """Return the best candidate and all screening results, starting with the current values."""
     evaluator.expect(sum(len(timeout.tried) + 1 for timeout in timeouts))
     ends = evaluator.measure(
-        [evaluator.today, *extreme_settings(evaluator, timeouts)], roughly=True
+        [evaluator.today, *find_extreme_settings(evaluator, timeouts)], roughly=True
     )
     screened = {result.values: result for result in ends}
     best = goal.today
     if not evaluator.accepts(evaluator.today) and (
-        nearest := _nearest_valid(evaluator, timeouts, evaluator.today, None)
+        nearest := _find_nearest_valid(evaluator, timeouts, evaluator.today, None)
     ):
         (best,) = evaluator.measure([nearest])
         screened |= {result.values: result for result in evaluator.measure([nearest], roughly=True)}
@@ -96,8 +96,12 @@ def search_timeouts(
     for number in range(MAX_ROUNDS):
         before = best
         for index, timeout in enumerate(timeouts):
-            wanted = _neighbours(timeout, best.values[index]) if number else _spread_values(timeout)
-            moves = [*_valid_moves(evaluator, timeouts, best.values, index, wanted)]
+            wanted = (
+                _find_neighbours(timeout, best.values[index])
+                if number
+                else _select_spread_values(timeout)
+            )
+            moves = [*_list_valid_moves(evaluator, timeouts, best.values, index, wanted)]
             tried = evaluator.measure(moves, roughly=True)
             screened |= {result.values: result for result in tried}
             leader = min([screened[best.values], *tried], key=goal.order)
@@ -124,19 +128,19 @@ def _revert_minor_changes(
     return best
 
 
-def _spread_values(timeout: TimeOut) -> Sequence[str]:
+def _select_spread_values(timeout: TimeOut) -> Sequence[str]:
     """Return every second candidate value, including both ends."""
     tried = timeout.tried
     return tried if len(tried) <= _MAX_EXHAUSTIVE else (*tried[:-1:2], tried[-1])
 
 
-def _neighbours(timeout: TimeOut, value: str) -> Sequence[str]:
+def _find_neighbours(timeout: TimeOut, value: str) -> Sequence[str]:
     """Return the two candidate values that are closest to ``value``."""
     others = (other for other in timeout.tried if other != value)
-    return sorted(others, key=lambda other: distance(other, value))[:2]
+    return sorted(others, key=lambda other: compute_distance(other, value))[:2]
 
 
-def _valid_moves(
+def _list_valid_moves(
     evaluator: CandidateEvaluator,
     timeouts: Sequence[TimeOut],
     values: Values,
@@ -146,41 +150,43 @@ def _valid_moves(
     """Yield the valid settings that give one timeout each of the wanted values."""
     for value in wanted:
         if value != values[index]:
-            moved = _nearest_valid(
+            moved = _find_nearest_valid(
                 evaluator, timeouts, (*values[:index], value, *values[index + 1 :]), index
             )
             if moved is not None:
                 yield moved
 
 
-def _nearest_valid(
+def _find_nearest_valid(
     evaluator: CandidateEvaluator, timeouts: Sequence[TimeOut], values: Values, fixed: int | None
 ) -> Values | None:
-    """Return the nearest valid setting that keeps the timeout at index ``fixed``."""
+    """Return the nearest valid setting that leaves the timeout at index ``fixed`` unchanged."""
     system = None if fixed is None else timeouts[fixed].system
     options = [
         {value, *timeout.tried} if system in (None, timeout.system) and index != fixed else {value}
         for index, (timeout, value) in enumerate(zip(timeouts, values, strict=True))
     ]
-    near = sorted(product(*options), key=lambda setting: (_distance(setting, values), setting))
+    near = sorted(product(*options), key=lambda setting: (_sum_distances(setting, values), setting))
     return next((setting for setting in near if evaluator.accepts(setting)), None)
 
 
-def _distance(values: Values, other: Values) -> float:
-    return sum(distance(a, b) for a, b in zip(values, other, strict=True))
+def _sum_distances(values: Values, other: Values) -> float:
+    return sum(compute_distance(a, b) for a, b in zip(values, other, strict=True))
 
 
-def extreme_settings(evaluator: CandidateEvaluator, timeouts: Sequence[TimeOut]) -> list[Values]:
+def find_extreme_settings(
+    evaluator: CandidateEvaluator, timeouts: Sequence[TimeOut]
+) -> list[Values]:
     """Return the valid settings with the shortest and with the longest timeouts."""
-    return [_extreme_setting(evaluator, timeouts, last) for last in (0, -1)]
+    return [_find_extreme_setting(evaluator, timeouts, last) for last in (0, -1)]
 
 
-def _extreme_setting(
+def _find_extreme_setting(
     evaluator: CandidateEvaluator, timeouts: Sequence[TimeOut], last: int
 ) -> Values:
     values = tuple(timeout.tried[last] for timeout in timeouts)
     for index in (*range(len(timeouts)), None):
-        taken = _nearest_valid(evaluator, timeouts, values, index)
+        taken = _find_nearest_valid(evaluator, timeouts, values, index)
         if taken is not None:
             return taken
     return evaluator.today

@@ -59,7 +59,9 @@ def list_timeouts(design: DesignSpec) -> list[TimeOut]:
         for option_path, value, ends in choices:
             option_key = option_path[0], option_path[-1]
             occurrences.setdefault(option_key, []).append((option_path, _format_value(value, ends)))
-            tried[option_key] = block.tunable_values.get(option_path[-1]) or steps_between(*ends)
+            tried[option_key] = block.tunable_values.get(option_path[-1]) or list_round_values(
+                *ends
+            )
     return [
         TimeOut(
             system,
@@ -72,7 +74,7 @@ def list_timeouts(design: DesignSpec) -> list[TimeOut]:
     ]
 
 
-def steps_between(low: str, high: str) -> tuple[str, ...]:
+def list_round_values(low: str, high: str) -> tuple[str, ...]:
     """Return the round values between two durations or two counts."""
     if low.isdecimal():
         return tuple(str(step) for step in STEPS if int(low) <= step <= int(high))
@@ -81,8 +83,8 @@ def steps_between(low: str, high: str) -> tuple[str, ...]:
     return tuple(format_duration(step) for step in steps if ends[0] <= step <= ends[1])
 
 
-def settings_of(timeouts: Sequence[TimeOut], values: Values) -> list[str]:
-    """Return these values as ``--set`` takes them."""
+def format_settings(timeouts: Sequence[TimeOut], values: Values) -> list[str]:
+    """Format the changed values as ``--set`` arguments."""
     return [
         f"{'.'.join(path)}={value}"
         for timeout, value in zip(timeouts, values, strict=True)
@@ -95,8 +97,8 @@ def _format_value(value: int, ends: tuple[str, str]) -> str:
     return str(value) if ends[0].isdecimal() else format_duration(value)
 
 
-def option_at(design: DesignSpec, path: str, tried: tuple[str, ...]) -> TimeOut | None:
-    """Return any scalar of the design as a tunable option, or None if there is none."""
+def find_option(design: DesignSpec, path: str, tried: tuple[str, ...]) -> TimeOut | None:
+    """Return the design value at a dotted path as a tunable option, or None if not found."""
     resolved = _resolve_path(design.model_dump(mode="json", by_alias=True), path.split("."))
     if resolved is None:
         return None
@@ -123,13 +125,13 @@ def _format_scalar(value: object) -> str:
     return {True: "yes", False: "no"}[value] if isinstance(value, bool) else str(value)
 
 
-def distance(value: str, other: str) -> float:
+def compute_distance(value: str, other: str) -> float:
     """Return the distance between two values of one timeout, on a log scale."""
-    sizes = _magnitude(value), _magnitude(other)
+    sizes = _parse_magnitude(value), _parse_magnitude(other)
     return abs(log(sizes[0] / sizes[1])) if all(sizes) else float(value != other)
 
 
-def _magnitude(value: str) -> float:
+def _parse_magnitude(value: str) -> float:
     """Return the magnitude of a value, or 0 if it is neither a number nor a duration."""
     first = value.partition(",")[0]
     with suppress(ValueError):

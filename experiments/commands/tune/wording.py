@@ -43,8 +43,8 @@ def _describe_waits(result: Measured, when: str = "") -> str:
     return f"{usual}{when}, {'up to' if max(result.waits_s) <= _UNTIL_REPAIR_S else 'or'} {worst}"
 
 
-def master_term(design: DesignSpec) -> str:
-    """Return the data stores' term for a master, or "master" if their terms differ."""
+def choose_master_term(design: DesignSpec) -> str:
+    """Return the word that the data stores use for a master, or "master" if they differ."""
     terms = {*hosts_of_masters(design).values()}
     return terms.pop() if len(terms) == 1 else "master"
 
@@ -68,11 +68,11 @@ def describe_result(
         f", {format_mean(best, 'split_brain_s')} with two masters" if has_split_brain else ""
     )
     year = (
-        f"A year has {format_mean(best, 'down_s')} of downtime{split_brain_clause} and "
+        f"An average year has {format_mean(best, 'down_s')} of downtime{split_brain_clause} and "
         f"{format_mean(best, 'needless_failovers')} needless failovers"
     )
     if best is today:
-        verdict = f"Today's values are as good as any tried: {_describe_values(timeouts, today)}."
+        verdict = f"No tested values beat the current ones: {_describe_values(timeouts, today)}."
         return [verdict, f"{wait}.", f"{year}.", *_describe_validity(silences)]
     before = _describe_waits(today)
     return [
@@ -113,10 +113,10 @@ def _describe_validity(silences: Silences | None) -> Iterator[str]:
     if silences.most_a_year is None:
         yield "A higher rate gives the same answer."
     else:
-        yield f"From {format_rate(silences.most_a_year)} on, other values are better."
+        yield f"At {format_rate(silences.most_a_year)} or more, other values are better."
 
 
-def choice_table(timeouts: Sequence[TimeOut], choices: Mapping[str, Measured]) -> Table:
+def build_choice_table(timeouts: Sequence[TimeOut], choices: Mapping[str, Measured]) -> Table:
     """Build a table with one column per choice: its values, then its results."""
     table = number_table("", choices, _NOTE)
     for index, timeout in enumerate(timeouts):
@@ -124,8 +124,8 @@ def choice_table(timeouts: Sequence[TimeOut], choices: Mapping[str, Measured]) -
         values = (result.values[index] for result in choices.values())
         table.add_row(f"{timeout.system} {timeout.key}", *values, end_section=last)
     rows = {
-        "outage after the death of the master's host": lambda result: format_wait(result.wait_s),
-        "  9 of 10 are shorter than": lambda result: format_wait(result.long_wait_s),
+        "outage when the master's host dies": lambda result: format_wait(result.wait_s),
+        "  90th percentile": lambda result: format_wait(result.long_wait_s),
         "downtime a year": lambda result: format_estimate(result, "down_s"),
         "two masters accept writes, a year": lambda result: format_estimate(
             result, "split_brain_s"

@@ -35,7 +35,7 @@ def test_pipe_gets_one_time_estimate(
 def test_pipe_gets_a_new_estimate_after_a_slowdown(
     monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
 ) -> None:
-    """If this fails, a user would be promised two minutes, and wait for eight."""
+    """If this fails, a user would be promised two minutes and wait for eight."""
     now_s = 0.0
     monkeypatch.setattr(time, "monotonic", lambda: now_s)
     with progress.show_progress(0) as tracker:
@@ -52,7 +52,9 @@ def test_pipe_gets_a_new_estimate_after_a_slowdown(
 def test_terminal_shows_interim_faults(
     monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
 ) -> None:
-    """With a large design, the user would see only a bar although the worst fault is known."""
+    """If this fails, the user would see only a progress bar although the worst fault is already
+    known.
+    """
     monkeypatch.setenv("TERM", "xterm")
     monkeypatch.setattr(sys.stderr, "isatty", lambda: True)
     monkeypatch.setattr("sengu.experiments.api.progress._REFRESH_S", 0.0)  # however fast it runs

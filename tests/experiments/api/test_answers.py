@@ -1,4 +1,4 @@
-"""What all answers share: CSV that is safe to open, and lines that must reach the user."""
+"""Behaviour common to all answers: safe CSV export, and announcements."""
 
 from __future__ import annotations
 
@@ -13,8 +13,8 @@ from sengu.experiments.api.progress import announce, send_output_to
 
 
 def test_a_name_never_becomes_a_formula() -> None:
-    """If this fails, a spreadsheet would evaluate the name of a host, or take a negative number for
-    text.
+    """If this fails, a spreadsheet would evaluate a host name as a formula, or read a negative
+    number as text.
     """
     names = ["=1+1", "+x", "-2+3", "@a", "db1", "-", "-1.5"]
 

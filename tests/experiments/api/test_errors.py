@@ -24,8 +24,8 @@ def test_public_errors_share_a_base_class() -> None:
     assert all(issubclass(error, sengu.SenguError) for error in errors)
 
 
-def test_an_argument_error_crosses_processes() -> None:
-    """If this fails, in a user's process pool, a wrong argument would break the pool."""
+def test_an_argument_error_can_be_pickled() -> None:
+    """If this fails, an invalid argument would break the user's process pool."""
     with pytest.raises(sengu.ArgumentError) as caught:
         sengu.run("deck-redis", "cloud-2015", years=0)
     copy = pickle.loads(pickle.dumps(caught.value))
@@ -46,13 +46,13 @@ def test_an_argument_error_crosses_processes() -> None:
     ],
 )
 def test_each_error_has_its_exit_code(error: Exception, exit_code: int | None) -> None:
-    """A script could not distinguish its own mistake from a study that failed."""
+    """If this fails, a script could not distinguish its own mistake from a study that failed."""
     assert report_error(error) == exit_code
 
 
 def test_outputs_are_declared_as_their_help_describes_them() -> None:
-    """If this fails, a wrong suffix would be rejected only after the work, or a directory taken for
-    a file.
+    """If this fails, a wrong suffix would be rejected only after the work, or a directory would be
+    treated as a file.
     """
     for question in QUESTIONS:
         for option in question.writes:
@@ -63,7 +63,7 @@ def test_outputs_are_declared_as_their_help_describes_them() -> None:
         assert files == {*question.outputs}, question.name
 
 
-def test_the_help_lists_every_question_and_the_core_first() -> None:
+def test_help_lists_every_command_with_core_commands_first() -> None:
     """If this fails, a new command would be hidden, or a newcomer would begin with the rare
     ones.
     """
@@ -72,8 +72,8 @@ def test_the_help_lists_every_question_and_the_core_first() -> None:
     assert " ".join(listed[:8]) == "check faults inject run compare sweep plot review"
 
 
-def test_no_help_shows_python(capsys: pytest.CaptureFixture[str]) -> None:
-    """If this fails, a user of the shell would read `<list[str]>` or `:func:run`."""
+def test_help_shows_no_python_syntax(capsys: pytest.CaptureFixture[str]) -> None:
+    """If this fails, command-line users would see `<list[str]>` or `:func:run`."""
     for name in ["", *vars(typer.main.get_command(application()))["commands"]]:
         assert main([*name.split(), "--help"]) == 0
         text = " ".join(capsys.readouterr().out.split())

@@ -61,7 +61,7 @@ def _snapshot() -> dict[Path, bytes]:
         (f"inject shop.yaml --fault '{FAULT}' --logs logs", "contains a/syslog"),
     ],
 )
-def test_a_command_refuses_before_it_works(
+def test_a_command_refuses_before_starting_work(
     words: str, reason: str, capsys: pytest.CaptureFixture[str]
 ) -> None:
     """If this fails, one mistyped option would destroy a configuration file, a design or real

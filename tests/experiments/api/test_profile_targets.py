@@ -1,4 +1,4 @@
-"""A short profile, and one that names a site which only some of the compared designs have."""
+"""Minimal profiles, and profiles that name a site which only some of the designs have."""
 
 from __future__ import annotations
 
@@ -19,7 +19,7 @@ def profile(*sites: str) -> sengu.Profile:
     return sengu.profile({"faults": {"site-loss": fault}})
 
 
-def test_a_profile_needs_no_title_and_no_source() -> None:
+def test_a_profile_needs_no_title_or_source() -> None:
     """If this fails, a first profile would be refused twice before it runs."""
     assert profile("east").spec.faults["site-loss"].source == "assumed"
 

@@ -79,7 +79,7 @@ def test_a_changed_copy_leaves_the_original_alone() -> None:
 
 
 def test_jupyter_output_is_escaped() -> None:
-    """An untrusted design could run a script in the reader's notebook."""
+    """If this fails, an untrusted design could run a script in the reader's notebook."""
     text = sengu.design("deck-redis").yaml.replace(
         "title: Redis with Sentinel and Consul", "title: <script>alert(1)</script>"
     )

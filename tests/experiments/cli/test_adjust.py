@@ -85,7 +85,7 @@ def test_an_unusable_study_is_reported(
     assert "there is no controls.parquet" in capsys.readouterr().err
 
 
-def test_a_study_in_which_nothing_happened(
+def test_a_study_without_events_is_explained(
     tmp_path: Path, capsys: pytest.CaptureFixture[str]
 ) -> None:
     """If this fails, an empty table would look like an error."""

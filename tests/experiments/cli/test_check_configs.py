@@ -22,11 +22,11 @@ FOUND = "sentinel.conf:2: error: No failover once one host is lost"
 
 
 @pytest.fixture(autouse=True)
-def _here(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def _use_temporary_directory(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.chdir(tmp_path)
 
 
-def checked(capsys: pytest.CaptureFixture[str], *words: str) -> tuple[int, str, str]:
+def run_check(capsys: pytest.CaptureFixture[str], *words: str) -> tuple[int, str, str]:
     """Run ``sengu check``; return its exit code, output and errors, which hold no password."""
     code = main(["check", *words])
     out, err = capsys.readouterr()
@@ -44,27 +44,29 @@ def checked(capsys: pytest.CaptureFixture[str], *words: str) -> tuple[int, str, 
         ("utf-8", "\r"),
     ],
 )
-def test_any_encoding_and_line_end(
+def test_any_encoding_and_line_ending_is_read(
     encoding: str, end: str, capsys: pytest.CaptureFixture[str]
 ) -> None:
     """If this fails, a file from Windows, or with an old comment, would be refused or misread."""
     Path("sentinel.conf").write_bytes(SENTINEL.replace("\n", end).encode(encoding))
-    code, out, _ = checked(capsys, "sentinel.conf")
+    code, out, _ = run_check(capsys, "sentinel.conf")
     assert (code, out.startswith(FOUND)) == (1, True)
 
 
 def test_a_correct_file_has_no_findings(capsys: pytest.CaptureFixture[str]) -> None:
-    """A check in CI could never pass."""
+    """If this fails, a check in CI could never pass."""
     others = "sentinel known-sentinel shop 192.0.2.13 26379 0c\nsentinel known-replica shop b 6379"
     Path("watch").write_text(f"{SENTINEL}{others}\n")
-    code, out, _ = checked(capsys, "watch")
+    code, out, _ = run_check(capsys, "watch")
     assert (code, out) == (0, "no findings in watch (Redis Sentinel)\n")
 
 
-def test_designs_are_checked_beside(capsys: pytest.CaptureFixture[str]) -> None:
-    """Designs and configuration files in one folder could not be checked at once."""
+def test_designs_and_configs_are_checked_together(capsys: pytest.CaptureFixture[str]) -> None:
+    """If this fails, designs and configuration files in one directory could not be checked
+    together.
+    """
     Path("sentinel.conf").write_text(SENTINEL)
-    code, out, _ = checked(capsys, "patroni-3-hosts", "sentinel.conf")
+    code, out, _ = run_check(capsys, "patroni-3-hosts", "sentinel.conf")
     assert code == 1
     assert out.startswith("design patroni-3-hosts")
     assert FOUND in out
@@ -73,40 +75,40 @@ def test_designs_are_checked_beside(capsys: pytest.CaptureFixture[str]) -> None:
 def test_design_findings_do_not_fail_a_build(capsys: pytest.CaptureFixture[str]) -> None:
     """If this fails, a deliberately weak design would fail the build, or be reported as correct."""
     title = "error: No failover once one host is lost"
-    code, out, err = checked(capsys, "sentinel-2-hosts")
+    code, out, err = run_check(capsys, "sentinel-2-hosts")
     assert (code, out.startswith("design sentinel-2-hosts"), title in out) == (0, True, True)
     assert err == (
-        "sengu: to see what they cost: sengu faults sentinel-2-hosts; "
-        "they change no exit code without --strict\n"
+        "sengu: to see the impact of these findings: sengu faults sentinel-2-hosts; "
+        "they affect the exit code only with --strict\n"
     )
-    assert checked(capsys, "sentinel-2-hosts", "--strict")[0] == 1
-    code, out, _ = checked(capsys, "sentinel-2-hosts", "--ignore", "too-few-sentinels-left")
+    assert run_check(capsys, "sentinel-2-hosts", "--strict")[0] == 1
+    code, out, _ = run_check(capsys, "sentinel-2-hosts", "--ignore", "too-few-sentinels-left")
     assert title not in out
 
 
 def test_notices_fail_a_build_only_if_asked(capsys: pytest.CaptureFixture[str]) -> None:
     """If this fails, a deliberate trade-off would block every pull request."""
     Path("patroni.yml").write_text("scope: a\nname: b\nwatchdog: {mode: off}\n")
-    code, out, _ = checked(capsys, "patroni.yml")
+    code, out, _ = run_check(capsys, "patroni.yml")
     assert (code, "1 notice in" in out) == (0, True)
-    assert checked(capsys, "patroni.yml", "--strict")[0] == 1
+    assert run_check(capsys, "patroni.yml", "--strict")[0] == 1
 
 
-def test_json_and_workflow_commands(capsys: pytest.CaptureFixture[str]) -> None:
+def test_findings_are_printed_as_json_and_annotations(capsys: pytest.CaptureFixture[str]) -> None:
     """If this fails, other programs could not parse the findings, or GitHub would not show them."""
     Path("sentinel.conf").write_text(SENTINEL)
-    code, out, _ = checked(capsys, "sentinel.conf", "--json")
+    code, out, _ = run_check(capsys, "sentinel.conf", "--json")
     (row,) = json.loads(out)["findings"]
     assert (code, row["file"], row["line"], row["level"]) == (1, "sentinel.conf", 2, "error")
-    code, out, _ = checked(capsys, "sentinel.conf", "--github")
+    code, out, _ = run_check(capsys, "sentinel.conf", "--github")
     assert code == 1
     assert out.startswith("::error file=sentinel.conf,line=2,title=No failover once one host is")
 
 
 def test_a_rule_can_be_ignored(capsys: pytest.CaptureFixture[str]) -> None:
-    """A team that accepts one finding could no longer use the check."""
+    """If this fails, a team that accepts one finding could no longer use the check."""
     Path("sentinel.conf").write_text(SENTINEL)
-    code, _, _ = checked(capsys, "sentinel.conf", "--ignore", "too-few-sentinels-left")
+    code, _, _ = run_check(capsys, "sentinel.conf", "--ignore", "too-few-sentinels-left")
     assert code == 0
 
 
@@ -118,7 +120,7 @@ def test_included_files_are_read(capsys: pytest.CaptureFixture[str]) -> None:
     Path("sentinel.conf").write_text(
         "sentinel resolve-hostnames no\ninclude /nowhere/shop.conf\ninclude /nowhere/other.conf\n"
     )
-    code, out, err = checked(capsys, "sentinel.conf")
+    code, out, err = run_check(capsys, "sentinel.conf")
     assert (code, out.startswith("shop.conf:2: error: No failover")) == (1, True)
     assert "sengu: sentinel.conf:3: not read: /nowhere/other.conf, which is not here\n" in err
 
@@ -131,7 +133,7 @@ def test_an_invalid_value_is_reported(capsys: pytest.CaptureFixture[str]) -> Non
         "'{{ ttl }}'": "patroni.yml:3: a template, so its variables are assumed",
     }.items():
         Path("patroni.yml").write_text(f"scope: a\nloop_wait: 5\nttl: {value}\n")
-        _, out, err = checked(capsys, "patroni.yml")
+        _, out, err = run_check(capsys, "patroni.yml")
         assert out.startswith("inconclusive: sengu had to guess the value of ttl")
         assert (err.count("patroni.yml:3:"), err.startswith(f"sengu: {note}")) == (1, True)
 
@@ -160,7 +162,7 @@ def test_errors_do_not_quote_the_file(
 ) -> None:
     """If this fails, a password would reach a build log, or the error would have no position."""
     Path(name).write_text(text)
-    code, out, err = checked(capsys, name)
+    code, out, err = run_check(capsys, name)
     assert (code, out) == (2, "")
     assert err.startswith(f"{name}:{message}")
 
@@ -169,7 +171,7 @@ def test_a_huge_file_is_refused_at_once(capsys: pytest.CaptureFixture[str]) -> N
     """If this fails, a log given by mistake would be read for minutes."""
     with Path("redis.conf").open("wb") as file:
         file.truncate(MAX_BYTES + 1)
-    code, _, err = checked(capsys, "redis.conf")
+    code, _, err = run_check(capsys, "redis.conf")
     assert (code, err) == (2, "redis.conf: has 10,000,001 bytes; the limit is 10,000,000\n")
 
 
@@ -178,7 +180,7 @@ def test_an_invalid_file_hides_no_other_findings(capsys: pytest.CaptureFixture[s
     Path("sentinel.conf").write_text(SENTINEL)
     Path("redis.conf").write_text('requirepass "a\n')
     Path("other.conf").write_text("sentinel monitor shop\n")
-    code, out, err = checked(capsys, "redis.conf", "other.conf", "sentinel.conf")
+    code, out, err = run_check(capsys, "redis.conf", "other.conf", "sentinel.conf")
     assert (code, FOUND in out) == (2, True)
     assert "other.conf:1: error: Redis refuses this line" in out
     assert err.startswith("redis.conf:1:1: a quote is never closed")
@@ -187,7 +189,7 @@ def test_an_invalid_file_hides_no_other_findings(capsys: pytest.CaptureFixture[s
 def test_an_empty_directory_is_reported(capsys: pytest.CaptureFixture[str]) -> None:
     """If this fails, the error would claim that there is no design of that name."""
     Path("redis").mkdir()
-    code, _, err = checked(capsys, "redis/")
+    code, _, err = run_check(capsys, "redis/")
     assert (code, err) == (2, "redis/: this directory has no readable file\n")
 
 
@@ -199,7 +201,7 @@ def test_directories_supply_files_and_sites(capsys: pytest.CaptureFixture[str]) 
         (folder / "hostname").write_text(host, encoding="utf-8")
         text = "[galera]\nwsrep_cluster_address = gcomm://db1,db2,db3\n"
         (folder / "my.cnf").write_text(text, encoding="utf-8")
-    code, out, _ = checked(capsys, "dc-a", "dc-b")
+    code, out, _ = run_check(capsys, "dc-a", "dc-b")
     assert (code, "Galera: 3 - 2 at dc-a = 1 < 2" in out) == (1, True)
 
 
@@ -212,7 +214,7 @@ def test_the_last_line_says_what_to_do_next(capsys: pytest.CaptureFixture[str]) 
     }.items():
         Path("a.conf").write_text(text)
         words = ["--version", "redis=7.0"] if text == SENTINEL else []
-        _, _, err = checked(capsys, "a.conf", *words)
+        _, _, err = run_check(capsys, "a.conf", *words)
         assert err.splitlines()[-1].startswith(f"sengu: {last}")
 
 
@@ -242,26 +244,26 @@ def test_an_unknown_file_is_skipped(capsys: pytest.CaptureFixture[str]) -> None:
     Path("notes.txt").write_text("Buy milk")
     Path("package.json").write_text('{"name": "shop"}')
     for known, expected in {"safe.env": 0, "sentinel.conf": 1}.items():
-        code, out, err = checked(capsys, "notes.txt", known, "package.json")
+        code, out, err = run_check(capsys, "notes.txt", known, "package.json")
         assert (code, known in out) == (expected, True)
         assert [line.partition(":")[0] for line in err.splitlines()[:2]] == [
             "notes.txt",
             "./package.json",
         ]
-    assert checked(capsys, "notes.txt", "package.json")[0] == 2
+    assert run_check(capsys, "notes.txt", "package.json")[0] == 2
 
 
-def test_a_client_may_be_named(capsys: pytest.CaptureFixture[str]) -> None:
+def test_a_client_library_can_be_specified(capsys: pytest.CaptureFixture[str]) -> None:
     """Most URLs do not name their client library, and each library has its own options."""
     Path("a.env").write_text(f"A=postgres://a:{SECRET}@db1/shop\nB=redis://r1/0\n")
-    _, out, _ = checked(capsys, "a.env")
+    _, out, _ = run_check(capsys, "a.env")
     assert out.count("of an unknown client") == 2
-    code, out, err = checked(capsys, "a.env", "--client", "node-postgres", "--client", "go-redis")
+    code, out, err = run_check(capsys, "a.env", "--client", "node-postgres", "--client", "go-redis")
     assert (code, out.count("warning: ")) == (1, 1)
     assert "node-postgres, query_timeout not set: up to 15 min" in out
     assert "query_timeout=30000" in out
     assert err.endswith("sengu a.env --client=node-postgres --client=go-redis\n")
-    assert "did you mean 'sequelize'?" in checked(capsys, "a.env", "--client", "sequelise")[2]
+    assert "did you mean 'sequelize'?" in run_check(capsys, "a.env", "--client", "sequelise")[2]
     assert main(["design", "a.env", "--client", "go-redis"]) == 0
     assert "client: go-redis" in capsys.readouterr().out
 
@@ -269,13 +271,13 @@ def test_a_client_may_be_named(capsys: pytest.CaptureFixture[str]) -> None:
 def test_a_url_needs_no_file(capsys: pytest.CaptureFixture[str]) -> None:
     """If this fails, a URL as the argument would be rejected as an unknown design."""
     url = f"postgresql://shop:{SECRET}@db1,db2/shop"
-    code, out, err = checked(capsys, url, "--client", "pgx")
+    code, out, err = run_check(capsys, url, "--client", "pgx")
     assert code == 1
     assert "Write instead: target_session_attrs=read-write in the URL" in out
     assert err == "sengu: to see what each failure does: sengu URL --client=pgx\n"
     assert main(["design", url]) == 0
     assert SECRET not in "".join(capsys.readouterr())
-    code, _, err = checked(capsys, f"ftp://a:{SECRET}@files")
+    code, _, err = run_check(capsys, f"ftp://a:{SECRET}@files")
     assert (code, err.startswith("URL: belongs to no supported")) == (2, True)
 
 
@@ -288,9 +290,9 @@ def test_a_url_needs_no_file(capsys: pytest.CaptureFixture[str]) -> None:
             ["check", "a.conf", "--version", "patroni=3"],
             "patroni=3: none of these files belongs to patroni",
         ),
-        (["a.conf", "--client", "jedis"], "--client: there is no URL"),
+        (["a.conf", "--client", "jedis"], "--client: these files contain no data store URL"),
         (["design", "a.conf", "--site", "mars=10.9.*"], "--site mars=10.9.*: matches no host"),
-        (["design", "--template", "mysql", "--site", "a=b"], "an example takes no other"),
+        (["design", "--template", "mysql", "--site", "a=b"], "cannot be combined with other"),
         *(
             ([*command, "sentinel-3-hosts", *message], "applies to configuration files")
             for command in (["check"], ["tune"], [])
@@ -308,7 +310,7 @@ def test_an_option_without_effect_is_refused(
     assert message in capsys.readouterr().err
 
 
-def test_a_version_reaches_every_kind_of_redis(capsys: pytest.CaptureFixture[str]) -> None:
+def test_version_applies_to_every_kind_of_redis(capsys: pytest.CaptureFixture[str]) -> None:
     """If this fails, a cluster, or a Redis without Sentinels, would be simulated as another
     version.
     """

@@ -40,7 +40,7 @@ def test_help_imports_nothing_heavy() -> None:
         assert f" {command} " in process.stdout
 
 
-def test_check_of_a_file_loads_no_spec(tmp_path: Path) -> None:
+def test_checking_a_file_loads_no_spec(tmp_path: Path) -> None:
     """If this fails, every check would wait for the specs of all systems, the kernel and rich to
     load.
     """
@@ -70,8 +70,8 @@ def test_check_of_a_design_does_not_load_numpy() -> None:
     assert process.returncode == 0
 
 
-def test_list_names_everything_shipped(capsys: pytest.CaptureFixture[str]) -> None:
-    """A shipped design could not be discovered."""
+def test_list_shows_all_shipped_names(capsys: pytest.CaptureFixture[str]) -> None:
+    """If this fails, a shipped design could not be discovered."""
     assert main(["list"]) == 0
     listed = capsys.readouterr().out
     for name in (*shipped("design"), *shipped("profile")):
@@ -79,14 +79,14 @@ def test_list_names_everything_shipped(capsys: pytest.CaptureFixture[str]) -> No
 
 
 def test_help_names_every_validation(capsys: pytest.CaptureFixture[str]) -> None:
-    """A validation could be discovered only by reading the source."""
+    """If this fails, a validation could be discovered only by reading the source."""
     assert main(["validate", "--help"]) == 0
     help_text = capsys.readouterr().out
     assert [name for name in VALIDATIONS if f"{name}:" not in help_text] == []
 
 
 def test_version(capsys: pytest.CaptureFixture[str]) -> None:
-    """A report could not state which version produced its numbers."""
+    """If this fails, a report could not state which version produced its numbers."""
     assert main(["--version"]) == 0
     assert capsys.readouterr().out.startswith("sengu ")
 
@@ -113,7 +113,7 @@ def test_show_applies_overrides(capsys: pytest.CaptureFixture[str]) -> None:
 
 @pytest.mark.parametrize("kind", ["design", "profile"])
 def test_schema_is_json(kind: str, capsys: pytest.CaptureFixture[str]) -> None:
-    """An editor could not read the schema."""
+    """If this fails, an editor could not read the schema."""
     assert main(["schema", kind]) == 0
     assert json.loads(capsys.readouterr().out)["additionalProperties"] is False
 
@@ -169,7 +169,9 @@ def test_finished_study_is_neither_repeated_nor_overwritten(
 
 
 def test_run_prints_json(capsys: pytest.CaptureFixture[str]) -> None:
-    """A script could not parse the result, because progress or a table is mixed into it."""
+    """If this fails, a script could not parse the result, because progress or a table is mixed into
+    it.
+    """
     assert main(["run", "deck-redis", *SHORT, "--json"]) == 0
     captured = capsys.readouterr()
     document = json.loads(captured.out)
@@ -181,7 +183,9 @@ def test_run_prints_json(capsys: pytest.CaptureFixture[str]) -> None:
 def test_json_identifies_its_study(
     command: str, tmp_path: Path, capsys: pytest.CaptureFixture[str]
 ) -> None:
-    """A number in a report could not be traced to its seed, its designs or its sengu version."""
+    """If this fails, a number in a report could not be traced to its seed, its designs or its sengu
+    version.
+    """
     designs = ["sentinel-2-hosts", "sentinel-3-hosts"]
     assert main([command, *designs, *SHORT, "--seed", "3", "--json", "--out", str(tmp_path)]) == 0
     document = json.loads(capsys.readouterr().out)
@@ -205,7 +209,7 @@ def test_run_refuses_a_foreign_directory(
 
 
 @pytest.mark.parametrize("name", ["complete.json", "runs.parquet", "spec.json"])
-def test_one_familiar_file_name_does_not_make_a_study(
+def test_a_directory_with_one_study_file_is_not_a_study(
     name: str, tmp_path: Path, capsys: pytest.CaptureFixture[str]
 ) -> None:
     """If this fails, the user's own files would be replaced without a warning."""
@@ -227,12 +231,14 @@ def test_a_failed_run_is_a_row(
 
     original = simulation.simulate
 
-    def broken(order: simulation.RunOrder, run: simulation.DrivenWorld) -> simulation.RunRecord:
+    def raise_in_run(
+        order: simulation.RunOrder, run: simulation.DrivenWorld
+    ) -> simulation.RunRecord:
         if order.replication == 1:
             raise RuntimeError("the second run is broken")
         return original(order, run)
 
-    monkeypatch.setattr(simulation, "simulate", broken)
+    monkeypatch.setattr(simulation, "simulate", raise_in_run)
     assert main(["run", "deck-redis", *SHORT, "--out", str(tmp_path)]) == 1
     assert "1 of 3 runs failed; the first, deck-redis/cloud-2015/1: RuntimeError: the second" in (
         capsys.readouterr().err
@@ -280,10 +286,10 @@ INVALID_COMMANDS = [
 @pytest.mark.parametrize(
     ("command", "message"), INVALID_COMMANDS, ids=[" ".join(case[0]) for case in INVALID_COMMANDS]
 )
-def test_a_wrong_command_is_one_line(
+def test_a_usage_error_is_one_line(
     command: list[str], message: str, capsys: pytest.CaptureFixture[str]
 ) -> None:
-    """If this fails, a mistyped option would end in a traceback or a screenful."""
+    """If this fails, a mistyped option would end in a traceback or a screenful of text."""
     assert main(command) == 2
     captured = capsys.readouterr()
     assert captured.out == ""
@@ -353,7 +359,9 @@ def test_unknown_design_error_says_what_was_tried(
     monkeypatch: pytest.MonkeyPatch,
     capsys: pytest.CaptureFixture[str],
 ) -> None:
-    """A new user could not tell whether a name or a path was wrong, or how to correct it."""
+    """If this fails, a new user could not tell whether a name or a path was wrong, or how to
+    correct it.
+    """
     monkeypatch.chdir(tmp_path)
     Path("results").mkdir()
     for name in ("my-design.yaml", "other.json", "outages.csv"):

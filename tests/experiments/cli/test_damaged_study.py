@@ -88,21 +88,21 @@ def test_mixed_files_of_two_studies_are_reported(
     completion, spec = json.loads((study / "complete.json").read_text()), study / "spec.json"
     original = spec.read_text()
 
-    def error_output() -> str:
+    def read_error_output() -> str:
         assert main([*arguments, str(study)]) == 2
         return capsys.readouterr().err
 
     # Without checksums, as sengu 0.1.0 wrote it.
     older = {"runs": 3, "failed": 0, "spec": completion["spec"]}
     (study / "complete.json").write_text(json.dumps(older))
-    assert "runs.parquet has 2 runs, and complete.json says 3" in error_output()
+    assert "runs.parquet has 2 runs, and complete.json says 3" in read_error_output()
     (study / "complete.json").write_text("{}")
-    assert "complete.json: is damaged" in error_output()
+    assert "complete.json: is damaged" in read_error_output()
     (study / "complete.json").write_text(json.dumps(completion))
     spec.write_text(original.replace('"seed": 0', '"seed": 1'))
-    assert "spec.json: was changed after the study was run" in error_output()
+    assert "spec.json: was changed after the study was run" in read_error_output()
     spec.write_text(original[:100])
-    assert "spec.json: is damaged" in error_output()
+    assert "spec.json: is damaged" in read_error_output()
 
 
 def test_a_damaged_sensitivity_table_is_reported(

@@ -125,7 +125,7 @@ def wait_until(condition: object) -> None:
         time.sleep(0.02)
 
 
-def decision_arguments(out: Path) -> list[str]:
+def build_decision_arguments(out: Path) -> list[str]:
     """Return the arguments of a comparison that takes several seconds."""
     goal = ["--decide", "downtime", "--worth", "30%", "--seed", "5", "--json"]
     return ["compare", *DESIGNS, "--profile", "cloud-2015", *goal, "--out", str(out)]
@@ -133,7 +133,14 @@ def decision_arguments(out: Path) -> list[str]:
 
 def start_on_cluster(cluster: Cluster, out: Path) -> subprocess.Popen[str]:
     """Start the comparison on the cluster, and wait until some years are complete."""
-    command = [sys.executable, "-m", "sengu", *decision_arguments(out), "--dask", cluster.address]
+    command = [
+        sys.executable,
+        "-m",
+        "sengu",
+        *build_decision_arguments(out),
+        "--dask",
+        cluster.address,
+    ]
     process = subprocess.Popen(
         command, stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True, start_new_session=True
     )
@@ -151,7 +158,14 @@ def test_a_decision_stays_the_same_when_a_worker_dies(cluster: Cluster, tmp_path
     output, errors = process.communicate(timeout=600)
     assert (process.returncode, errors) == (0, "")
     # Use a subprocess, because this process is limited to one trial per fault.
-    local_command = [sys.executable, "-m", "sengu", *decision_arguments(local), "--workers", "1"]
+    local_command = [
+        sys.executable,
+        "-m",
+        "sengu",
+        *build_decision_arguments(local),
+        "--workers",
+        "1",
+    ]
     assert (
         output == subprocess.run(local_command, capture_output=True, text=True, check=True).stdout
     )

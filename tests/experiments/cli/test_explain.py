@@ -7,7 +7,7 @@ import pytest
 
 import sengu
 from sengu.experiments.cli import main
-from sengu.experiments.commands.explain.timeline import timeline_of
+from sengu.experiments.commands.explain.timeline import build_timeline
 from tests.support.paths import TESTS
 
 POWER_LOST = TESTS / "experiments/commands/explain/incidents/power-lost"
@@ -31,8 +31,8 @@ def test_the_first_line_says_how_long_and_why(
     assert table.read_text().splitlines()[1].endswith("host lost,db1")
 
 
-def test_json_has_the_worst_incident_on_top(capsys: pytest.CaptureFixture[str]) -> None:
-    """Scripts read these keys."""
+def test_json_has_the_worst_incident_at_the_top_level(capsys: pytest.CaptureFixture[str]) -> None:
+    """If this fails, scripts that read these keys would break."""
     assert main(["explain", "--json", str(POWER_LOST / "logs")]) == 0
     result = json.loads(capsys.readouterr().out)
     assert {"from", "until", "kind", "where", "stages", "setting"} <= {*result}
@@ -64,18 +64,18 @@ def test_unrecognised_logs_are_not_reported_as_healthy(
     assert ["sengu learn" in output for output in outputs] == [False, True]
 
 
-def test_a_primary_that_falls_silent_was_one_until_then() -> None:
-    """If this fails, the figure would show a standby failing, since a dead primary logs no last
+def test_a_primary_that_falls_silent_is_drawn_as_primary() -> None:
+    """If this fails, the figure would show a replica failing, because a dead primary logs no final
     line.
     """
     result = sengu.explain(str(POWER_LOST / "logs"))
-    lane = timeline_of(result.incidents[0].incident).intervals.query("lane == 'db1'")
+    lane = build_timeline(result.incidents[0].incident).intervals.query("lane == 'db1'")
     assert [*lane["state"]] == ["primary"]
 
 
 def test_a_host_is_silent_while_it_boots() -> None:
-    """If this fails, a host that refused connections meanwhile would shorten the election by two
-    seconds.
+    """If this fails, a host would refuse connections while it boots, which shortens the election by
+    two seconds.
     """
     worst = sengu.explain(POWER_LOST / "logs", POWER_LOST / "config").worst
     assert worst is not None
@@ -85,7 +85,7 @@ def test_a_host_is_silent_while_it_boots() -> None:
 
 
 @pytest.mark.slow
-def test_programs_read_what_advice_would_have_saved() -> None:
+def test_released_advice_attributes_still_work() -> None:
     """If this fails, a program that was written for 0.3.0 would end in an AttributeError."""
     worst = sengu.explain(POWER_LOST / "logs", POWER_LOST / "config").worst
     assert worst is not None

@@ -20,7 +20,7 @@ applications: {web: {instances: [a, b], stores: [db]}}
 @pytest.mark.slow
 def test_a_search_writes_json_cells_and_a_figure(tmp_path: Path, monkeypatch) -> None:
     """If this fails, cells would be Python literals, and ``--profile``, which only sets rates,
-    forbid a figure.
+    would rule out a figure.
     """
     monkeypatch.chdir(tmp_path)
     Path("db.yaml").write_text(GALERA)
@@ -43,7 +43,7 @@ def test_a_search_writes_json_cells_and_a_figure(tmp_path: Path, monkeypatch) ->
 
 
 @pytest.mark.slow
-def test_a_name_with_an_equals_sign_is_no_sweep(tmp_path: Path, monkeypatch, capsys) -> None:
+def test_a_name_with_an_equals_sign_is_not_a_sweep(tmp_path: Path, monkeypatch, capsys) -> None:
     """If this fails, a design called ``ttl=30`` would be drawn as a curve with one point."""
     monkeypatch.chdir(tmp_path)
     Path("ttl=30.yaml").write_text(GALERA)

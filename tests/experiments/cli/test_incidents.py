@@ -14,14 +14,16 @@ PNG = b"\x89PNG"
 
 @pytest.fixture(scope="module")
 def study(tmp_path_factory: pytest.TempPathFactory) -> Path:
-    """A design for three runs of 60 days."""
+    """A study of one design, with three runs of 60 days."""
     out = tmp_path_factory.mktemp("incidents") / "study"
     words = ["--profile", "cloud-2015", "--years", "3", "--horizon", "60d", "--workers", "1"]
     assert main(["run", "deck-redis", *words, "--out", str(out)]) == 0
     return out
 
 
-def listed(study: Path, capsys: pytest.CaptureFixture[str], *words: str) -> list[dict[str, object]]:
+def list_incidents(
+    study: Path, capsys: pytest.CaptureFixture[str], *words: str
+) -> list[dict[str, object]]:
     capsys.readouterr()
     assert main(["incidents", str(study), "--json", *words]) == 0
     rows: list[dict[str, object]] = json.loads(capsys.readouterr().out)
@@ -32,21 +34,23 @@ def test_the_worst_are_listed_first(study: Path, capsys: pytest.CaptureFixture[s
     """If this fails, a reader would look at an ordinary incident and think that it was the
     worst.
     """
-    down = [float(str(row["unserved_s"])) for row in listed(study, capsys)]
+    down = [float(str(row["unserved_s"])) for row in list_incidents(study, capsys)]
     assert len(down) == 10 and down == sorted(down, reverse=True)
-    split = listed(study, capsys, "--sort", "split-brain", "--limit", "2")
+    split = list_incidents(study, capsys, "--sort", "split-brain", "--limit", "2")
     assert len(split) == 2 and split[0]["split_brain_s"] >= split[1]["split_brain_s"]  # type: ignore[operator]
     assert main(["incidents", str(study), "--limit", "3"]) == 0
     table = capsys.readouterr().out
-    assert str(listed(study, capsys)[0]["id"]) in table
+    assert str(list_incidents(study, capsys)[0]["id"]) in table
     assert max(map(len, table.splitlines())) <= 100
 
 
 def test_incidents_are_filtered(study: Path, capsys: pytest.CaptureFixture[str]) -> None:
     """If this fails, incidents of another cause or another run would be listed."""
-    flaps = listed(study, capsys, "--cause", "vpn-flap", "--replication", "1", "--limit", "99")
+    flaps = list_incidents(
+        study, capsys, "--cause", "vpn-flap", "--replication", "1", "--limit", "99"
+    )
     assert flaps and all(row["cause"] == "vpn-flap" and row["replication"] == 1 for row in flaps)
-    long = listed(study, capsys, "--min-downtime", "1min", "--limit", "999")
+    long = list_incidents(study, capsys, "--min-downtime", "1min", "--limit", "999")
     assert long and all(float(str(row["unserved_s"])) >= 60 for row in long)
     assert main(["incidents", str(study), "--min-downtime", "1y"]) == 0
     assert capsys.readouterr().out == "no matching incidents\n"
@@ -57,7 +61,7 @@ def test_a_replay_is_printed_drawn_and_written(
     study: Path, tmp_path: Path, capsys: pytest.CaptureFixture[str]
 ) -> None:
     """If this fails, a file would be missing, or show a different incident than the trace."""
-    identity = str(listed(study, capsys, "--sort", "split-brain")[0]["id"])
+    identity = str(list_incidents(study, capsys, "--sort", "split-brain")[0]["id"])
     picture, story, trace = (tmp_path / name for name in ("a.png", "a.md", "a.txt"))
     command = ["replay", str(study), identity, "--timeline", str(picture)]
     assert main([*command, "--post-mortem", str(story), "--trace", str(trace)]) == 0
@@ -77,7 +81,7 @@ def test_a_long_trace_says_what_it_leaves_out(
 ) -> None:
     """If this fails, the end of an incident would be cut off silently."""
     monkeypatch.setattr("sengu.experiments.commands.incidents.replaying.MAX_LINES", 5)
-    identity = str(listed(study, capsys)[0]["id"])
+    identity = str(list_incidents(study, capsys)[0]["id"])
     assert main(["replay", str(study), identity]) == 0
     short = capsys.readouterr().out.splitlines()
     assert len(short) == 7 and short[-1].endswith("--all prints them, --trace FILE saves them")
@@ -87,7 +91,7 @@ def test_a_long_trace_says_what_it_leaves_out(
 
 def test_shrinking_names_the_faults(study: Path, capsys: pytest.CaptureFixture[str]) -> None:
     """If this fails, the output would give the number of faults, but not name them."""
-    identity = str(listed(study, capsys)[0]["id"])
+    identity = str(list_incidents(study, capsys)[0]["id"])
     assert main(["shrink", str(study), identity]) == 0
     head, *faults = capsys.readouterr().out.splitlines()
     assert head.startswith(f"{identity}: of ") and faults

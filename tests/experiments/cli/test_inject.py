@@ -19,7 +19,7 @@ from sengu.experiments.study import worker_map
 KILL = ("inject", "sentinel-3-hosts", "--fault", "kill redis@a at 60s", "--until", "80s")
 
 
-def test_one_trial_prints_the_trace_in_the_scripts_time(capsys: pytest.CaptureFixture[str]) -> None:
+def test_one_trial_prints_the_trace_in_script_time(capsys: pytest.CaptureFixture[str]) -> None:
     """If this fails, times are not those of the script, or the summary is missing."""
     assert main(KILL) == 0
     lines = capsys.readouterr().out.splitlines()
@@ -34,7 +34,7 @@ def test_one_trial_prints_the_trace_in_the_scripts_time(capsys: pytest.CaptureFi
     assert len(capsys.readouterr().out.splitlines()) == len(lines) - 1 + omitted
 
 
-def test_downtime_includes_that_during_a_split_brain() -> None:
+def test_downtime_includes_outages_during_a_split_brain() -> None:
     """If this fails, the replay of a finding shows less downtime than `sengu faults` reported."""
     trials = inject("deck-redis", "cut east-west at 60s for 10min", until="12min")
     (row,) = trials.rows
@@ -123,7 +123,7 @@ def test_an_endless_outage_does_not_suggest_a_longer_trial(
     assert "--profile: is required" in capsys.readouterr().err
 
 
-def test_the_trace_says_whose_calls_fail(
+def test_the_trace_shows_which_calls_fail(
     tmp_path: Path, capsys: pytest.CaptureFixture[str]
 ) -> None:
     """If this fails, users are down and no event says where or why."""
@@ -203,8 +203,8 @@ def test_errors_are_one_line(
     assert len(caught.err.splitlines()) == 1
 
 
-def test_help_teaches_by_example(capsys: pytest.CaptureFixture[str]) -> None:
-    """If this fails, nobody learns how a fault is written."""
+def test_help_has_examples(capsys: pytest.CaptureFixture[str]) -> None:
+    """If this fails, the help does not show the syntax of a fault."""
     assert main(["inject", "--help"]) == 0
     out = " ".join(capsys.readouterr().out.split())
     assert "kill redis@a01 at 60s" in out

@@ -36,15 +36,15 @@ def _files(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
 
 @pytest.mark.slow
 def test_design_determines_which_faults_cause_outages(capsys: pytest.CaptureFixture[str]) -> None:
-    """If this fails, only one link in three is critical, so only a third of the outages would be
-    reproduced.
+    """If this fails, only a third of the outages would be reproduced, because only one link in
+    three is critical.
     """
     words = ["learn", "cuts.csv", "--design", "rooms.yaml", "--profile", "toy.yaml"]
     assert main([*words, *YEARS, "--workers", "1"]) == 0
     out, err = capsys.readouterr()
     cut = parse_profile(out).spec.faults["cut"]
     assert cut.every == Counted.in_years(3, 3)
-    assert cut.source.endswith("one in 3 such faults is an outage in rooms")
+    assert cut.source.endswith("one in 3 such faults causes an outage in rooms")
     assert "sengu: 3 outages in 3 years, from 2024-01-01 to 2027-01-01.\n" in err
     assert (
         "sengu: 2026: 1 outage, within the normal range (expected 1); 22 min of downtime, within "
@@ -68,13 +68,15 @@ def test_missing_input_is_requested(capsys: pytest.CaptureFixture[str]) -> None:
     assert main(["cuts.csv"]) == 2
     assert "outages, run: sengu learn cuts.csv --design my-des" in capsys.readouterr().err
     assert main(["learn", "cuts.csv", *YEARS]) == 2
-    message = "'network between zones' needs the number of your sites; add --design"
+    message = "the rate of 'network between zones' depends on how many sites you have; add --design"
     assert message in capsys.readouterr().err
     assert main(["learn", "cuts.csv", "--count", "sites=3", "--cause", "zones=rain"]) == 2
     assert capsys.readouterr().err.startswith("sengu: --cause: expected one of none, host-crash")
     day, id_ = "Fri 2026-01-02 10:00:00 UTC", "0" * 32
     Path("db1.txt").write_text(f"-1 {id_} {day} {day}\n 0 {id_} {day} {day}\n", encoding="utf-8")
     assert main(["learn", "db1.txt"]) == 2
-    assert capsys.readouterr().err.startswith("db1.txt: cannot tell whether this reboot was plan")
+    assert capsys.readouterr().err.startswith(
+        "db1.txt: cannot determine whether this reboot was plan"
+    )
     assert main(["learn", "cuts.csv", "--since", "03/04/2026"]) == 2
     assert "--since: expected a date such as 2024-01-31" in capsys.readouterr().err

@@ -20,7 +20,7 @@ PRINTING = [
 ]
 
 
-def through_shell(redirection: str, words: list[str]) -> subprocess.CompletedProcess[str]:
+def run_in_shell(redirection: str, words: list[str]) -> subprocess.CompletedProcess[str]:
     """Run the command with a shell redirection."""
     line = f'exec "$0" -m sengu "$@" {redirection}'
     return subprocess.run(
@@ -31,10 +31,10 @@ def through_shell(redirection: str, words: list[str]) -> subprocess.CompletedPro
 @pytest.mark.skipif(not Path("/dev/full").exists(), reason="needs /dev/full")
 @pytest.mark.parametrize("words", PRINTING)
 def test_a_full_disk_is_one_line(words: list[str]) -> None:
-    """If this fails, a script would take half a JSON document for a result, or its log would be a
-    traceback.
+    """If this fails, a script would mistake half a JSON document for a result, or get a traceback
+    in its log.
     """
-    result = through_shell(">/dev/full", words)
+    result = run_in_shell(">/dev/full", words)
     assert (result.returncode, result.stderr) == (1, "sengu: the output: no space left on device\n")
 
 
@@ -43,12 +43,12 @@ def test_a_closed_output_is_one_line(words: list[str]) -> None:
     """If this fails, the command would print a traceback, or report success although nothing was
     printed.
     """
-    result = through_shell(">&-", words)
+    result = run_in_shell(">&-", words)
     assert (result.returncode, result.stderr) == (1, "sengu: the output: bad file descriptor\n")
 
 
 def test_broken_pipe_is_silent() -> None:
-    """``sengu ... | head -1`` would complain."""
+    """If this fails, ``sengu ... | head -1`` would print an error."""
     process = subprocess.Popen(
         [sys.executable, "-m", "sengu", "list"],
         stdout=subprocess.PIPE,
@@ -62,8 +62,8 @@ def test_broken_pipe_is_silent() -> None:
 
 
 def test_exit_code_survives_a_closed_stderr() -> None:
-    """A script that discards errors could not distinguish a user error from a bug."""
-    assert through_shell("2>&-", ["show", "deck-reds"]).returncode == 2
+    """If this fails, a script that discards errors could not tell a user error from a bug."""
+    assert run_in_shell("2>&-", ["show", "deck-reds"]).returncode == 2
 
 
 def test_unencodable_characters_are_escaped(tmp_path: Path) -> None:

@@ -56,9 +56,7 @@ def test_a_picture_is_written_to_several_files(study: Path, tmp_path: Path) -> N
 
 @pytest.mark.slow
 def test_downtime_is_split_by_stage_or_by_cause(study: Path, tmp_path: Path) -> None:
-    """If this fails, the bars of both would be the same, or the command would end in a
-    traceback.
-    """
+    """If this fails, both charts would show the same bars, or the command would crash."""
     written = []
     for by in ("stage", "cause"):
         file = tmp_path / f"{by}.svg"
@@ -69,8 +67,8 @@ def test_downtime_is_split_by_stage_or_by_cause(study: Path, tmp_path: Path) -> 
 
 
 @pytest.mark.slow
-def test_a_map_is_drawn_of_a_sweep_by_metric(sweep: Path, tmp_path: Path) -> None:
-    """If this fails, the map of split brain would show downtime."""
+def test_a_heat_map_shows_the_chosen_metric(sweep: Path, tmp_path: Path) -> None:
+    """If this fails, the heat map of split brain would show downtime."""
     written = set()
     for metric in ("downtime", "split-brain"):
         file = tmp_path / f"{metric}.svg"
@@ -81,7 +79,7 @@ def test_a_map_is_drawn_of_a_sweep_by_metric(sweep: Path, tmp_path: Path) -> Non
 
 @pytest.mark.slow
 def test_an_incident_is_drawn_by_its_id(study: Path, tmp_path: Path) -> None:
-    """If this fails, the picture would show another incident than the one that was asked for."""
+    """If this fails, the figure would show a different incident from the one requested."""
     incidents = read_tables(study).incidents.sort_values("unserved_s")
     worst, other = (str(incidents["id"].iloc[place]) for place in (-1, -2))
     for words, name in (([], worst), ([other], other)):
@@ -90,13 +88,13 @@ def test_an_incident_is_drawn_by_its_id(study: Path, tmp_path: Path) -> None:
         assert f"Incident {name}" in file.read_text()
 
 
-def test_without_out_the_file_has_the_name_of_the_kind(
+def test_the_default_file_is_named_after_the_kind(
     study: Path,
     tmp_path: Path,
     monkeypatch: pytest.MonkeyPatch,
     capsys: pytest.CaptureFixture[str],
 ) -> None:
-    """If this fails, the figure would go to where nobody looks."""
+    """If this fails, the figure would be saved under an unexpected name."""
     monkeypatch.chdir(tmp_path)
     assert main(["plot", "ccdf", str(study), "--design", "deck-full-manual"]) == 0
     assert capsys.readouterr().out == "wrote ccdf.png\n"
@@ -152,7 +150,7 @@ def test_errors_are_one_line(
 def test_an_unfinished_study_is_not_drawn(
     study: Path, tmp_path: Path, capsys: pytest.CaptureFixture[str]
 ) -> None:
-    """If this fails, half of the years would be shown as if they were all."""
+    """If this fails, an incomplete study would be drawn as if it were complete."""
     half = tmp_path / "half"
     shutil.copytree(study, half)
     (half / "complete.json").unlink()

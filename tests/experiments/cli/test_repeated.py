@@ -65,7 +65,7 @@ def test_repeated_option_is_rejected(
 
 
 def test_the_base_of_a_sensitivity_can_be_set(capsys: pytest.CaptureFixture[str]) -> None:
-    """A sensitivity analysis could start only from the shipped values."""
+    """If this fails, a sensitivity analysis could start only from the shipped values."""
     words = [*STUDY, "--workers", "1", "--vary", f"{QUORUM}=1,3", "--set", f"{QUORUM}=2"]
     assert main(["sensitivity", *words]) == 0
     assert capsys.readouterr().err == ""

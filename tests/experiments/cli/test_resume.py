@@ -34,7 +34,7 @@ def wait_for_chunks(out: Path, count: int) -> None:
         time.sleep(0.02)
 
 
-def tables_of(directory: Path) -> list[bytes]:
+def read_tables(directory: Path) -> list[bytes]:
     """Return the bytes of the Parquet files."""
     return [(directory / f"{name}.parquet").read_bytes() for name in TABLES]
 
@@ -44,7 +44,7 @@ def uninterrupted(tmp_path_factory: pytest.TempPathFactory) -> list[bytes]:
     """The tables of the same study without interruption."""
     out = tmp_path_factory.mktemp("whole")
     assert main(["run", *STUDY, "--workers", "1", "--out", str(out)]) == 0
-    return tables_of(out)
+    return read_tables(out)
 
 
 def count_saved_runs(out: Path) -> int:
@@ -87,7 +87,7 @@ def test_a_killed_study_resumes_to_identical_tables(
     printed = capfd.readouterr()
     assert f"{saved} of 24 runs already done" in printed.err
     assert "downtime" in printed.out
-    assert tables_of(out) == uninterrupted
+    assert read_tables(out) == uninterrupted
     assert not (out / "chunks").exists()
 
 
@@ -145,7 +145,7 @@ def test_repeated_ctrl_c_does_not_hang(tmp_path: Path, in_terminal: Start) -> No
 
 
 @pytest.mark.slow
-def test_ctrl_c_reaches_no_worker_of_dask(tmp_path: Path, in_terminal: Start) -> None:
+def test_ctrl_c_does_not_reach_dask_workers(tmp_path: Path, in_terminal: Start) -> None:
     """If this fails, Ctrl-C would kill the workers, and the study would wait for them forever."""
     pytest.importorskip("distributed")
     out = tmp_path / "results"
@@ -193,10 +193,12 @@ def test_an_interrupted_study_without_a_directory_leaves_nothing(
 def test_the_first_failure_can_end_the_command(
     monkeypatch: pytest.MonkeyPatch, tmp_path: Path, capsys: pytest.CaptureFixture[str]
 ) -> None:
-    """If this fails, a defect would be reported only after thousands of successful years."""
+    """If this fails, a bug would be reported only after thousands of successful years."""
     original = simulation.simulate
 
-    def broken(order: simulation.RunOrder, run: simulation.DrivenWorld) -> simulation.RunRecord:
+    def raise_in_run(
+        order: simulation.RunOrder, run: simulation.DrivenWorld
+    ) -> simulation.RunRecord:
         if order.replication == 1:
             raise RuntimeError("the second run is broken")
         return original(order, run)
@@ -204,7 +206,7 @@ def test_the_first_failure_can_end_the_command(
     out = str(tmp_path)
     command = ["run", *SHORT, "--workers", "1", "--out", out, "--on-error", "raise"]
     with monkeypatch.context() as patch:
-        patch.setattr(simulation, "simulate", broken)
+        patch.setattr(simulation, "simulate", raise_in_run)
         assert main([*command, "--chunk-runs", "1"]) == 1
         assert main(["resume", out, "--workers", "1", "--on-error", "raise"]) == 1
     first, _, second = capsys.readouterr().err.splitlines()

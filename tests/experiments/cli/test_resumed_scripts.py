@@ -68,7 +68,7 @@ def test_resuming_requires_the_same_code(
 
 
 def test_python_can_resume_with_the_code(interruption_message: str) -> None:
-    """Such a study could not be resumed from a notebook."""
+    """If this fails, such a study could not be resumed from a notebook."""
     with pytest.raises(StudyRefused, match="its code is missing"):
         sengu.resume("kept")
     results = sengu.resume("kept", scripts="my own.py", workers=1)

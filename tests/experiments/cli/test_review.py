@@ -38,7 +38,7 @@ class Reader(HTMLParser):
             self.open.append(tag)
 
     def handle_startendtag(self, tag: str, attrs: list[tuple[str, str | None]]) -> None:
-        # Only SVG within the page has elements that end themselves.
+        # Only the inline SVG has self-closing elements.
         assert "svg" in self.open, f"<{tag}/> at {self.getpos()}"
         self.elements.append((tag, {key: value or "" for key, value in attrs}))
 
@@ -67,7 +67,7 @@ def text(page: Path) -> str:
     return page.read_text(encoding="utf-8")
 
 
-def front_of(text: str) -> str:
+def extract_main_text(text: str) -> str:
     """Return the text above the appendix, without that of the drawings."""
     front = text.partition("<body>")[2].partition('<section id="appendix">')[0]
     return " ".join(unescape(re.sub(r"(?s)<svg.*?</svg>|<[^>]+>", " ", front)).split())
@@ -79,22 +79,22 @@ def write_review(directory: Path, design: str, *options: str) -> str:
     file.write_text(design)
     words = ["review", str(file), "--incidents", "0", "--workers", "1", "--out", str(out)]
     with pytest.MonkeyPatch.context() as patch:
-        patch.setattr(appendix, "downtime_figures", lambda review: ())
+        patch.setattr(appendix, "render_downtime_figures", lambda review: ())
         assert main([*words, *options]) == 0
     return out.read_text(encoding="utf-8")
 
 
-def test_the_page_is_short_and_the_rest_is_folded(text: str) -> None:
+def test_the_page_is_short_and_the_appendix_is_collapsed(text: str) -> None:
     """If this fails, the findings are buried in thousands of words."""
     elements = read(text).elements
     assert [attrs["id"] for tag, attrs in elements if tag == "section"] == [*SECTIONS]
     folded = [attrs for tag, attrs in elements if tag == "details"]
     assert {"metrics", "comparison", "incidents", "rates"} <= {attrs["id"] for attrs in folded}
     assert not any("open" in attrs for attrs in folded)
-    assert len(front_of(text).split()) < 1000
+    assert len(extract_main_text(text).split()) < 1000
 
 
-def test_tags_pair_and_ids_are_unique(text: str) -> None:
+def test_tags_are_balanced_and_ids_are_unique(text: str) -> None:
     """If this fails, browsers repair the markup differently and may hide content."""
     reader = read(text)
     ids = [attrs["id"] for _, attrs in reader.elements if "id" in attrs]
@@ -106,8 +106,8 @@ def test_tags_pair_and_ids_are_unique(text: str) -> None:
             assert name in ids
 
 
-def test_nothing_is_fetched_from_outside(text: str) -> None:
-    """A page that loads something is no longer complete when it is mailed or read offline."""
+def test_the_page_loads_no_external_resources(text: str) -> None:
+    """If this fails, the page is incomplete when it is mailed or read offline."""
     for tag, attrs in read(text).elements:
         for name in FETCHING:
             if name in attrs:
@@ -118,12 +118,12 @@ def test_nothing_is_fetched_from_outside(text: str) -> None:
     assert "@import" not in text
 
 
-def test_it_can_be_mailed(text: str) -> None:
-    """Mail servers refuse what is too large."""
+def test_the_page_is_small_enough_to_mail(text: str) -> None:
+    """If this fails, mail servers reject the page as too large."""
     assert 50_000 < len(text.encode()) < LARGEST_BYTES
 
 
-def test_every_picture_has_words(text: str) -> None:
+def test_every_picture_has_alt_text(text: str) -> None:
     """If this fails, screen readers cannot describe a figure."""
     elements = read(text).elements
     images = [attrs for tag, attrs in elements if tag == "img"]
@@ -139,14 +139,14 @@ def test_every_picture_has_words(text: str) -> None:
 def test_several_designs_get_a_recommendation(text: str) -> None:
     """If this fails, the top of the page does not say which design to choose."""
     assert re.match(r"Take “|No design is better|The simulation does not", read(text).words("h1"))
-    front = front_of(text)
+    front = extract_main_text(text)
     assert front.count("downtime a year") == 2
     assert "deck-redis , 5 hosts: Redis with Sentinel and Consul" in front
     assert "Difference: " in front and "What breaks in “deck-redis" in front
 
 
 def test_every_source_is_quoted(text: str) -> None:
-    """If this fails, an assumption that the page leaves out would be taken for a fact."""
+    """If this fails, an assumption that the page omits would be mistaken for a fact."""
     shown = re.sub(r"\s+", " ", read(text).words("td"))
     (_, profile), (_, design) = load_profile("cloud-2015"), load_design("deck-redis")
     names = {name for name, fault in profile.faults.items() if targets_of(fault, design)}
@@ -165,7 +165,7 @@ def test_the_same_command_writes_the_same_page(
 
 @pytest.mark.usefixtures("few_trials")
 def test_text_from_a_design_file_is_escaped(tmp_path: Path) -> None:
-    """A design that somebody mails could otherwise run scripts in the reader's browser."""
+    """If this fails, an untrusted design could run scripts in the reader's browser."""
     markup = "</title><script>alert(1)</script><img src=x onerror=alert(2)>"
     design = f"{{title: '{markup}', hosts: [a], redis: {{cache: [a]}}, applications: {{web: [a]}}}}"
     text = write_review(tmp_path, design, "--years", "1", "--horizon", "5d")
@@ -173,7 +173,7 @@ def test_text_from_a_design_file_is_escaped(tmp_path: Path) -> None:
     assert not page.wrong
     assert not any(tag == "script" or "onerror" in attrs for tag, attrs in page.elements)
     assert markup in page.words("header")
-    assert "Small sample:" in front_of(text)
+    assert "Small sample:" in extract_main_text(text)
 
 
 @pytest.mark.slow
@@ -204,7 +204,7 @@ applications: {web: [a, b]}
 """
     options = ["--years", "2", "--horizon", "30d", "--host-costs", "100 EUR"]
     text = write_review(tmp_path, design, *options)
-    title, front = read(text).words("h1"), front_of(text)
+    title, front = read(text).words("h1"), extract_main_text(text)
     title = " ".join(title.split())
     assert title.startswith("The design survives") and "a lasting split brain" in title
     assert re.search(r"Why: Sentinel.* promote.* Fix: \w.* Then .* Cost: \w", front)
@@ -212,7 +212,7 @@ applications: {web: [a, b]}
     assert "web, shop in redis" not in front, "a generated title is not shown"
     assert "TWO MASTERS" in read(text).words("svg")
     assert "Cost a year: 300 EUR for hosts." in front
-    assert "A year with it: " in front and "--set " in front
+    assert "Per year with this fix: " in front and "--set " in front
     # It is printed before the years are simulated.
     assert title in " ".join(capsys.readouterr().err.split())
 
@@ -227,7 +227,7 @@ metadata: {name: orders}
 spec: {instances: 2}
 """
     text = write_review(tmp_path, manifest, "--years", "1", "--horizon", "5d")
-    design, front = sengu.design(tmp_path / "mine.yaml").spec, front_of(text)
+    design, front = sengu.design(tmp_path / "mine.yaml").spec, extract_main_text(text)
     assert design.provenance is not None and design.provenance.not_simulated
     for line in (design.provenance.read_as, *design.provenance.not_simulated):
         assert " ".join(line.split()) in front
@@ -237,7 +237,7 @@ spec: {instances: 2}
 
 @pytest.mark.slow
 def test_varied_values_are_shown(tmp_path: Path) -> None:
-    """Without this a reviewer cannot see what would change the decision."""
+    """If this fails, a reviewer cannot see what would change the decision."""
     out = tmp_path / "page.html"
     command = ["review", "deck-redis", "--profile", "clean-lab", "--years", "2", "--horizon", "5d"]
     varied = ["--sensitivity", "sentinel.foo.down-after-milliseconds=1s,60s"]

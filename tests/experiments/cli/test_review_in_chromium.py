@@ -44,7 +44,7 @@ window.addEventListener("load", function () {
 """
 
 
-def opened(page: Path, profile: Path, *flags: str) -> tuple[str, str]:
+def open_in_browser(page: Path, profile: Path, *flags: str) -> tuple[str, str]:
     """Return the browser's output and log after the page's scripts have run."""
     assert CHROMIUM is not None
     process = subprocess.run(
@@ -73,7 +73,7 @@ def probed(page: Path, tmp_path_factory: pytest.TempPathFactory) -> dict[int, An
     frames = "".join(frame.format(width, inner) for width in WIDTHS)
     copy = directory / "copy.html"
     copy.write_text(f"<!DOCTYPE html><html><body>{frames}</body></html>")
-    document, log = opened(copy, directory / "profile", "--dump-dom")
+    document, log = open_in_browser(copy, directory / "profile", "--dump-dom")
     assert not [line for line in log.splitlines() if "CONSOLE" in line]
     results = re.findall(r'<pre id="probe">(.*?)</pre>', document, re.DOTALL)
     assert len(results) == len(WIDTHS), "the script of the test did not run to its end"
@@ -81,12 +81,10 @@ def probed(page: Path, tmp_path_factory: pytest.TempPathFactory) -> dict[int, An
 
 
 @pytest.mark.parametrize("width", WIDTHS)
-def test_every_figure_is_drawn_without_a_complaint(
+def test_every_figure_renders_without_errors(
     page: Path, probed: dict[int, Any], width: int
 ) -> None:
-    """If this fails, a broken image would leave a hole, and a wide table would push the page off a
-    phone.
-    """
+    """If this fails, an image would be broken, or a wide table would overflow a phone screen."""
     result = probed[width]
     assert result["drawn"] == page.read_text().count("<img ")
     assert result["small"] == 0, "text too small to read"
@@ -96,5 +94,5 @@ def test_every_figure_is_drawn_without_a_complaint(
 def test_the_page_prints_on_two_sheets(page: Path, tmp_path: Path) -> None:
     """If this fails, the printed review is too long to be read in a meeting."""
     paper = tmp_path / "review.pdf"
-    opened(page, tmp_path / "profile", "--no-pdf-header-footer", f"--print-to-pdf={paper}")
+    open_in_browser(page, tmp_path / "profile", "--no-pdf-header-footer", f"--print-to-pdf={paper}")
     assert len(re.findall(rb"/Type\s*/Page\b", paper.read_bytes())) <= 2

@@ -30,7 +30,7 @@ def load(path: Path) -> Design:
     return parse_spec(read_text(path), str(path), Design, folder=path.parent)
 
 
-def error_of(path: Path) -> SpecError:
+def catch_load_error(path: Path) -> SpecError:
     """Return the error from loading an invalid file."""
     with pytest.raises(SpecError) as caught:
         load(path)
@@ -38,7 +38,7 @@ def error_of(path: Path) -> SpecError:
 
 
 @pytest.mark.parametrize(("text", "expected"), [c[1:] for c in CASES], ids=[c[0] for c in CASES])
-def test_error_of_a_broken_document(text: str, expected: str) -> None:
+def test_a_malformed_document_gives_a_clear_error(text: str, expected: str) -> None:
     """If this fails, the user would get a wrong position, a traceback or pydantic's jargon."""
     with pytest.raises(SpecError) as caught:
         parse_spec(text, "d.yaml", Design)
@@ -51,7 +51,7 @@ def test_error_of_a_broken_document(text: str, expected: str) -> None:
 
 
 @pytest.mark.parametrize("law", [{"law": "weibul", "mean": "4h"}, {"law": "fixed", "value": 4}])
-def test_error_of_a_distribution(law: dict[str, object]) -> None:
+def test_distribution_errors_reach_the_user(law: dict[str, object]) -> None:
     """If this fails, the message from the distribution parser would not reach the user."""
     with pytest.raises(ValueError, match=r".") as reason:
         distribution_from_mapping(law)
@@ -96,7 +96,7 @@ def test_error_inside_an_alias_points_at_the_anchor() -> None:
         parse_spec(text, "d.yaml", Design)
 
 
-def test_old_yaml_words_stay_text() -> None:
+def test_yaml_1_1_keywords_stay_text() -> None:
     """If this fails, a note such as `no`, a time or a date would silently become a bool, number or
     object.
     """
@@ -112,35 +112,35 @@ def test_an_emoji_is_read_as_json_tools_write_it() -> None:
 
 
 def test_line_numbers_with_windows_line_ends_and_byte_order_mark(tmp_path: Path) -> None:
-    """If this fails, a file saved by a Windows editor would be refused, or its errors be lines
-    off.
+    """If this fails, a file saved by a Windows editor would be rejected, or its errors would have
+    wrong line numbers.
     """
     path = tmp_path / "d.yaml"
     path.write_bytes(b"\xef\xbb\xbf" + (HEAD + "note: 3\n").replace("\n", "\r\n").encode())
-    error = error_of(path)
+    error = catch_load_error(path)
     assert (error.line, error.column) == (4, 7)
     assert error.file == str(path)
 
 
 def test_missing_file_suggests_its_neighbours(tmp_path: Path) -> None:
-    """If this fails, a mistyped file name would send the user off to list the directory."""
+    """If this fails, a mistyped file name would give no suggestion."""
     (tmp_path / "two-sites.yaml").write_text(HEAD)
-    assert error_of(tmp_path / "two-site.yaml").message == (
+    assert catch_load_error(tmp_path / "two-site.yaml").message == (
         "no such file; did you mean 'two-sites.yaml'?"
     )
-    assert error_of(tmp_path / "x.yaml").message == "no such file"
-    assert "(and no directory " in error_of(tmp_path / "none" / "x.yaml").message
+    assert catch_load_error(tmp_path / "x.yaml").message == "no such file"
+    assert "(and no directory " in catch_load_error(tmp_path / "none" / "x.yaml").message
 
 
 def test_irregular_files_are_rejected(tmp_path: Path) -> None:
     """If this fails, a directory would cause a traceback; a pipe would block the command
     forever.
     """
-    assert error_of(tmp_path).message == "is a directory; name one YAML file in it"
+    assert catch_load_error(tmp_path).message == "is a directory; name one YAML file in it"
     pipe = tmp_path / "pipe.yaml"
     os.mkfifo(pipe)
-    assert error_of(pipe).message == "is not a regular file"
-    assert error_of(tmp_path / "a\0b").message.startswith("cannot be read: ")
+    assert catch_load_error(pipe).message == "is not a regular file"
+    assert catch_load_error(tmp_path / "a\0b").message.startswith("cannot be read: ")
 
 
 def test_oversized_file_is_refused_unread(tmp_path: Path) -> None:
@@ -148,7 +148,9 @@ def test_oversized_file_is_refused_unread(tmp_path: Path) -> None:
     path = tmp_path / "d.yaml"
     with path.open("wb") as file:
         file.truncate(10**12)
-    assert error_of(path).message == f"has 1,000,000,000,000 bytes; the limit is {MAX_BYTES:,}"
+    assert (
+        catch_load_error(path).message == f"has 1,000,000,000,000 bytes; the limit is {MAX_BYTES:,}"
+    )
 
 
 def test_file_in_another_encoding(tmp_path: Path) -> None:
@@ -157,7 +159,10 @@ def test_file_in_another_encoding(tmp_path: Path) -> None:
     """
     path = tmp_path / "d.yaml"
     path.write_bytes(HEAD.encode() + "note: café\n".encode("latin-1"))
-    assert str(error_of(path)) == f"{path}:4:10: byte 0xe9 is not UTF-8; save the file as UTF-8"
+    assert (
+        str(catch_load_error(path))
+        == f"{path}:4:10: byte 0xe9 is not UTF-8; save the file as UTF-8"
+    )
     path.write_bytes(HEAD.encode("utf-16"))
     assert load(path).hosts
 

@@ -82,6 +82,6 @@ def test_splits_are_rejected_for_whole_years(capsys: pytest.CaptureFixture[str])
     assert "--splits has no effect with --estimator years" in capsys.readouterr().err
 
 
-def test_python_and_the_command_split_alike() -> None:
+def test_python_and_the_command_have_the_same_default_splits() -> None:
     """If this fails, Python and the command line would give different results by default."""
     assert ",".join(map(str, SplittingOrder.splits)) == SPLITS

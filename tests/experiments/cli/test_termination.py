@@ -27,7 +27,7 @@ TIMEOUT_S = 60.0
 Start = Callable[..., subprocess.Popen[str]]
 
 
-def children_of(process: int) -> list[int]:
+def list_children(process: int) -> list[int]:
     """Return the running children of a process."""
     return [
         int(pid) for pid in Path(f"/proc/{process}/task/{process}/children").read_text().split()
@@ -47,7 +47,7 @@ def start_and_wait(words: list[str], in_terminal: Start) -> subprocess.Popen[str
     # Two workers and multiprocessing's resource tracker; inject runs without workers.
     children = 0 if words[0] == "inject" else 3
     end_s = time.monotonic() + TIMEOUT_S
-    while len(children_of(process.pid)) < children or not handles_sigterm(process.pid):
+    while len(list_children(process.pid)) < children or not handles_sigterm(process.pid):
         assert time.monotonic() < end_s and process.poll() is None, "no worker was started"
         time.sleep(0.05)
     time.sleep(1.0)
@@ -60,7 +60,7 @@ def start_and_wait(words: list[str], in_terminal: Start) -> subprocess.Popen[str
 def test_killed_worker_is_reported_in_one_line(words: list[str], in_terminal: Start) -> None:
     """If this fails, an out-of-memory kill would print a long traceback."""
     process = start_and_wait(words, in_terminal)
-    for child in children_of(process.pid):
+    for child in list_children(process.pid):
         if "spawn_main" in Path(f"/proc/{child}/cmdline").read_text():
             os.kill(child, signal.SIGKILL)
             break

@@ -52,8 +52,8 @@ def test_the_answer_comes_first(
 
 
 @pytest.mark.slow
-def test_programs_get_json(quick: list[str], capsys: pytest.CaptureFixture[str]) -> None:
-    """If this fails, a script would have to read sentences."""
+def test_json_output_has_the_settings(quick: list[str], capsys: pytest.CaptureFixture[str]) -> None:
+    """If this fails, a script would have to parse sentences."""
     assert main([*quick, "--json"]) == 0
     output = json.loads(capsys.readouterr().out)
     assert output["set"] == ["sentinel.shop.down-after-milliseconds=5s"]

@@ -13,12 +13,12 @@ from tests.validation.real_programs import consul
 from tests.validation.registry import VALIDATIONS
 
 
-def test_the_command_knows_every_validation() -> None:
+def test_the_command_lists_every_validation() -> None:
     """If this fails, the command's list of validations would differ from the registry."""
     assert list(VALIDATIONS) == list(NAMES)
 
 
-def test_without_a_checkout_it_says_what_is_needed(
+def test_a_missing_checkout_is_explained(
     monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
 ) -> None:
     """If this fails, a user without a checkout would get a traceback instead of an explanation."""

@@ -22,7 +22,7 @@ CASES += [("profile", *case) for case in WRONG_PROFILES]
 @pytest.mark.parametrize(
     ("kind", "name", "old", "new"), CASES, ids=[f"{case[0]}, {case[1]}" for case in CASES]
 )
-def test_a_wrong_file_is_one_line(
+def test_an_invalid_file_gives_a_one_line_error(
     kind: str,
     name: str,
     old: str,
@@ -66,7 +66,7 @@ def test_a_large_file_is_refused(
     monkeypatch: pytest.MonkeyPatch,
     capsys: pytest.CaptureFixture[str],
 ) -> None:
-    """An untrusted file could exhaust memory. The larger limit is that of manifests."""
+    """If this fails, an untrusted file could exhaust memory. Manifests have a larger limit."""
     monkeypatch.chdir(tmp_path)
     with Path("x.yaml").open("wb") as file:
         file.truncate(size)
@@ -87,7 +87,7 @@ def test_all_files_are_checked(tmp_path: Path, capsys: pytest.CaptureFixture[str
     assert len(captured.err.splitlines()) == 2
 
 
-def test_a_password_of_a_wrong_file_is_not_repeated(
+def test_a_password_in_a_wrong_file_is_not_printed(
     tmp_path: Path, capsys: pytest.CaptureFixture[str]
 ) -> None:
     """If this fails, a file given by mistake would put its secrets into a log."""
@@ -120,7 +120,7 @@ def test_key_from_another_tool_gets_a_hint(
     assert hint in capsys.readouterr().err
 
 
-def test_a_design_may_use_the_words_of_its_programs() -> None:
+def test_a_design_accepts_the_option_names_of_its_programs() -> None:
     """If this fails, options copied from PostgreSQL and Patroni would be rejected one after
     another.
     """

@@ -17,7 +17,7 @@ function drawYear(columns) {
   const rows = (columns[0] ? Object.keys(columns[0]) : YEAR_ROWS).map((name) =>
     make("tr", {}, make("th", { scope: "row" }, name), ...sides.map((side) => cellOf(side?.[name])))
   );
-  const title = `A year under ${view.profile} (95 % CI)`;
+  const title = `Per year, under ${view.profile} (95 % CI)`;
   fill($("year"), make("thead", {}, columnHeads(title)), make("tbody", {}, ...rows));
 }
 
@@ -28,7 +28,7 @@ function countVerdicts({ rows, complete }) {
     .filter(([count]) => count)
     .map(([count, verdict]) => `${count} ${count > 1 ? verdict.replace("off", "offs") : verdict}`);
   if (counts.length) return `Single faults: ${counts.join(", ")}.`;
-  return complete ? "No single fault differs." : "…";
+  return complete ? "No single fault has a different impact." : "…";
 }
 
 /** Simulate the active variant, and compare it with its baseline. */

@@ -91,8 +91,8 @@ function drawRates(rates) {
 
 function drawAssumptions() {
   const prices = [
-    ["host-price", "A host, per year", "1200 EUR"],
-    ["minute-price", "A minute of downtime", "300 EUR"],
+    ["host-price", "Host, per year", "1200 EUR"],
+    ["minute-price", "Downtime, per minute", "300 EUR"],
   ];
   const rates = make("div", { id: "rates" });
   fill(

@@ -27,7 +27,7 @@ async function exportPng() {
 
 function exportReview() {
   const { rates, prices } = session;
-  notify("Simulating the years for the review. You can keep working.", "notice");
+  notify("Running the simulations for the review. You can keep working.", "notice");
   request("review", { text: active().text, rates, prices }, ({ page }) => {
     notify("");
     download("-review.html", page);

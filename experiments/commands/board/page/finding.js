@@ -32,7 +32,7 @@ async function findRemedy(finding) {
   }
 }
 
-function remedyOf(finding) {
+function renderRemedy(finding) {
   if (!isComplete) return null;
   const remedy = remedies.get(finding.key);
   if (remedy?.text) {
@@ -45,7 +45,7 @@ function remedyOf(finding) {
 }
 
 function drawCard() {
-  // A ranked finding also has its frequency.
+  // Prefer the ranked copy of a finding, which includes its frequency.
   const finding = ranked.find((other) => !selected || other.key === selected.key) ?? selected;
   if (!finding && !isComplete) return;
   $("finding").classList.remove("stale");
@@ -70,7 +70,7 @@ function drawCard() {
       frequency,
     ),
     make("p", {}, make("b", {}, "Cause: "), joinUnits(cause)),
-    remedyOf(finding),
+    renderRemedy(finding),
   );
   // The card never shrinks, so that the table does not jump whenever a row is selected.
   $("finding").style.setProperty("--height", `${$("finding").scrollHeight}px`);

@@ -14,7 +14,7 @@ addEventListener("keydown", (event) => {
     event.preventDefault();
     $("save").click();
   }
-  // Text fields, menus and dialogs handle the other keys themselves, and lists the arrow keys.
+  // Text fields, menus and dialogs handle their own keys; drop-downs handle the arrow keys.
   const isTyping = event.target.closest?.("textarea, input:not([type])");
   const direction = !event.target.closest?.("select") && { arrowleft: -1, arrowright: 1 }[key];
   if (isTyping || document.querySelector(":popover-open, :modal")) return;

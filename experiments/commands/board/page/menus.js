@@ -1,4 +1,4 @@
-// The menus of hosts, sites and links, and of the buttons that add one.
+// The menus of hosts, sites and links, and of the "+" buttons.
 import { $, button, closeMenu, heading, hint, make, nameField } from "./dom.js";
 import { notify, openMenu, row, select } from "./dom.js";
 import { mark, nodeOf, partAt } from "./drawing.js";
@@ -20,9 +20,9 @@ const FAULTS = {
   path: [["cut", "Partition", true]],
 };
 
-const targetsOf = ({ kind, name }) => kind === "host" ? view.boxes[name].hosts : [name];
+const listTargets = ({ kind, name }) => kind === "host" ? view.boxes[name].hosts : [name];
 
-function faultButton([kind, label, lasts], targets, text = label) {
+function renderFaultButton([kind, label, lasts], targets, text = label) {
   return button(text, () => {
     closeMenu();
     const ending = lasts ? ` for ${duration}` : "";
@@ -30,36 +30,36 @@ function faultButton([kind, label, lasts], targets, text = label) {
   });
 }
 
-function faultRows(kind, targets) {
+function renderFaultRows(kind, targets) {
   const isPod = targets.every((target) => view.pods.includes(target));
   const faults = [...FAULTS[kind], ...(isPod ? [["drain", "Drain", false]] : [])];
   const durations = ["5s", "45s", "5min", "30min"];
   return [
-    row(...faults.map((fault) => faultButton(fault, targets))),
+    row(...faults.map((fault) => renderFaultButton(fault, targets))),
     row(select("for", durations, duration, (value) => duration = value), hint(injectionNote())),
   ];
 }
 
-function unusedName(stem, taken) {
+function pickName(stem, taken) {
   let number = 1;
   while (taken.includes(stem + number)) number++;
   return stem + number;
 }
 
-const newHostName = () => unusedName("host", view.hosts);
+const newHostName = () => pickName("host", view.hosts);
 
 /** Ask for the name of a new site, and apply an edit that puts something there. */
 export function askForSite(anchor, change) {
   const submit = (site) => edit({ ...change, site });
   openMenu(
     anchor,
-    nameField("New site", unusedName("site", view.sites), "Add", submit),
+    nameField("New site", pickName("site", view.sites), "Add", submit),
     hint(view.delay && `${view.delay} from the other sites; click a link to change that.`),
   );
 }
 
 /** Offer the sites as buttons; in a drop-down list, an arrow key would move the host at once. */
-function moveRow(part, box, current) {
+function renderMoveRow(part, box, current) {
   const sites = view.sites.filter((site) => site !== current);
   return row(
     make("span", {}, "Move to"),
@@ -68,53 +68,53 @@ function moveRow(part, box, current) {
   );
 }
 
-function programRow(part, program) {
+function renderProgramRow(part, program) {
   const on = part.name, hosts = view.hosts.filter((host) => host !== on);
   const moveTo = (to) => button(to, () => edit({ program: program.place, on, to }));
   const askForHost = () =>
     openMenu(nodeOf(part), heading(`Move ${program.text} to`), row(...hosts.map(moveTo)));
   return row(
     make("span", { className: "gap" }, program.text),
-    faultButton(["kill", "Kill", false], [`${program.process}@${on}`]),
+    renderFaultButton(["kill", "Kill", false], [`${program.process}@${on}`]),
     button("Move", askForHost),
     button("Remove", () => edit({ remove: program.place, on })),
   );
 }
 
-function addButtons(host) {
+function renderAddButtons(host) {
   return view.groups.filter((group) => !group.hosts.includes(host))
     .map((group) => button(`+ ${group.name}`, () => edit({ add: group.place, to: host })));
 }
 
-function hostRows(part) {
+function renderHostRows(part) {
   const { name } = part, { site, hosts, programs } = view.boxes[name];
   const remove = button(hosts.length > 1 ? "Remove all" : "Remove", () => edit({ remove: name }));
   if (hosts.length > 1) {
     const counts = hosts.map((_, index) => String(index + 1));
     const keep = (count) => edit({ keep: Number(count), of: name });
-    const powerOff = faultButton(FAULTS.host[0], hosts.slice(0, 1), "Power off one");
+    const powerOff = renderFaultButton(FAULTS.host[0], hosts.slice(0, 1), "Power off one");
     return [
-      moveRow(part, name, site),
+      renderMoveRow(part, name, site),
       row(powerOff, select("Keep", counts, counts.at(-1), keep), remove),
     ];
   }
   return [
-    ...programs.map((program) => programRow(part, program)),
-    row(...addButtons(name)),
-    moveRow(part, name, site),
+    ...programs.map((program) => renderProgramRow(part, program)),
+    row(...renderAddButtons(name)),
+    renderMoveRow(part, name, site),
     row(nameField("Name", name, "Rename", (to) => edit({ rename: name, to })), remove),
   ];
 }
 
-function siteRows(part) {
+function renderSiteRows(part) {
   const boxes = Object.keys(view.boxes).filter((box) => view.boxes[box].site === part.name);
   return [
     nameField("New host", newHostName(), "Add", (host) => edit({ new: host, site: part.name })),
-    moveRow(part, boxes.join(", "), part.name),
+    renderMoveRow(part, boxes.join(", "), part.name),
   ];
 }
 
-function linkRows() {
+function renderLinkRows() {
   const delays = [...new Set([view.delay, "1ms", "5ms", "15ms", "40ms", "80ms"])];
   const change = (delay) => edit({ settings: [`network.between-sites=${delay}`] });
   return [row(select("One-way delay of all links", delays, view.delay, change))];
@@ -132,11 +132,11 @@ function choose(event) {
   if (!part || isReadOnly()) return;
   const others = selection.filter(({ kind, name }) => kind === part.kind && name !== part.name);
   selection = event.shiftKey ? [...others, part] : [part];
-  const editRows = { host: hostRows, site: siteRows, path: linkRows }[part.kind];
+  const editRows = { host: renderHostRows, site: renderSiteRows, path: renderLinkRows }[part.kind];
   openMenu(
     event.shiftKey ? $("player") : nodeOf(part), // It must not cover the next part to select.
     heading(selection.map(({ name }) => name).join(" + ")),
-    ...faultRows(part.kind, selection.flatMap(targetsOf)),
+    ...renderFaultRows(part.kind, selection.flatMap(listTargets)),
     ...(event.shiftKey ? [] : [make("hr"), ...editRows(part)]),
   );
   mark("selected", selection);

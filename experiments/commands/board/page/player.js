@@ -150,7 +150,7 @@ export function play(requested, from_s = -Infinity, onError = undefined) {
 const injectionTime = () => recording ? Math.max(0, Math.round(currentTime())) : 0;
 
 export const injectionNote = () =>
-  recording && `Adds to the running fault, at ${formatTime(injectionTime())}.`;
+  recording && `Added to the current playback at ${formatTime(injectionTime())}.`;
 
 /** Inject a fault into each target; during playback, add it at the time that is shown. */
 export function inject(kind, targets, ending, label) {
@@ -161,7 +161,7 @@ export function inject(kind, targets, ending, label) {
   return play({ orders: [...script.orders, ...orders], label: both, seed: script.seed }, at);
 }
 
-/** End the playback, and show the design at rest. */
+/** End the playback, and show the healthy design. */
 export function stop() {
   cancel("play");
   pause();

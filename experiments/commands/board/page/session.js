@@ -1,4 +1,4 @@
-// The variants of the design and their undo history. The server stores them, for a reload.
+// The variants of the design and their undo history. The server stores them across reloads.
 import { closeMenu, notify } from "./dom.js";
 import { request } from "./requests.js";
 

@@ -6,7 +6,7 @@ import { play } from "./player.js";
 import { baseline, view } from "./session.js";
 
 const [head, body] = $("faults").querySelectorAll("thead, tbody");
-/** The rows on the page by the name of their fault. */
+/** The table rows, keyed by fault name. */
 const nodes = new Map();
 
 /** Return the hosts, sites and links in the drawing that a fault affects. */

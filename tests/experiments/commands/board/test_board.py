@@ -50,13 +50,13 @@ applications: {web: {instances: [a, b], stores: [shop]}}
 """
 
 
-def in_process() -> Simulator:
+def make_inline_simulator() -> Simulator:
     """Return a simulator that runs one trial of each fault in this process, to start quickly."""
     return Simulator(1, lambda *count, **options: InlineExecutor())
 
 
-def board_of(text: str, file: Path = Path("unused.yaml"), **options: Any) -> BoardState:
-    return BoardState("shop", text, file, simulator=in_process(), **options)
+def make_board(text: str, file: Path = Path("unused.yaml"), **options: Any) -> BoardState:
+    return BoardState("shop", text, file, simulator=make_inline_simulator(), **options)
 
 
 def ask(board: BoardState, route: str, **body: object) -> Any:
@@ -79,7 +79,7 @@ def send(server: Server, path: str, body: str | None, headers: dict[str, str]) -
 def server(tmp_path: Path, few_trials: None) -> Iterator[Server]:
     file = tmp_path / "shop.yaml"
     file.write_text(DESIGN)
-    server = Server((LOOPBACK, 0), board_of(DESIGN, file, profile=PROFILE))
+    server = Server((LOOPBACK, 0), make_board(DESIGN, file, profile=PROFILE))
     threading.Thread(target=server.serve_forever, args=[0.02], daemon=True).start()
     yield server
     server.shutdown()
@@ -98,7 +98,7 @@ def server(tmp_path: Path, few_trials: None) -> Iterator[Server]:
     ids=["no token", "a wrong token", "a page of another origin", "DNS rebinding"],
 )
 def test_only_the_page_gets_an_answer(server: Server, headers: dict[str, str]) -> None:
-    """Any page that is open in the same browser could read the design, and write the file."""
+    """If this fails, any page in the same browser could read the design and write the file."""
     sent = {name: value.replace("KEY", server.token) for name, value in headers.items()}
     assert send(server, "/save", json.dumps({"text": "gone"}), sent).status == 403
     assert send(server, f"/{sent.get('X-Key', '')}/main.js", None, sent).status == 403
@@ -106,34 +106,36 @@ def test_only_the_page_gets_an_answer(server: Server, headers: dict[str, str]) -
 
 
 def test_only_the_files_of_the_page_are_served(server: Server) -> None:
-    """A path with the token could reach other files of the package."""
+    """If this fails, a path with the token could reach other files of the package."""
     assert send(server, f"/{server.token}/main.js", None, {}).status == 200
     assert send(server, f"/{server.token}/../server.py", None, {}).status == 403
 
 
 @pytest.mark.parametrize("body", ["not JSON", "[]", "\xff"])
 def test_a_body_that_is_not_a_json_object_is_a_bad_request(server: Server, body: str) -> None:
-    """It would get no response, and print a traceback."""
+    """If this fails, such a request would get no response, and cause a traceback."""
     assert send(server, "/save", body, {"X-Key": server.token}).status == 400
 
 
 def test_an_oversized_request_is_refused(server: Server) -> None:
-    """The server would read a body of any size into memory."""
+    """If this fails, the server would read a body of any size into memory."""
     headers = {"X-Key": server.token, "Content-Length": "1000000000"}
     assert send(server, "/save", "", headers).status == 413
 
 
 def test_a_diff_marks_a_missing_final_newline() -> None:
-    """The old and the new last line would run together, and `patch` reject the export."""
-    diff = board_of(DESIGN).diff("title: a", "title: b\n")
+    """If this fails, the old and new last lines would run together, and `patch` would reject the
+    export.
+    """
+    diff = make_board(DESIGN).diff("title: a", "title: b\n")
     assert diff.endswith("-title: a\n\\ No newline at end of file\n+title: b\n")
 
 
 def test_every_unsaved_variant_is_written_on_exit(tmp_path: Path) -> None:
-    """Ctrl-C would discard what a meeting has found, or the drafts of an earlier one."""
+    """If this fails, Ctrl-C would discard unsaved variants, or overwrite earlier drafts."""
     file = tmp_path / "shop.yaml"
     file.write_text(DESIGN)
-    board = board_of(DESIGN, file)
+    board = make_board(DESIGN, file)
     assert not [*board.save_drafts()]
     board.text = "invalid, and still being typed"
     drafts = [*board.save_drafts()]
@@ -148,7 +150,7 @@ def test_every_unsaved_variant_is_written_on_exit(tmp_path: Path) -> None:
 def test_the_board_opens_without_a_design(
     files: list[str], tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    """A new user would have to write YAML before seeing anything."""
+    """If this fails, a new user would have to write YAML before seeing anything."""
     monkeypatch.chdir(tmp_path)
     Path("empty.yaml").write_text("\n")
     board = open_board(files, None, (), NO_PRICES)
@@ -159,21 +161,25 @@ def test_the_board_opens_without_a_design(
     assert sengu.design(board.file).spec == sengu.design(name).spec
 
 
-def test_a_request_that_was_overtaken_changes_nothing() -> None:
-    """After two quick edits the older request could cancel the newer one, and the table hang."""
-    board = board_of(TWO_SITES)
+def test_a_superseded_request_changes_nothing() -> None:
+    """If this fails, after two quick edits the older request could cancel the newer one, and the
+    table would hang.
+    """
+    board = make_board(TWO_SITES)
     for sent in (2, 1):
         ROUTES["/remember"](board, {"session": {"active": sent}, "sent": sent}, print)
     assert board.session["active"] == 2
-    newer = board.simulator.mapper(2)
+    newer = board.simulator.make_mapper(2)
     with pytest.raises(OutdatedError):
         ask(board, "/faults", sent=1)
     with PROCESS_LOCK:
         assert [*newer(abs, [-1])] == [1]
 
 
-def test_work_that_fails_because_it_was_stopped_is_no_error() -> None:
-    """Pydantic wraps the `WorkStopped` of a worker, and the terminal would get a traceback."""
+def test_cancelled_work_is_not_an_error() -> None:
+    """If this fails, the terminal would show a traceback, because pydantic wraps a worker's
+    `WorkStopped`.
+    """
 
     class StoppedFuture(Future[None]):
         def result(self, timeout: float | None = None) -> None:
@@ -216,12 +222,14 @@ def test_the_command_ends_while_a_year_is_simulated(tmp_path: Path, end: signal.
 
 
 def test_saving_preserves_line_endings_links_and_permissions(tmp_path: Path) -> None:
-    """Every line of a file from Windows would differ, and a link would become a copy."""
+    """If this fails, every line of a file from Windows would differ, and a link would become a
+    copy.
+    """
     file, link = tmp_path / "shop.yaml", tmp_path / "link.yaml"
     file.write_text(DESIGN, newline="\r\n")
     file.chmod(0o600)
     link.symlink_to(file)
-    board = board_of(DESIGN, link)
+    board = make_board(DESIGN, link)
     assert "saved" in board.save(f"{DESIGN}# more\n")
     assert file.read_bytes() == f"{DESIGN}# more\n".replace("\n", "\r\n").encode()
     assert (link.is_symlink(), file.stat().st_mode & 0o777) == (True, 0o600)
@@ -230,19 +238,19 @@ def test_saving_preserves_line_endings_links_and_permissions(tmp_path: Path) -> 
 
 
 def test_another_design_is_not_overwritten(tmp_path: Path) -> None:
-    """Opening a shipped design would lose yesterday's `my-design.yaml`."""
+    """If this fails, opening a shipped design would lose yesterday's `my-design.yaml`."""
     file = tmp_path / "my-design.yaml"
     file.write_text("title: of yesterday\n")
-    board = board_of(DESIGN, file, owns_file=False)
+    board = make_board(DESIGN, file, owns_file=False)
     assert "-title: of yesterday" in board.save(DESIGN)["diff"]
     assert file.read_text() == "title: of yesterday\n"
     assert "saved" in board.save(DESIGN, overwrite=True)
 
 
 def test_the_table_names_both_sides_of_a_trade_off() -> None:
-    """Moving the witness would look plainly better, or plainly worse."""
+    """If this fails, moving the witness would look plainly better, or plainly worse."""
     moved = apply_edit(TWO_SITES, {"host": "c", "site": "office"})
-    table = ask(board_of(TWO_SITES), "/faults", text=moved, before=TWO_SITES)
+    table = ask(make_board(TWO_SITES), "/faults", text=moved, before=TWO_SITES)
     rows = {row["fault"]: row for row in table["rows"]}
     now, before = (dict(cell["harms"]) for cell in rows["cut east-west"]["cells"])
     assert rows["cut east-west"]["verdict"] == "trade-off"
@@ -253,28 +261,32 @@ def test_the_table_names_both_sides_of_a_trade_off() -> None:
     assert [*rows].index("cut east-west") < [*rows].index("down a"), "lasting harm comes first"
     assert all(finding["cause"] for finding in table["findings"])
 
-    # Of two sites, "partition east" is the same fault; its row must not replace that of the link.
-    back = ask(board_of(TWO_SITES), "/faults", before=moved)["rows"]
+    # With two sites, "partition east" is the same fault; its row must not replace that of the link.
+    back = ask(make_board(TWO_SITES), "/faults", before=moved)["rows"]
     assert [row["verdict"] for row in back if row["fault"] == "cut east-west"] == ["trade-off"]
 
 
 @pytest.mark.slow
 def test_more_users_without_service_is_worse() -> None:
-    """Without its third server nobody is served in a partition, which would count as no change."""
+    """If this fails, a partition that leaves nobody served without the third server would count as
+    no change.
+    """
     text = """
 hosts: {a: x, b: y, c: z, w1: x, w2: y}
 postgresql: {s: [a, b, c]}
 patroni: [s]
 applications: {shop: {instances: [w1, w2], stores: [s]}}
 """
-    table = ask(board_of(text), "/faults", text=apply_edit(text, {"remove": "c"}), before=text)
+    table = ask(make_board(text), "/faults", text=apply_edit(text, {"remove": "c"}), before=text)
     assert {row["fault"]: row["verdict"] for row in table["rows"]}["cut x-y"] == "worse"
 
 
 def test_the_drawing_follows_a_split_brain() -> None:
-    """The link would stay whole, and the new master a replica, while two masters accept writes."""
+    """If this fails, the drawing would show an intact link and a single master while two masters
+    accept writes.
+    """
     orders = ["cut east-west at 60s for 30min"]
-    played = ask(board_of(TWO_SITES), "/play", orders=orders, seed=0, small=False)
+    played = ask(make_board(TWO_SITES), "/play", orders=orders, seed=0, small=False)
     texts = [step["text"] for step in played["steps"]]
     assert len(texts) <= 5
     assert texts[0].startswith("east–west partitioned")
@@ -285,10 +297,10 @@ def test_the_drawing_follows_a_split_brain() -> None:
     assert played["lost"].endswith(",000")
 
 
-def test_an_error_of_check_is_shown_at_its_field() -> None:
-    """A ttl that Patroni does not accept would only be called better."""
+def test_a_check_error_is_shown_at_its_field() -> None:
+    """If this fails, a ttl that Patroni rejects would simply be rated as better."""
     text = sengu.design("patroni-2-sites").text
-    view = ask(board_of(text), "/view", before=text, edit={"settings": ["patroni.pg.ttl=20s"]})
+    view = ask(make_board(text), "/view", before=text, edit={"settings": ["patroni.pg.ttl=20s"]})
     ttl = [setting["name"] for setting in view["settings"]].index("patroni ttl")
     shown = {
         problem["level"]: problem["detail"]
@@ -300,18 +312,18 @@ def test_an_error_of_check_is_shown_at_its_field() -> None:
 
 
 @pytest.mark.usefixtures("few_trials")
-def test_the_downtime_of_assumed_hosts_is_set_apart() -> None:
+def test_the_downtime_of_assumed_hosts_is_shown_separately() -> None:
     """If this fails, crashes of an assumed application count against the database."""
-    board = board_of(f"{DESIGN}provenance: {{assumed-hosts: [app1]}}\n", profile=PROFILE)
+    board = make_board(f"{DESIGN}provenance: {{assumed-hosts: [app1]}}\n", profile=PROFILE)
     (rows,) = ask(board, "/year")["columns"]
     assert rows["downtime of assumed hosts"][0] not in ("0 s", rows["downtime"][0])
 
 
 @pytest.mark.slow
-def test_the_review_is_of_the_edited_design() -> None:
+def test_the_review_describes_the_edited_design() -> None:
     """*Export* would fail, or describe the file on disk."""
     edited = apply_edit(TWO_SITES, {"rename": "c", "to": "witness"})
-    assert "witness" in ask(board_of(TWO_SITES, profile=PROFILE), "/review", text=edited)["page"]
+    assert "witness" in ask(make_board(TWO_SITES, profile=PROFILE), "/review", text=edited)["page"]
 
 
 HELPERS = """
@@ -325,13 +337,13 @@ window.press = (label) =>
 
 
 @pytest.mark.skipif(CHROMIUM is None, reason="no Chromium is installed")
-def test_a_meeting_in_the_browser(server: Server, tmp_path: Path) -> None:
-    """People in a meeting would see a page on which nothing happens."""
+def test_an_editing_session_in_the_browser(server: Server, tmp_path: Path) -> None:
+    """If this fails, the page would not respond to the user's actions."""
     with Tab(server.address, tmp_path / "profile", height=800) as tab:
         tab.find(HELPERS)
         tab.wait("['faults', 'year'].includes(document.body.dataset.phase)", 60)
         assert tab.find("text('#summary')").startswith("The design survives")
-        assert "A year under " in tab.find("text('#year th')")
+        assert "Per year, under " in tab.find("text('#year th')")
         tab.drag("[data-host=w]", "[data-site=fra]")
         tab.wait("yaml().includes('w: fra') && document.body.dataset.phase == 'year'", 60)
         assert "trade-off" in tab.find("text('[data-fault=\"down fra\"]')")

@@ -5,7 +5,7 @@ import pytest
 import sengu
 from sengu.experiments.api.designs import parse_design
 from sengu.experiments.commands.board.edits import NEW_STORES, apply_edit
-from sengu.experiments.commands.board.rewriting import with_settings
+from sengu.experiments.commands.board.rewriting import apply_settings
 from sengu.experiments.commands.board.view import describe_design
 from sengu.experiments.spec.shipped import shipped
 from sengu.models.base.files.errors import SpecError
@@ -27,7 +27,7 @@ applications:
 """
 
 
-def moved(*place: str | int, on: str, to: str) -> dict[str, object]:
+def make_move_edit(*place: str | int, on: str, to: str) -> dict[str, object]:
     return {"program": list(place), "on": on, "to": to}
 
 
@@ -36,8 +36,16 @@ def moved(*place: str | int, on: str, to: str) -> dict[str, object]:
     [
         ({"host": "w", "site": "fra"}, "w: office", "w: fra"),
         ({"host": "db2", "site": "fra"}, "{site: ber, boot", "{site: fra, boot"),
-        (moved("redis", "sessions", "replicas", 0, on="db2", to="w"), "[db1, db2]}", "[db1, w]}"),
-        (moved("redis", "sessions", "master", on="db1", to="db2"), "[db1, db2]}", "[db2, db1]}"),
+        (
+            make_move_edit("redis", "sessions", "replicas", 0, on="db2", to="w"),
+            "[db1, db2]}",
+            "[db1, w]}",
+        ),
+        (
+            make_move_edit("redis", "sessions", "master", on="db1", to="db2"),
+            "[db1, db2]}",
+            "[db2, db1]}",
+        ),
         ({"settings": ["sentinel.sessions.quorum=3"]}, "quorum: 2 ", "quorum: 3 "),
         ({"new": "db3", "site": "ber"}, "  w: office\n", "  w: office\n  db3: ber\n"),
         ({"add": ["redis", "sessions", "replicas"], "to": "w"}, "db2]}", "db2, w]}"),
@@ -56,7 +64,7 @@ def test_an_edit_changes_one_place(edit: dict[str, object], old: str, new: str) 
 
 def test_one_host_of_a_range_moves_alone() -> None:
     """If this fails, dragging one of twenty servers moves all of them, or loses the range."""
-    result = with_settings(TEXT, ["hosts.app03.site=ber"])
+    result = apply_settings(TEXT, ["hosts.app03.site=ber"])
     assert {name: host.site for name, host in parse_design(result).spec.hosts.items()} == {
         **dict.fromkeys(("app01", "app02", "app04", "db1"), "fra"),
         **dict.fromkeys(("app03", "db2"), "ber"),
@@ -92,7 +100,10 @@ applications:
 @pytest.mark.parametrize(
     ("edit", "changes"),
     [
-        (moved("sentinel", "cart", "processes", "s2", on="mon", to="web1"), {"- mon ": "- web1"}),
+        (
+            make_move_edit("sentinel", "cart", "processes", "s2", on="mon", to="web1"),
+            {"- mon ": "- web1"},
+        ),
         ({"keep": 4, "of": "web[1-6]"}, {"[1-6]": "[1-4]"}),
         ({"remove": "mon"}, {"  mon: office\n": "", "      - mon  # decides\n": ""}),
     ],
@@ -124,7 +135,7 @@ def test_a_program_gets_a_host_of_its_own(name: str, place: tuple[str, ...], hos
     }
 
 
-def test_a_master_alone_can_get_a_replica() -> None:
+def test_a_lone_master_can_get_a_replica() -> None:
     """If this fails, a user with one server must know the YAML key for replicas."""
     text = "hosts: {a: x, b: y}\nredis: {jobs: {master: a}}\napplications: b\n"
     (place,) = (
@@ -136,18 +147,18 @@ def test_a_master_alone_can_get_a_replica() -> None:
 
 
 def test_a_short_form_is_expanded_when_necessary() -> None:
-    """The page would refuse a quorum for Sentinels that are only a list of hosts."""
+    """If this fails, the page would refuse a quorum for Sentinels that are only a list of hosts."""
     text = (
         "hosts: {a: x, b: y, c: z}\nredis: {s: [a, b]}\nsentinel: {s: [a, b, c]}\napplications: a\n"
     )
-    result = with_settings(text, ["sentinel.s.quorum=3"])
+    result = apply_settings(text, ["sentinel.s.quorum=3"])
     assert parse_design(result).spec.sentinel["s"].quorum == 3
 
 
 def test_an_impossible_edit_is_refused() -> None:
     """If this fails, an edit produces a design that cannot be simulated."""
     with pytest.raises(SpecError):
-        parse_design(with_settings(TEXT, ["redis.sessions.master=nowhere"]))
+        parse_design(apply_settings(TEXT, ["redis.sessions.master=nowhere"]))
     with pytest.raises(ValueError, match="no longer exists"):
         apply_edit(TEXT, {"remove": ["patroni", "orders"], "on": "db1"})
 
@@ -155,7 +166,7 @@ def test_an_impossible_edit_is_refused() -> None:
 def test_references_follow_a_moved_server() -> None:
     """If this fails, a move is refused because another block still names the old host."""
     design = sengu.design("galera-haproxy")
-    text = apply_edit(design.text, moved("galera", "db", "members", 2, on="c", to="web1"))
+    text = apply_edit(design.text, make_move_edit("galera", "db", "members", 2, on="c", to="web1"))
     assert "members: [a, b, web1]" in text
     assert "backup: [b, web1]" in text
 
@@ -172,7 +183,7 @@ def test_an_assumed_program_can_be_moved() -> None:
     """If this fails, an assumed etcd member cannot be dragged until it is written out."""
     text = "hosts: {a: x, b: y, c: z, d: z}\npostgresql: {s: [a, b, c]}\npatroni: [s]\n"
     text += "applications: d\n"
-    result = apply_edit(text, moved("etcd", "members", 2, on="c", to="d"))
+    result = apply_edit(text, make_move_edit("etcd", "members", 2, on="c", to="d"))
     etcd = parse_design(result).spec.etcd
     assert etcd is not None
     assert etcd.members == ("a", "b", "d")
@@ -180,14 +191,16 @@ def test_an_assumed_program_can_be_moved() -> None:
 
 @pytest.mark.parametrize("name", shipped("design"))
 def test_every_design_has_a_view(name: str) -> None:
-    """The page would stay empty, or offer nothing to do."""
+    """If this fails, the page would stay empty, or offer nothing to do."""
     view = describe_design(sengu.design(name))
     assert "data-host" in view["drawing"]
     assert any(box["programs"] for box in view["boxes"].values())
 
 
 def test_a_renamed_host_keeps_its_place_and_comment() -> None:
-    """The host would jump to the end of the file and of its site, or its programs would stay."""
+    """If this fails, the host would move to the end of the file and of its site, or its programs
+    would still use the old name.
+    """
     assert apply_edit(TEXT, {"rename": "db2", "to": "old"}) == TEXT.replace("db2", "old")
 
 

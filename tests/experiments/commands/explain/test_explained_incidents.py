@@ -36,7 +36,7 @@ def test_a_real_outage_is_reported_correctly(name: str) -> None:
 
 
 def test_server_logs_alone_show_an_outage() -> None:
-    """Without an application's log sengu would say that nothing happened."""
+    """If this fails, sengu would report no outage unless it had an application's log."""
     hosts = [INCIDENTS / "power-lost" / "logs" / name for name in ("db1", "db2", "db3", "lb1")]
     (incident,) = sengu.explain(*hosts).incidents
     assert incident.incident.inferred

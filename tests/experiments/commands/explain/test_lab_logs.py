@@ -27,15 +27,15 @@ LOGS = Path(__file__).parent / "lab-logs"
 def test_the_length_is_a_lower_bound_and_the_cause_is_right(
     name: str, pattern: str, kind: str, where: list[str], least_s: float, true_s: float
 ) -> None:
-    """If this fails, a post-mortem would quote an outage that never was, or miss one without client
-    errors.
+    """If this fails, a post-mortem would quote an outage that never happened, or miss one without
+    client errors.
     """
     (row,) = sengu.explain(*(LOGS / name).glob(pattern)).rows
     assert (row["kind"], row["where"]) == (kind, where)
     assert least_s <= row["down_s"] <= true_s
 
 
-def test_every_line_of_the_timeline_is_where_it_is_cited() -> None:
+def test_timeline_citations_point_to_the_right_lines() -> None:
     """If this fails, a reader who opens the file at that line would find something else."""
     (row,) = sengu.explain(LOGS / "two-masters-lost").rows
     assert len(row["timeline"]) > 20
@@ -47,7 +47,7 @@ def test_every_line_of_the_timeline_is_where_it_is_cited() -> None:
 
 
 def test_overlapping_faults_are_each_diagnosed() -> None:
-    """If this fails, the second one would be lost, or taken for part of the first."""
+    """If this fails, the second fault would be lost, or mistaken for part of the first."""
     (row,) = sengu.explain(LOGS / "two-masters-lost").rows
     assert [(fault["kind"], fault["where"]) for fault in (*row["before"], row)] == [
         ("planned work", ["a"]),
@@ -56,7 +56,7 @@ def test_overlapping_faults_are_each_diagnosed() -> None:
     assert [*row["stages_s"]] == ["detect", "agree", "elect", "promote", "publish"]
 
 
-def test_a_hypothesis_that_its_simulation_contradicts_is_not_offered() -> None:
+def test_a_hypothesis_contradicted_by_simulation_is_dropped() -> None:
     """With a long ``ttl`` this partition ends before any failover, but the logs have one."""
     design, logs = sengu.design(DATA / "patroni-async.yaml"), LOGS / "primary-partitioned"
     assert sengu.explain(logs, design=design).worst.incident.cause.kind == "network cut"
@@ -66,7 +66,7 @@ def test_a_hypothesis_that_its_simulation_contradicts_is_not_offered() -> None:
     assert "was rejected: its simulation has no failover" in explanation.rows[0]["inferred"][0]
 
 
-def test_one_servers_log_does_not_show_that_nobody_was_primary() -> None:
+def test_one_servers_log_does_not_prove_there_was_no_primary() -> None:
     """If this fails, a 10 s outage would be reported, although a server without a log took over
     after 4 s.
     """
@@ -75,14 +75,14 @@ def test_one_servers_log_does_not_show_that_nobody_was_primary() -> None:
 
 
 def test_a_stop_of_postgresql_alone_does_not_prove_planned_work() -> None:
-    """Patroni demoted it because of a partition, which only the other logs show."""
+    """Patroni stopped PostgreSQL because of a partition, which only the other logs show."""
     (row,) = sengu.explain(*(LOGS / "primary-partitioned").glob("*/postgresql.log.xz")).rows
     assert "cannot tell" in row["inferred"][0]
 
 
-def test_an_uncertain_clock_is_named_first_and_orders_nothing(tmp_path: Path) -> None:
-    """If this fails, the first start of a host whose clock is ahead would pass for a restart in the
-    outage.
+def test_an_uncertain_clock_is_reported_and_not_used_for_ordering(tmp_path: Path) -> None:
+    """If this fails, the first start of a host whose clock is ahead would be mistaken for a restart
+    during the outage.
     """
     for file in (LOGS / "partition-without-outage").glob("[abw]/*"):
         text = lzma.decompress(file.read_bytes()).decode()

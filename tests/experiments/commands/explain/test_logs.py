@@ -23,12 +23,12 @@ def at(seconds: float, form: str = "%Y-%m-%d %H:%M:%S") -> str:
     return (BEGAN + timedelta(seconds=seconds)).strftime(form)
 
 
-def error_log(start: int, end: int, text: str = "could not save: Connection refused") -> str:
+def make_error_log(start: int, end: int, text: str = "could not save: Connection refused") -> str:
     """Return the log of an application that fails once a second during a period."""
     return "".join(f"{at(second)} ERROR [main] shop: {text}\n" for second in range(start, end + 1))
 
 
-def spans(*files: Path) -> list[tuple[float, float]]:
+def find_outage_spans(*files: Path) -> list[tuple[float, float]]:
     """Return the write outages, in seconds since the start of the test."""
     result = sengu.explain(*files).incidents
     began_s = BEGAN.timestamp()
@@ -53,15 +53,17 @@ def spans(*files: Path) -> list[tuple[float, float]]:
         "1797953206500 x",
     ],
 )
-def test_every_form_of_a_time_is_the_same_time(text: str) -> None:
-    """A log whose times are misread moves an outage by hours, or is left out."""
+def test_all_timestamp_formats_give_the_same_time(text: str) -> None:
+    """If this fails, misread timestamps would shift an outage by hours, or the log would be
+    skipped.
+    """
     stamp = find_timestamp(text, datetime(2027, 1, 1, tzinfo=UTC).timestamp())
     assert stamp is not None
     expected = datetime(2026, 12, 22, 15, 26, 46, 500_000, tzinfo=UTC).timestamp()
     assert stamp.at_s == pytest.approx(expected)
 
 
-def test_every_line_of_the_tables_can_be_found() -> None:
+def test_the_prefilter_passes_every_pattern() -> None:
     """If this fails, a pattern whose words the prefilter misses would never match."""
     for program in PROGRAMS:
         for line, literal, pattern in program.patterns:
@@ -79,10 +81,10 @@ def test_every_line_of_the_tables_can_be_found() -> None:
     ],
 )
 def test_compressed_logs_are_read(tmp_path: Path, name: str, compress: object) -> None:
-    """If this fails, last night's outage is in rotated, compressed logs, and would be missed."""
+    """If this fails, an outage in rotated, compressed logs would be missed."""
     file = tmp_path / name
-    file.write_bytes(compress(error_log(60, 100).encode()))
-    ((start, end),) = spans(file)
+    file.write_bytes(compress(make_error_log(60, 100).encode()))
+    ((start, end),) = find_outage_spans(file)
     assert (start, end) == (60, 100)
 
 
@@ -90,10 +92,10 @@ def test_a_truncated_log_is_read_to_its_end(tmp_path: Path) -> None:
     """If this fails, the lines before a truncation, as after a full disk or a crash, would be
     lost.
     """
-    archive = gzip.compress(error_log(60, 100).encode())
+    archive = gzip.compress(make_error_log(60, 100).encode())
     file = tmp_path / "shop.log.gz"
     file.write_bytes(archive[:-9])
-    assert spans(file)[0][0] == 60
+    assert find_outage_spans(file)[0][0] == 60
 
 
 def test_routine_errors_are_not_an_outage(tmp_path: Path) -> None:
@@ -101,23 +103,23 @@ def test_routine_errors_are_not_an_outage(tmp_path: Path) -> None:
     file = tmp_path / "shop.log"
     file.write_text(
         "".join(
-            error_log(second, second, "no mail: Connection refused")
+            make_error_log(second, second, "no mail: Connection refused")
             for second in range(0, 3600, 90)
         )
     )
-    assert spans(file) == []
+    assert find_outage_spans(file) == []
 
 
 def test_separate_incidents_stay_separate(tmp_path: Path) -> None:
     """If this fails, two outages in one night would be reported as one of three hours."""
     file = tmp_path / "shop.log"
-    file.write_text(error_log(60, 100) + error_log(9000, 9030))
+    file.write_text(make_error_log(60, 100) + make_error_log(9000, 9030))
     explained = sengu.explain(file)
     assert [round(report.incident.down_s) for report in explained.incidents] == [40, 30]
     assert str(explained).startswith("Some or all writes failed for at least 40 s")
 
 
-def test_words_in_statements_are_no_events(tmp_path: Path) -> None:
+def test_text_in_sql_statements_is_not_an_event(tmp_path: Path) -> None:
     """If this fails, a logged SQL statement with "received promote request" would count as a
     failover.
     """
@@ -136,7 +138,7 @@ def test_words_in_statements_are_no_events(tmp_path: Path) -> None:
         '"database system is ready to accept connections",,',
     ],
 )
-def test_any_prefix_of_postgresql_is_understood(tmp_path: Path, line: str) -> None:
+def test_any_postgresql_prefix_is_recognised(tmp_path: Path, line: str) -> None:
     """If this fails, logs with a custom log_line_prefix, or in CSV, would not be recognised."""
     file = tmp_path / "postgresql.log"
     file.write_text(line.format(at(5, "%Y-%m-%d %H:%M:%S.000")) + "\n")
@@ -180,7 +182,7 @@ def test_a_clock_is_corrected_only_by_two_pairs_and_a_majority(
 
 
 def test_the_year_comes_from_the_file(tmp_path: Path) -> None:
-    """If this fails, syslog has no year, so December's lines would be misdated in January."""
+    """If this fails, December's syslog lines, which have no year, would be misdated in January."""
     file = tmp_path / "syslog"
     file.write_text(
         "Dec 31 23:59:58 db1 patroni[5]: INFO: no action. I am (db1), the leader with the lock\n"
@@ -191,7 +193,7 @@ def test_the_year_comes_from_the_file(tmp_path: Path) -> None:
     assert datetime.fromtimestamp(event.at_s, UTC).year == 2025
 
 
-def test_the_journal_is_read_in_its_own_form(tmp_path: Path) -> None:
+def test_the_journal_export_format_is_read(tmp_path: Path) -> None:
     """If this fails, hosts without rsyslog, which have only `journalctl -o export`, would be
     unreadable.
     """
@@ -211,8 +213,8 @@ def test_the_journal_is_read_in_its_own_form(tmp_path: Path) -> None:
         assert event.at_s - BEGAN.timestamp() == pytest.approx(7)
 
 
-def test_writes_that_wait_are_an_outage(tmp_path: Path) -> None:
-    """They end without an error, so no application logs them, and users wait all the same."""
+def test_blocked_writes_are_an_outage(tmp_path: Path) -> None:
+    """Blocked writes end without an error, so no application logs them, but users still wait."""
     form = "%Y-%m-%dT%H:%M:%S+00:00"
     patroni, server = tmp_path / "syslog", tmp_path / "postgresql.log"
     leads = "no action. I am (db1), the leader with the lock"
@@ -272,7 +274,7 @@ def test_writes_that_wait_are_an_outage(tmp_path: Path) -> None:
         ),
     ],
 )
-def test_forms_of_other_versions_are_understood(
+def test_formats_of_other_versions_are_recognised(
     tmp_path: Path, line: str, expected: tuple[str, str, str]
 ) -> None:
     """If this fails, logs of older versions or of containers would show no outage."""
@@ -308,8 +310,8 @@ def test_the_logs_of_patroni_are_enough(tmp_path: Path) -> None:
 
 
 def test_the_log_of_a_sentinel_is_enough(tmp_path: Path) -> None:
-    """If this fails, a failover would be missed; its log starts at detection, so the length is a
-    lower bound.
+    """If this fails, a failover would be missed. A Sentinel's log starts at detection, so the
+    length is a lower bound.
     """
     file = tmp_path / "sentinel.log"
     form = "7:X %d %b %Y %H:%M:%S.000 #"
@@ -325,7 +327,7 @@ def test_the_log_of_a_sentinel_is_enough(tmp_path: Path) -> None:
 
 def test_a_cluster_without_a_master_uses_its_design_as_is(tmp_path: Path) -> None:
     """If this fails, adding Galera's configuration to the logs would make the command fail."""
-    (tmp_path / "shop.log").write_text(error_log(5, 9))
+    (tmp_path / "shop.log").write_text(make_error_log(5, 9))
     use = {"instances": ["x"], "stores": {"db": {"resolver": "hosts"}}}
     members = {"galera": {"db": ["a", "b", "c"]}, "applications": {"app": use}}
     design = sengu.design({"hosts": dict.fromkeys("abcx", "lan"), **members})
@@ -371,8 +373,8 @@ def test_an_ongoing_outage_is_reported(tmp_path: Path) -> None:
     assert "a disk was full on this host" in text
 
 
-def test_an_application_may_write_as_patroni_does(tmp_path: Path) -> None:
-    """If this fails, a Python application with the default log format would be taken for
+def test_an_application_is_not_mistaken_for_patroni(tmp_path: Path) -> None:
+    """If this fails, a Python application with the default log format would be mistaken for
     Patroni.
     """
     file = tmp_path / "shop.log"
@@ -380,11 +382,11 @@ def test_an_application_may_write_as_patroni_does(tmp_path: Path) -> None:
         f"{at(second)},123 ERROR: could not save: Connection refused" for second in range(10, 41)
     ]
     file.write_text("\n".join([f"{at(1)},123 INFO: started", *lines]) + "\n")
-    assert spans(file) == [(10, 40)]
+    assert find_outage_spans(file) == [(10, 40)]
 
 
 def test_patroni_and_its_server_may_share_a_log(tmp_path: Path) -> None:
-    """Containers have one output for both."""
+    """In a container, Patroni and PostgreSQL write to the same output."""
     file = tmp_path / "db1.log"
     leads = "INFO: no action. I am (db1), the leader with the lock"
     file.write_text(
@@ -394,7 +396,7 @@ def test_patroni_and_its_server_may_share_a_log(tmp_path: Path) -> None:
         f"{at(9)}.000 UTC [40] LOG:  database system is ready to accept connections\n"
         f"{at(12)},100 {leads}\n"
     )
-    assert spans(file) == [(5, 9)]
+    assert find_outage_spans(file) == [(5, 9)]
     (result,) = sengu.explain(file).incidents
     assert result.incident.cause.kind == "program killed"
 
@@ -410,7 +412,7 @@ def test_a_host_without_a_name_is_one_host(tmp_path: Path) -> None:
 
 
 def test_requests_that_time_out_in_a_row_are_an_outage(tmp_path: Path) -> None:
-    """If this fails, sparse timeouts would be missed, or a bracketed time would be taken for a
+    """If this fails, sparse timeouts would be missed, or a bracketed time would be mistaken for a
     thread name.
     """
     template = (
@@ -419,17 +421,19 @@ def test_requests_that_time_out_in_a_row_are_an_outage(tmp_path: Path) -> None:
     (tmp_path / "shop.log").write_text(
         "".join(template.format(at(second)) for second in (5, 11, 17))
     )
-    assert spans(tmp_path / "shop.log") == [(5, 17)]
+    assert find_outage_spans(tmp_path / "shop.log") == [(5, 17)]
 
 
 def test_service_between_evenly_spaced_outages_is_not_counted(tmp_path: Path) -> None:
-    """If this fails, the pauses of a rolling restart would be taken for those of a retry loop."""
-    (tmp_path / "shop.log").write_text(error_log(0, 9) + error_log(16, 25) + error_log(32, 41))
-    assert spans(tmp_path / "shop.log") == [(0, 9), (16, 25), (32, 41)]
+    """If this fails, the pauses of a rolling restart would be mistaken for a retry loop."""
+    (tmp_path / "shop.log").write_text(
+        make_error_log(0, 9) + make_error_log(16, 25) + make_error_log(32, 41)
+    )
+    assert find_outage_spans(tmp_path / "shop.log") == [(0, 9), (16, 25), (32, 41)]
 
 
 def test_etcd_does_not_reveal_the_zone_of_its_host(tmp_path: Path) -> None:
-    """If this fails, Patroni's local times would be read as UTC, which etcd logs on every host."""
+    """If this fails, Patroni's local times would be read as UTC, which etcd always uses."""
     etcd, patroni = tmp_path / "etcd.log", tmp_path / "patroni.log"
     etcd.write_text(
         f'{{"level":"warn","ts":"{at(0, "%Y-%m-%dT%H:%M:%S")}.0Z","caller":"etcdserver/raft.go",'

@@ -14,7 +14,7 @@ import pytest
 
 import sengu
 from sengu.experiments.commands.explain.answer import Explanation
-from sengu.experiments.commands.explain.log_events import program_of
+from sengu.experiments.commands.explain.log_events import identify_program
 from sengu.experiments.commands.explain.log_merge import read_logs
 from sengu.experiments.commands.explain.stages import find_failover_steps
 
@@ -43,7 +43,7 @@ def sentinel(seconds: float, text: str) -> str:
     return f"7:X {at(seconds, '%d %b %Y %H:%M:%S')}.000 # {text}"
 
 
-def leader_lines(times: Iterable[int], host: str = "db1") -> list[str]:
+def make_leader_lines(times: Iterable[int], host: str = "db1") -> list[str]:
     """Return the routine status lines of a primary's Patroni."""
     message = f"INFO: no action. I am ({host}), the leader with the lock"
     return [f"{at(second)},000 {message}" for second in times]
@@ -126,7 +126,7 @@ def test_each_log_format_is_parsed(tmp_path: Path, name: str) -> None:
     """If this fails, logs of another version or collector would show no outage."""
     file, line, expected = LINES[name]
     event = read_logs(write_logs(tmp_path, {file: [line]})).events[-1]
-    assert f"{event.host} {program_of(event)} {event.line.means}" == expected
+    assert f"{event.host} {identify_program(event)} {event.line.means}" == expected
     assert event.at_s - BEGAN.timestamp() == pytest.approx(7)
 
 
@@ -145,13 +145,13 @@ STANDBY = "database system is ready to accept read-only connections"
 QUIET: Mapping[str, Files] = {
     "a reload": {"db1.log": [postgres(5, 'configuration file "a.conf" contains errors; unaffected changes were applied')]},
     "a check that always fails": {"syslog": [syslog(second, "db2 consul[7]: Check is now critical: check=primary") for second in ALL_DAY]},
-    "a login": {"syslog": [syslog(0, "db1 CRON[7]: x"), syslog(900, "db1 systemd[4711]: Startup finished in 62ms.")], "db1.log": leader_lines(ALL_DAY)},
-    "failsafe mode": {"db1.log": sorted([*leader_lines(ALL_DAY), *(f"{at(second)},500 {FAILSAFE}" for second in range(100, 160, 10))])},
+    "a login": {"syslog": [syslog(0, "db1 CRON[7]: x"), syslog(900, "db1 systemd[4711]: Startup finished in 62ms.")], "db1.log": make_leader_lines(ALL_DAY)},
+    "failsafe mode": {"db1.log": sorted([*make_leader_lines(ALL_DAY), *(f"{at(second)},500 {FAILSAFE}" for second in range(100, 160, 10))])},
     "a standby that is stopped": {"db2.log": [postgres(0, STANDBY), postgres(900, "received fast shutdown request"), postgres(960, STANDBY)]},
     "a port scan": {"syslog": [syslog(second / 4, "db1 sshd[7]: error: read: Connection reset by peer") for second in range(40)]},
     "another service that is unavailable": {
         "web1/shop.log": [f"{at(second)} ERROR no mail sent: Connection refused" for second in range(100, 200)],
-        "db1/patroni.log": leader_lines(ALL_DAY),
+        "db1/patroni.log": make_leader_lines(ALL_DAY),
     },
 }  # fmt: skip
 
@@ -189,8 +189,10 @@ def test_requests_with_a_thread_each_fail_together(tmp_path: Path) -> None:
     assert explain_logs(tmp_path, {"shop.log": lines}).rows[0]["down_s"] == pytest.approx(20, abs=2)
 
 
-def test_a_go_application_is_not_taken_for_etcd(tmp_path: Path) -> None:
-    """If this fails, both write the same fields, and its errors would be lost."""
+def test_a_go_application_is_not_mistaken_for_etcd(tmp_path: Path) -> None:
+    """If this fails, the errors of a Go application would be lost, because it logs the same fields
+    as etcd.
+    """
     line = zap("orders/save.go:12", "not saved", error="driver: bad connection")
     lines = [line.replace(":07.", f":{second}.") for second in range(10, 40)]
     assert len(explain_logs(tmp_path, {"shop.log": lines}).incidents) == 1
@@ -228,8 +230,8 @@ def test_no_setting_is_guessed(tmp_path: Path) -> None:
     assert any("add configuration files" in note for note in result.notes)
 
 
-def test_an_unreachable_master_is_no_outage_of_known_length(tmp_path: Path) -> None:
-    """Across a partition, clients may have gone on writing to it."""
+def test_an_unreachable_master_gives_no_outage_length(tmp_path: Path) -> None:
+    """During a partition, clients may have continued to write to the unreachable master."""
     seen = [
         sentinel(900, "+sdown master shop 10.0.0.1 6379"),
         sentinel(940, "-sdown master shop 10.0.0.1 6379"),
@@ -238,8 +240,10 @@ def test_an_unreachable_master_is_no_outage_of_known_length(tmp_path: Path) -> N
     assert (row["down_s"], row["length"]) == (0, "unknown")
 
 
-def test_errors_of_the_first_start_are_no_part_of_an_outage(tmp_path: Path) -> None:
-    """If this fails, they would lengthen it, and move its start away from its cause."""
+def test_start_up_errors_are_not_part_of_an_outage(tmp_path: Path) -> None:
+    """If this fails, start-up errors would lengthen the outage, and move its start away from its
+    cause.
+    """
     ready = "database system is ready to accept connections"
     killed = "server process (PID 9) was terminated by signal 9: Killed"
     server = {20: "starting PostgreSQL 15.1", 21: ready, 100: killed, 110: ready}
@@ -262,14 +266,14 @@ def test_no_cause_is_named_without_server_evidence(tmp_path: Path) -> None:
         for second in range(100, 160)
     ]
     result = explain_logs(
-        tmp_path, {"web1/shop.log": failed, "db1/patroni.log": leader_lines(ALL_DAY)}
+        tmp_path, {"web1/shop.log": failed, "db1/patroni.log": make_leader_lines(ALL_DAY)}
     )
     assert result.rows[0]["kind"] == "unknown"
     assert '"the database system is ..."' in result.rows[0]["observed"][0]
 
 
-def test_a_server_without_a_connection_left_is_the_cause(tmp_path: Path) -> None:
-    """No host has failed, and the log says it outright."""
+def test_connection_exhaustion_is_the_cause(tmp_path: Path) -> None:
+    """No host has failed, and the log states the cause explicitly."""
     message = "FATAL:  sorry, too many clients already"
     files = {
         "web1/shop.log": [
@@ -281,22 +285,22 @@ def test_a_server_without_a_connection_left_is_the_cause(tmp_path: Path) -> None
     assert (row["kind"], row["setting"]) == ("no connections", "max_connections")
 
 
-def test_files_of_var_log_do_not_spoil_the_configuration(tmp_path: Path) -> None:
-    """If this fails, a log without timestamps would be taken for invalid configuration."""
+def test_var_log_files_are_not_read_as_configuration(tmp_path: Path) -> None:
+    """If this fails, a log without timestamps would be mistaken for invalid configuration."""
     files = {"b/sentinel.log": FAILOVER, "b/apt/term.log": ["Log started: x: [", "a: b: c"]}
     assert not any("not used" in note for note in explain_logs(tmp_path, files).notes)
 
 
-def test_local_time_without_a_zone_is_that_of_postgresql(tmp_path: Path) -> None:
+def test_the_zone_of_local_times_is_taken_from_postgresql(tmp_path: Path) -> None:
     """If this fails, the outage would be reported an hour late."""
     files = {
         "db1/postgresql.log": [f"{at(3600 + 590)} CET [7] LOG:  checkpoint starting: time"],
-        "db1/patroni.log": leader_lines(range(3600, 4200, 10)),
+        "db1/patroni.log": make_leader_lines(range(3600, 4200, 10)),
     }
     assert read_logs(write_logs(tmp_path, files)).events[0].at_s == BEGAN.timestamp()
 
 
-def test_one_sentinel_that_refuses_a_client_is_no_outage(tmp_path: Path) -> None:
+def test_one_sentinel_refusing_a_client_is_not_an_outage(tmp_path: Path) -> None:
     """If this fails, an outage would be reported, although the client simply asks the next
     Sentinel.
     """
@@ -321,7 +325,7 @@ def test_a_cause_named_by_server_and_clients_is_accepted(tmp_path: Path) -> None
 
 
 def test_the_proxy_is_updated_when_it_has_the_new_master(tmp_path: Path) -> None:
-    """If this fails, an UP in the replicas' backend would be taken for the end of the failover."""
+    """If this fails, an UP in the replicas' backend would be mistaken for the end of the failover."""
     files = {
         "db2/patroni.log": [
             f"{at(0)},000 WARNING: Request failed to db1: GET http://db1:8008/patroni",
@@ -347,7 +351,7 @@ def test_clients_alone_may_name_the_cause(tmp_path: Path) -> None:
     assert "reached its maxmemory" in str(result)
 
 
-def test_a_reload_after_which_no_server_is_left_is_the_cause(tmp_path: Path) -> None:
+def test_a_reload_that_empties_a_backend_is_the_cause(tmp_path: Path) -> None:
     """If this fails, a reload with a wrong check port would be blamed on the healthy servers."""
     proxy = {
         0: "[NOTICE]   (56) : Reloading HAProxy",
@@ -359,7 +363,7 @@ def test_a_reload_after_which_no_server_is_left_is_the_cause(tmp_path: Path) -> 
     }
     message = "ERROR not saved: server closed the connection unexpectedly"
     files = {
-        "db1/patroni.log": leader_lines(range(-100, 100, 10)),
+        "db1/patroni.log": make_leader_lines(range(-100, 100, 10)),
         "lb1/haproxy.log": [
             syslog(second, f"lb1 haproxy[56]: {text}") for second, text in proxy.items()
         ],

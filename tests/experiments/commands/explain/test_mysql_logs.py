@@ -32,7 +32,7 @@ def test_real_server_logs_show_the_fault(name: str, kind: str, host: str, down_s
 
 
 def test_a_group_never_has_two_primaries(tmp_path: Path) -> None:
-    """A primary that hung until it was expelled logs that only later."""
+    """A primary that hung until it was expelled logs the expulsion only later."""
     for log in (LOGS / "mysql-group-partition").glob("*/*"):
         lines = lzma.decompress(log.read_bytes()).decode().splitlines(keepends=True)
         if log.parent.name == "b":  # as if it had been frozen during the partition

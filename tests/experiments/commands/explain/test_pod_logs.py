@@ -55,7 +55,7 @@ def takeover(seconds: float, lease_s: float) -> Lines:
     yield from (line for pod in ("orders-2", "orders-3") for line in routine_lines(pod, 900))
 
 
-def node_lost() -> Lines:
+def make_lost_node_log() -> Lines:
     yield from routine_lines("orders-1", 0)
     for pod in ("orders-2", "orders-3"):
         yield postgres(5, pod, "terminating walreceiver due to timeout", "FATAL")
@@ -64,7 +64,7 @@ def node_lost() -> Lines:
     yield from takeover(49.2, 16)
 
 
-def node_drained() -> Lines:
+def make_drained_node_log() -> Lines:
     yield from routine_lines("orders-1", 0)
     message = "Current primary is running on unschedulable node, triggering a switchover"
     yield json_line(0.0, OPERATOR, message)
@@ -79,7 +79,7 @@ def patroni(seconds: float, pod: str, message: str, level: str = "INFO") -> tupl
     return seconds, f"[pod/{pod}/postgres] {at(seconds):%Y-%m-%d %H:%M:%S},000 {level}: {message}"
 
 
-def api_outage() -> Lines:
+def make_api_outage_log() -> Lines:
     leads = "no action. I am (orders-0), the leader with the lock"
     follows = "no action. I am (orders-1), a secondary, and following a leader (orders-0)"
     for second in (*range(-595, 0, 10), *range(130, 600, 10)):
@@ -97,7 +97,11 @@ def api_outage() -> Lines:
 
 @pytest.mark.parametrize(
     ("lines", "kind", "down_s"),
-    [(node_lost, "host lost", 0), (node_drained, "planned work", 0), (api_outage, "unknown", 106)],
+    [
+        (make_lost_node_log, "host lost", 0),
+        (make_drained_node_log, "planned work", 0),
+        (make_api_outage_log, "unknown", 106),
+    ],
 )
 def test_pod_logs_show_the_fault(
     lines: Callable[[], Lines], kind: str, down_s: float, tmp_path: Path

@@ -47,7 +47,7 @@ def explain_fault(
 def test_every_format_distinguishes_a_hang_from_a_crash(
     tmp_path: Path, form: Form, verb: str, kind: str
 ) -> None:
-    """Containers have no line of the kernel or of systemd, so their programs must show it."""
+    """Containers have no kernel or systemd lines, so the programs' own logs must show the fault."""
     row, down_s = explain_fault(tmp_path, "sentinel", f"{verb} db1 at 60s for 130s", form)
     assert (row["kind"], row["where"]) == (kind, ["db1"])
     assert down_s / 2 < row["down_s"] <= down_s

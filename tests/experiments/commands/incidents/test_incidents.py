@@ -1,4 +1,4 @@
-"""Replaying stored incidents exactly, and shrinking them to the faults that they need."""
+"""Replaying stored incidents exactly, and shrinking them to a minimal set of faults."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ from sengu.experiments.cli import main
 from sengu.experiments.commands.incidents.listing import (
     IncidentError,
     find_incident,
-    worst_incidents,
+    find_worst_incidents,
 )
 from sengu.experiments.commands.incidents.question import replay, shrink
 from sengu.experiments.commands.incidents.shrinking import ddmin
@@ -38,14 +38,14 @@ def study(tmp_path_factory: pytest.TempPathFactory) -> Path:
     return out
 
 
-def worst_ids(study: Path, by: str, limit: int) -> list[str]:
-    return [str(identity) for identity in worst_incidents(study, by, limit)["id"]]
+def list_worst_ids(study: Path, by: str, limit: int) -> list[str]:
+    return [str(identity) for identity in find_worst_incidents(study, by, limit)["id"]]
 
 
 @pytest.mark.parametrize("by", ["downtime", "split-brain", "writes-lost", "duration", "start"])
-def test_an_incident_is_replayed_as_it_was(study: Path, by: str) -> None:
-    """If this fails, a post-mortem would be of something that never happened in the study."""
-    (identity,) = worst_ids(study, by, 1)
+def test_an_incident_is_replayed_exactly(study: Path, by: str) -> None:
+    """If this fails, a post-mortem would describe something that never happened in the study."""
+    (identity,) = list_worst_ids(study, by, 1)
     # Replaying compares the row column by column, and reports any difference.
     replayed = replay(study, identity)
     stored = find_incident(study, identity)
@@ -59,9 +59,9 @@ def test_an_incident_is_replayed_as_it_was(study: Path, by: str) -> None:
     assert len(replayed.timeline.intervals)
 
 
-def test_the_incidents_of_a_year_lose_all_that_the_year_loses(study: Path) -> None:
-    """If this fails, an old master drops its writes after service is back, so no incident would
-    show them.
+def test_incidents_account_for_all_lost_writes(study: Path) -> None:
+    """If this fails, writes that an old master drops after service is restored would belong to no
+    incident.
     """
     tables = read_tables(study)
     run = ["design", "replication"]
@@ -80,7 +80,7 @@ def test_the_last_incident_of_a_run_is_replayed_up_to_its_horizon(study: Path) -
 
 def test_post_mortem_has_impact_causes_events_and_beliefs(study: Path) -> None:
     """If this fails, a reader would find a table of numbers and no story."""
-    worst = worst_incidents(study, "split-brain", 1, cause="path-outage")
+    worst = find_worst_incidents(study, "split-brain", 1, cause="path-outage")
     replayed = replay(study, str(worst["id"].iloc[0]))
     text = replayed.post_mortem()
     row = replayed.incident
@@ -112,10 +112,10 @@ def copy_with_changes(study: Path, place: Path, identity: str, **more: float) ->
 def test_differing_replay_is_shown_with_a_note(
     study: Path, tmp_path: Path, capsys: pytest.CaptureFixture[str]
 ) -> None:
-    """If this fails, an earlier version's incident could not be inspected, or would pass for the
-    current one.
+    """If this fails, an earlier version's incident could not be inspected, or would be mistaken for
+    the current one.
     """
-    (identity,) = worst_ids(study, "downtime", 1)
+    (identity,) = list_worst_ids(study, "downtime", 1)
     same = replay(study, identity)
     other = copy_with_changes(study, tmp_path / "other", identity, downtime_s=1.0)
     replayed = replay(other, identity)
@@ -130,9 +130,9 @@ def test_differing_replay_is_shown_with_a_note(
     assert capsys.readouterr().err == f"sengu: {replayed.difference}\n"
 
 
-def test_a_post_mortem_takes_any_name(study: Path) -> None:
+def test_a_post_mortem_quotes_any_name(study: Path) -> None:
     """If this fails, its commands would fail for `my design.yaml`, or execute part of a name."""
-    replayed = replay(study, *worst_ids(study, "downtime", 1))
+    replayed = replay(study, *list_worst_ids(study, "downtime", 1))
     name = "my `id` | *x* $(id).yaml"
     odd = {**replayed.incident, "design": name, "id": f"{name}/cloud-2015/1/0"}
     text = replace(replayed, incident=odd).post_mortem()
@@ -144,7 +144,7 @@ def test_a_post_mortem_takes_any_name(study: Path) -> None:
 @pytest.mark.slow
 def test_longer_replay_is_followed_to_its_end(study: Path, tmp_path: Path) -> None:
     """If this fails, the trace would stop where the incident ended in the earlier version."""
-    (identity,) = worst_ids(study, "downtime", 1)
+    (identity,) = list_worst_ids(study, "downtime", 1)
     same = replay(study, identity)
     shorter = 1.0 - same.incident["duration_s"]
     other = copy_with_changes(
@@ -155,7 +155,7 @@ def test_longer_replay_is_followed_to_its_end(study: Path, tmp_path: Path) -> No
     assert "end_s is" in replayed.difference
 
 
-def test_an_incident_that_does_not_happen_any_more_is_refused(study: Path, tmp_path: Path) -> None:
+def test_an_incident_that_no_longer_occurs_is_refused(study: Path, tmp_path: Path) -> None:
     """If this fails, another one would be shown in its place."""
     table = read_tables(study).incidents
     of_run = table[(table["design"] == "deck-redis") & (table["replication"] == 0)]
@@ -164,15 +164,17 @@ def test_an_incident_that_does_not_happen_any_more_is_refused(study: Path, tmp_p
     middle_s = float(gaps.max() / 2)
     moved = {"start_s": float(before["duration_s"]) + middle_s, "end_s": middle_s}
     place = copy_with_changes(study, tmp_path / "other", str(before["id"]), **moved)
-    with pytest.raises(NotReproduced, match="this version of sengu has no incident at that time"):
+    with pytest.raises(
+        NotReproduced, match="this version of sengu simulates no incident at that time"
+    ):
         replay(place, str(before["id"]))
 
 
 @pytest.mark.slow
-def test_the_worst_incidents_shrink_to_what_they_need(study: Path) -> None:
+def test_the_worst_incidents_shrink_to_their_causes(study: Path) -> None:
     """If this fails, the user would have to read a hundred faults to find the one responsible."""
     for design in DESIGNS:
-        for identity in worst_incidents(study, "downtime", 3, design=design)["id"]:
+        for identity in find_worst_incidents(study, "downtime", 3, design=design)["id"]:
             shrunk = shrink(study, str(identity))
             assert shrunk.kept_share >= 0.5
             assert 0 < len(shrunk.faults) < shrunk.considered
@@ -184,12 +186,12 @@ def test_every_remaining_fault_is_needed(study: Path) -> None:
     """If this fails, irrelevant faults would be reported as causes."""
     from sengu.experiments.commands.incidents.shrinking import _SubsetRunner
 
-    (identity,) = worst_ids(study, "split-brain", 1)
+    (identity,) = list_worst_ids(study, "split-brain", 1)
     shrunk = shrink(study, identity, keep="split-brain", least_share=0.9)
     trials = _SubsetRunner(replay(study, identity), "split-brain", 0.9)
-    assert trials.still_causes(shrunk.faults)
+    assert trials.reproduces(shrunk.faults)
     for left_out in shrunk.faults:
-        assert not trials.still_causes([fault for fault in shrunk.faults if fault != left_out])
+        assert not trials.reproduces([fault for fault in shrunk.faults if fault != left_out])
 
 
 @pytest.mark.parametrize(
@@ -204,7 +206,7 @@ def test_invalid_shrink_options_are_rejected(
     study: Path, words: dict[str, Any], message: str
 ) -> None:
     """If this fails, a typo would cost a hundred runs."""
-    (identity,) = worst_ids(study, "downtime", 1)
+    (identity,) = list_worst_ids(study, "downtime", 1)
     with pytest.raises(IncidentError, match=message):
         shrink(study, identity, **words)
 

@@ -9,7 +9,7 @@ import pytest
 from sengu.experiments.commands.inject.instruments import DEFAULT_SETUP, Instruments, Setup
 from sengu.experiments.commands.inject.milestones import milestones, outcome
 from sengu.experiments.commands.inject.tables import (
-    column_quantiles,
+    compute_quantiles,
     describe_user_impact,
     format_csv,
 )
@@ -44,7 +44,7 @@ def row(*faults: str, **options: object) -> Milestones:
 
 
 def test_a_failover_passes_its_milestones_in_order() -> None:
-    """If this fails, a column shows another event than the one that it is named after."""
+    """If this fails, a column shows a different event from the one that it is named after."""
     result = row("kill redis@a at 5s")
     order = ["sdown_first", "odown_first", "try_first", "elected", "selected_slave"]
     order += ["slaveof_noone_sent", "new_master_first_write", "promoted", "addr_visible_first"]
@@ -56,14 +56,14 @@ def test_a_failover_passes_its_milestones_in_order() -> None:
 
 
 def test_times_count_from_the_first_fault() -> None:
-    """If this fails, moving a script by 20 s moves its milestones."""
+    """If this fails, shifting a script by 20 s shifts its milestones."""
     early, late = row("kill redis@a at 5s"), row("kill redis@a at 25s", until_s=60)
     assert 5 < float(early["sdown_first"]) < 5.3
     assert 5 < float(late["sdown_first"]) < 5.3
 
 
-def test_what_did_not_happen_has_no_value() -> None:
-    """If this fails, a hang too short for a failover seems to have had one."""
+def test_an_event_that_did_not_occur_has_no_value() -> None:
+    """If this fails, a hang that is too short for a failover appears to have caused one."""
     result = row("hang redis@a at 5s for 3s")
     assert "sdown_first" not in result
     assert "switch_first" not in result
@@ -80,7 +80,9 @@ def test_a_sentinel_has_its_own_columns() -> None:
 
 
 def test_writes_of_a_split_brain_are_counted_and_lost() -> None:
-    """If this fails, what the isolated master acknowledged is not what was lost."""
+    """If this fails, the writes that the isolated master acknowledged do not match those that were
+    lost.
+    """
     result = row("isolate a at 5s for 10s", until_s=60)
     demoted_s = float(result["old_demoted"])
     assert result["lost_after_fault"] == pytest.approx(result["w_acked_after_fault"], abs=0.5)
@@ -89,7 +91,7 @@ def test_writes_of_a_split_brain_are_counted_and_lost() -> None:
     assert float(result["demote_after_heal"]) == pytest.approx(demoted_s - 10)
 
 
-def test_a_restart_without_data_loses_what_was_there_before() -> None:
+def test_a_restart_without_data_loses_earlier_writes() -> None:
     """If this fails, an empty master that comes back in time seems harmless."""
     result = row("restart redis@a at 5s after 1s")
     assert result["lost_before_fault"] == pytest.approx(result["w_acked_before_fault"], abs=0.5)
@@ -104,7 +106,7 @@ def test_phases_are_random_at_the_fault() -> None:
 
 
 def test_milestones_do_not_depend_on_the_engine() -> None:
-    """If this fails, the fast engine reports another failover than the oracle."""
+    """If this fails, the fast engine reports a different failover from the oracle."""
     fault = "isolate a at 5s for 6s"
     assert row(fault, engine="fast") == row(fault, engine="naive")
 
@@ -114,17 +116,17 @@ def test_instrument_delays_match_the_measured_ones() -> None:
     for replication in range(50):
         kernel = Kernel(replication=replication)
         tools = Instruments(kernel, DEFAULT_SETUP)
-        assert 0 <= tools.address_observed_s(6.2) - 6.2 <= 0.05
-        assert 0.02 <= tools.first_write(5.4) - 5.4 <= 0.065
-        assert 0.05 <= tools.role_observed_s(20.0, killed=True) - 20.0 <= 0.1
-        assert 0 <= tools.role_observed_s(20.0) - 20.0 <= 0.05
+        assert 0 <= tools.observe_address_s(6.2) - 6.2 <= 0.05
+        assert 0.02 <= tools.observe_first_write_s(5.4) - 5.4 <= 0.065
+        assert 0.05 <= tools.observe_role_s(20.0, killed=True) - 20.0 <= 0.1
+        assert 0 <= tools.observe_role_s(20.0) - 20.0 <= 0.05
     assert math.isinf(Setup().writer_stops_s)
 
 
 def test_events_that_did_not_occur_are_left_empty(tmp_path) -> None:
     """If this fails, a quantile counts trials in which nothing happened."""
     rows: list[Milestones] = [{"a": 1.0, "who": "x"}, {"a": 3.0, "b": 2.0}]
-    by_column = {spread.column: spread for spread in column_quantiles(rows)}
+    by_column = {spread.column: spread for spread in compute_quantiles(rows)}
     assert (by_column["a"].n, by_column["a"].median, by_column["b"].n) == (2, 2.0, 1)
     assert "who" not in by_column
     (tmp_path / "t.csv").write_text(format_csv(rows))

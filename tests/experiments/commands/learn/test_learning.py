@@ -1,4 +1,4 @@
-"""Rates from outage records: they reproduce the recorded number, with honest intervals."""
+"""Rates from outage records reproduce the recorded number, with correct intervals."""
 
 from __future__ import annotations
 
@@ -31,10 +31,10 @@ from sengu.experiments.commands.learn.profile import (
 )
 from sengu.experiments.commands.learn.rates import apportion_unclassified
 from sengu.experiments.commands.learn.significance import (
-    compound_poisson_tail,
+    compute_compound_poisson_tail,
+    compute_poisson_tail,
     describe_last_year,
     describe_trend,
-    poisson_tail,
 )
 from sengu.experiments.commands.learn.yearly_counts import FaultCount
 from sengu.experiments.fmea.consequences import Consequences
@@ -124,8 +124,8 @@ def _outages_a_year(fault: FaultSpec, effect: FaultEffect) -> float:
 
 
 def test_simulated_outages_match_the_records() -> None:
-    """If this fails, only one link in three causes outages, so an uncorrected rate would give a
-    third of them.
+    """If this fails, the rate would give only a third of the outages, because only one link in
+    three causes them.
     """
     effects = {
         "zone-cut": _effect(1800, 0, 0),
@@ -144,8 +144,8 @@ def test_simulated_outages_match_the_records() -> None:
 
 @pytest.mark.parametrize(("outages", "one_in"), [(300, 2), (205, 3)])
 def test_moving_masters_add_no_extra_outages(outages: int, one_in: int) -> None:
-    """If this fails, after a failover two links in three are critical, so there would be too many
-    outages.
+    """If this fails, there would be too many outages, because two links in three are critical after
+    a failover.
     """
     effects = {"zone-cut": _effect(1800, 0, 0)}
     starts = [datetime(2024, 1, 2) + timedelta(days=90 * at) for at in range(12)]
@@ -156,7 +156,7 @@ def test_moving_masters_add_no_extra_outages(outages: int, one_in: int) -> None:
     (fault,) = (estimate_profile([Records(tuple(cuts))], known).faults[cause] for cause in effects)
     assert fault.every is not None
     assert YEAR_S / fault.every.mean_s * 3 / one_in == pytest.approx(4, rel=0.02)
-    assert f"one in {one_in} such faults is an outage in shop" in fault.source
+    assert f"one in {one_in} such faults causes an outage in shop" in fault.source
 
 
 DESIGN = """\
@@ -225,11 +225,11 @@ def test_worsening_cause_is_reported() -> None:
     links = [datetime(2025, 2, 1), *(datetime(2026, month, 1) for month in range(1, 9))]
     time = ObservationPeriod(datetime(2024, 1, 1), datetime(2026, 12, 23), assumed=False)
     trend = describe_trend("zone-cut", [Outage(start) for start in links], time)
-    assert trend.startswith("zone-cut got worse: 8 in 2026, and 0.5 a year before.")
+    assert trend.startswith("zone-cut got worse: 8 in 2026, up from 0.5 a year.")
     assert describe_trend("zone-cut", [Outage(start) for start in links[:3]], time) == ""
 
 
-def test_outages_without_a_cause_are_shared_out() -> None:
+def test_outages_without_a_cause_are_apportioned() -> None:
     """If this fails, a vague record such as "elevated error rates" would have no effect on the
     rates.
     """
@@ -271,12 +271,12 @@ def test_interval_of_a_rate_covers_the_true_rate(years: int) -> None:
         known = LearningContext(**{**vars(known), "span": Span(since, until)})
         faults = estimate_profile([Records(tuple(outages))], known).faults
         for cause, rate in truth.items():
-            low, high = _range_of(faults[cause])
+            low, high = _get_range(faults[cause])
             covered.append(low <= rate <= high)
     assert np.mean(covered) >= 0.935
 
 
-def _range_of(fault: FaultSpec) -> tuple[float, float]:
+def _get_range(fault: FaultSpec) -> tuple[float, float]:
     match fault.every:
         case Counted(events=events, years=years):
             interval = poisson_rate(round(events), years)
@@ -354,9 +354,11 @@ def test_observation_period_extends_beyond_the_outages() -> None:
 
 def test_tail_probabilities_of_counts_and_durations() -> None:
     """If this fails, an unlucky year would be judged against the wrong distribution."""
-    assert poisson_tail(7, 4) == pytest.approx(0.1107, abs=1e-4)
+    assert compute_poisson_tail(7, 4) == pytest.approx(0.1107, abs=1e-4)
     # With a single duration, the total gives the same probability as the count.
-    assert compound_poisson_tail(700, 4, [100]) == pytest.approx(poisson_tail(7, 4), abs=1e-3)
+    assert compute_compound_poisson_tail(700, 4, [100]) == pytest.approx(
+        compute_poisson_tail(7, 4), abs=1e-3
+    )
     quiet = [Outage(datetime(2024, 1, 1) + timedelta(days=day)) for day in range(0, 700, 70)]
     time = ObservationPeriod(datetime(2024, 1, 1), datetime(2027, 1, 1), False)
     assert describe_last_year(quiet, time).startswith(
@@ -365,7 +367,7 @@ def test_tail_probabilities_of_counts_and_durations() -> None:
 
 
 @pytest.mark.parametrize(("where", "is_blamed"), [("hall1", True), ("PG1", True), ("hall2", False)])
-def test_a_failover_is_blamed_only_where_there_can_be_one(where: str, is_blamed: bool) -> None:
+def test_a_failover_is_blamed_only_where_one_is_possible(where: str, is_blamed: bool) -> None:
     """If this fails, a team would debug a failover that is impossible after the loss of its
     majority site.
     """

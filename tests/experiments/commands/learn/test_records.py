@@ -160,7 +160,7 @@ IDX BOOT ID                          FIRST ENTRY                 LAST ENTRY
 }
 
 
-def _up(*series: tuple[str, str, str]) -> str:
+def _make_up_response(*series: tuple[str, str, str]) -> str:
     """Return a Prometheus response; each series has a job, an instance and a digit per minute."""
     result = [
         {
@@ -173,13 +173,13 @@ def _up(*series: tuple[str, str, str]) -> str:
 
 
 UP = {
-    "one job": _up(("node", "db1:9100", "1110011"), ("node", "db2:9100", "1111111")),
-    "another exporter down": _up(
+    "one job": _make_up_response(("node", "db1:9100", "1110011"), ("node", "db2:9100", "1111111")),
+    "another exporter down": _make_up_response(
         ("node", "db1:9100", "1110011"),
         ("postgres", "db1:9187", "0110001"),
         ("node", "db2:9100", "1111111"),
     ),
-    "all away at once": _up(
+    "all away at once": _make_up_response(
         ("node", "db1", "1010011"), ("node", "db2", "1011111"), ("node", "web", "1011111")
     ),
 }
@@ -199,7 +199,7 @@ TABLES = {"pager": PAGER, "status page": STATUS_PAGE, "spreadsheet": SPREADSHEET
 def test_outages_are_the_same_however_a_table_is_saved(
     tmp_path: Path, source: str, encoding: str
 ) -> None:
-    """If this fails, a team whose spreadsheet is German would get other rates from the same
+    """If this fails, a team with a German spreadsheet would get different rates from the same
     outages.
     """
     for spelling, text in TABLES[source].items():
@@ -239,7 +239,7 @@ EXPORTS = {
 
 
 @pytest.mark.parametrize("product", EXPORTS)
-def test_columns_of_pagers_and_status_pages_are_known(product: str) -> None:
+def test_columns_of_pagers_and_status_pages_are_recognised(product: str) -> None:
     """If this fails, a column of people, such as resolved_by, would be read as a time."""
     heads, roles = EXPORTS[product]
     assert detect_roles(heads.split(","), {}) == roles
@@ -299,7 +299,7 @@ def test_ambiguous_optional_columns_are_ignored(tmp_path: Path) -> None:
 
 
 def test_low_urgency_is_marked(tmp_path: Path) -> None:
-    """Alerts that users never noticed could not be excluded."""
+    """If this fails, alerts that users never noticed could not be excluded."""
     text = "created_on,description,urgency\n2025-03-19 09:15,disk,low\n2025-03-20 09:15,disk,high\n"
     assert [outage.what for outage in _read(tmp_path, text).outages] == [
         "disk [low urgency]",
@@ -312,7 +312,7 @@ def test_low_urgency_is_marked(tmp_path: Path) -> None:
     assert fewer.spec.description.startswith("1 outage in")
 
 
-def test_a_german_list_has_sums_at_its_end(tmp_path: Path) -> None:
+def test_summary_rows_of_a_german_list_are_skipped(tmp_path: Path) -> None:
     """If this fails, the sum of all minutes would be the longest outage of all."""
     text = (
         "Ausfallliste;;;;;\nNr.;System;Beginn;Ende;Dauer (Min.);Ursache\n"
@@ -375,7 +375,7 @@ AMBIGUOUS: Mapping[str, tuple[str, str]] = {
         "has a row every 60 s, so these are samples, not outages",
     ),
     "alerts": (
-        _up(("node", "db1", "11")).replace('"job"', '"alertname"'),
+        _make_up_response(("node", "db1", "11")).replace('"job"', '"alertname"'),
         "contains alerts",
     ),
 }
@@ -410,14 +410,14 @@ def test_unrecognised_end_column_is_pointed_out(tmp_path: Path) -> None:
 
 @pytest.mark.parametrize("zone", ["", " -0500", " +0900"])
 def test_an_outage_over_midnight_ends_the_next_day(tmp_path: Path, zone: str) -> None:
-    """If this fails, it would last a day more in some time zones."""
+    """If this fails, such an outage would last an extra day in some time zones."""
     text = f"date,start,end\n2026-01-02,23:50{zone},00:10{zone}\n"
     (outage,) = _read(tmp_path, text).outages
     assert outage.lasted_s == 1200
 
 
 def test_times_with_and_without_a_year() -> None:
-    """If this fails, a date without a year would be taken for one of this year."""
+    """If this fails, a date without a year would be assumed to be in the current year."""
     assert read_date("Wed Jan 14 2026 11:20:00 GMT+0100 (CET)") == datetime(2026, 1, 14, 10, 20)
     assert read_date("1768389600") == datetime(2026, 1, 14, 11, 20)
     with pytest.raises(ValueError, match="is not a date"):

@@ -28,7 +28,7 @@ def test_the_master_is_handed_over_and_rebooted_last() -> None:
     assert last == "reboot db1"
     commands = plan.steps[-2].commands
     assert "redis-cli -h db1 -p 26379 SENTINEL FAILOVER shop" in commands
-    # Then it waits until HAProxy knows, and breaks the connections that came back before.
+    # Then it waits for HAProxy to notice, and closes the connections that reconnected earlier.
     assert commands[-4:-2] == (
         "redis-cli -h db1 CONFIG SET min-replicas-to-write 0",
         "redis-cli -h db1 CONFIG REWRITE",
@@ -58,7 +58,7 @@ def test_patroni_is_upgraded_while_it_is_paused() -> None:
 
 
 def test_an_upgrade_of_sentinel_counts_the_restart_of_redis() -> None:
-    """Debian's packages of both need the same version, so apt restarts Redis, too."""
+    """Debian's packages of the two must have the same version, so apt restarts Redis too."""
     plan = sengu.plan(str(MEASURED), upgrade="sentinel", trials=1)
     assert [line.what for line in plan.steps] == [f"upgrade redis@db{n}" for n in (2, 3, 1)]
     assert plan.writes_stop_s > 0
@@ -101,7 +101,7 @@ def test_the_command_prints_the_plan(capsys: pytest.CaptureFixture[str]) -> None
             "etcd@b",
             ["ssh b 'apt-get update && apt-get install --only-upgrade etcd-server'"],
         ),
-        # Its package needs that of Sentinel in the same version.
+        # The Redis and Sentinel packages must have the same version.
         (
             str(MEASURED),
             "redis@db1",
@@ -112,14 +112,16 @@ def test_the_command_prints_the_plan(capsys: pytest.CaptureFixture[str]) -> None
         ),
     ],
 )
-def test_an_upgrade_names_units_and_packages_of_debian(
+def test_an_upgrade_uses_debian_unit_and_package_names(
     design: str, process: str, commands: list[str]
 ) -> None:
     """If this fails, the unit would not exist, or a program would be down while apt downloads."""
     assert [*upgrade_commands(sengu.design(design).spec, process)] == commands
 
 
-def typed(design: str, store: str, *sets: str, fenced: str = " fenced") -> tuple[str, ...]:
+def list_switchover_commands(
+    design: str, store: str, *sets: str, fenced: str = " fenced"
+) -> tuple[str, ...]:
     """Return the commands of a simulated switchover."""
     fault = f"switchover {store} at 60s{fenced}"
     world = PeopleWorld(design, *sets, faults=(fault,), on_call=False)
@@ -131,7 +133,7 @@ def test_patronictl_gets_its_configuration_file() -> None:
     """If this fails, the command would find no configuration, or would not be installed on that
     host.
     """
-    (command,) = typed("patroni-3-hosts", "pg", fenced="")
+    (command,) = list_switchover_commands("patroni-3-hosts", "pg", fenced="")
     assert command.startswith("ssh b patronictl -c /etc/patroni/config.yml switchover pg ")
 
 
@@ -151,7 +153,7 @@ def test_a_redis_cluster_has_a_health_check() -> None:
 
 def test_an_old_redis_gets_the_old_command_names() -> None:
     """If this fails, the runbook would have commands that the server does not know."""
-    commands = typed("deck-redis", "foo")
+    commands = list_switchover_commands("deck-redis", "foo")
     assert commands[0] == "redis-cli -h a01 CONFIG SET min-slaves-to-write 100"
     asks = "redis-cli -h a01 -p 26379 SENTINEL get-master-addr-by-name foo"
     assert f"redis-cli -h a01 SLAVEOF $({asks})" in commands
@@ -163,7 +165,7 @@ def test_a_manual_switchover_repoints_all_replicas() -> None:
     """
     sets = ("sentinel={}", "redis.shop.min-replicas-to-write=1")
     sets += ("applications.direct.stores.shop.resolver=fixed", "redis.shop.version=6.0.16")
-    commands = typed(str(MEASURED), "shop", *sets)
+    commands = list_switchover_commands(str(MEASURED), "shop", *sets)
     assert "redis-cli -h db3 REPLICAOF db2 6379" in commands
     assert "redis-cli -h db1 CONFIG SET min-replicas-to-write 1" in commands
     assert {command for command in commands if command.endswith("CONFIG REWRITE")} == {
@@ -175,7 +177,7 @@ def test_a_mysql_switchover_is_complete() -> None:
     """If this fails, a lagging replica would lose writes, or clients would stay with the old
     master.
     """
-    commands = typed("deck-mysql", "foo-db")
+    commands = list_switchover_commands("deck-mysql", "foo-db")
     words = (
         '-h db01 -e "SET GLOBAL read_only = 1',
         "deregister-master-db.sh",
@@ -196,7 +198,9 @@ def test_mysql_without_gtids_gets_a_binlog_position() -> None:
     """If this fails, MASTER_AUTO_POSITION would fail with error 1777 in the middle of the
     switchover.
     """
-    commands = typed("deck-mysql", "foo-db", "mysql.foo-db.gtid-mode=no", "mysqlfailover={}")
+    commands = list_switchover_commands(
+        "deck-mysql", "foo-db", "mysql.foo-db.gtid-mode=no", "mysqlfailover={}"
+    )
     assert not any("AUTO_POSITION" in command or "GTIDS" in command for command in commands)
     reads, lets_write, follows = (
         next(n for n, one in enumerate(commands) if word in one)
@@ -205,9 +209,9 @@ def test_mysql_without_gtids_gets_a_binlog_position() -> None:
     assert reads < lets_write < follows
 
 
-def test_postgresql_alone_leaves_its_old_primary_a_standby() -> None:
-    """If this fails, the old primary stays down, or waits for ever as a standby of nobody."""
-    commands = typed("patroni-3-hosts", "pg", "patroni={}", "etcd=null")
+def test_postgresql_without_patroni_makes_its_old_primary_a_standby() -> None:
+    """If this fails, the old primary stays down, or waits forever as an orphaned standby."""
+    commands = list_switchover_commands("patroni-3-hosts", "pg", "patroni={}", "etcd=null")
     stops, promotes, follows, starts, other = commands
     # Stopping postgresql.service would not wait until the WAL is sent.
     assert stops == "ssh a \"systemctl stop 'postgresql@*'\""
@@ -222,7 +226,7 @@ PATCH_NIGHT = MEASURED.parent.parent / "patch-night/patch.yaml"
 
 @pytest.mark.slow
 def test_a_redis_master_behind_haproxy_is_handed_over_before_its_reboot() -> None:
-    """Its file has no replicaof: it boots as a master, and HAProxy sends clients to both.
+    """Without replicaof in its file, the host boots as a master, and HAProxy sends clients to both.
 
     On real servers (Redis 7.0.15, HAProxy 2.6.12) two masters took writes for 10 s, and 221 writes
     were lost, where the runbook had predicted none.
@@ -289,7 +293,7 @@ def test_commands_use_the_names_in_the_files() -> None:
 
 
 def test_a_managed_database_is_left_to_its_provider() -> None:
-    """If this fails, Aurora's hosts have no shell, so no command of the runbook would work."""
+    """If this fails, the runbook would have commands for Aurora's hosts, which have no shell."""
     plan = sengu.plan("aurora", trials=1)
     assert {line.what for line in plan.steps} == {"reboot web1", "reboot web2"}
     assert "Skipped because their provider manages them: db1, db2." in " ".join(str(plan).split())
@@ -298,7 +302,7 @@ def test_a_managed_database_is_left_to_its_provider() -> None:
 
 
 def test_a_file_that_names_no_host_has_a_plan(tmp_path: Path) -> None:
-    """If this fails, a my.cnf names no host; with nothing to reboot, sengu plan would crash."""
+    """If this fails, sengu plan would crash on a my.cnf, which names no host to reboot."""
     (tmp_path / "my.cnf").write_text("[mysqld]\nserver-id = 1\nlog-bin = mysql-bin\n")
     plan = sengu.plan(tmp_path / "my.cnf", trials=1)
     assert {"reboot db1", "reboot db2"} <= {line.what for line in plan.steps}
@@ -313,17 +317,19 @@ def test_an_upgrade_repeats_the_warning_of_its_guide() -> None:
 
 
 def test_mysql_8_gets_the_new_command_names() -> None:
-    """8.4 knows neither CHANGE MASTER TO nor SHOW SLAVE STATUS, and stops in the middle."""
+    """If this fails, the switchover would stop halfway, because 8.4 lacks CHANGE MASTER TO and SHOW
+    SLAVE STATUS.
+    """
     sets = ("mysql.foo-db.version=8.4", "mysqlfailover={}")
-    commands = typed("deck-mysql", "foo-db", *sets)
+    commands = list_switchover_commands("deck-mysql", "foo-db", *sets)
     assert any("CHANGE REPLICATION SOURCE TO SOURCE_HOST='db02'" in command for command in commands)
     assert not any(" SLAVE" in one or "MASTER_" in one for one in commands)
     # Without a program that promotes, the old master must refuse writes after its reboot, too.
     assert 'mysql -h db01 -e "SET PERSIST read_only = 1"' in commands
 
 
-def test_the_nodes_of_a_cluster_tell_of_one_cluster(tmp_path: Path) -> None:
-    """Each node has a nodes.conf: six of them were read as six clusters, with 18 masters."""
+def test_the_nodes_of_a_cluster_are_read_as_one_cluster(tmp_path: Path) -> None:
+    """If this fails, six nodes.conf files would be read as six clusters, with 18 masters."""
     ids = [str(number) * 40 for number in (1, 2, 3)]
     lines = [
         f"{one} 10.0.0.{n}:7000@17000 master - 0 0 {n} connected {n * 5000}-{n * 5000 + 4999}"
@@ -351,7 +357,7 @@ def test_an_untracked_virtual_ip_is_moved_by_hand() -> None:
     _, switchover, _, back = plan.steps
     assert "ssh db1 systemctl stop keepalived" in switchover.commands
     assert switchover.commands[-1] == "ssh db1 systemctl disable keepalived"
-    # Once its keepalived runs, db1 takes the address. So it must have the master by then.
+    # db1 takes the address once its keepalived runs, so it must be the master by then.
     assert back.what == "hand shop over from db2 to db1"
     assert back.commands[-1] == "ssh db1 systemctl enable keepalived"
     assert plan.writes_stop_s < 10 and plan.writes_lost == 0 < plan.careless_lost
@@ -398,9 +404,9 @@ def test_consuls_leader_goes_last_and_failing_calls_count() -> None:
     assert plan.steps[2].back == "ssh db2 apt-get install --allow-downgrades consul=VERSION"
 
 
-def test_a_consul_server_has_its_vote_again_before_the_next_one_stops() -> None:
-    """If this fails, Autopilot removes a rebooting server; continuing at once would cost Patroni
-    its quorum.
+def test_a_consul_server_regains_its_vote_before_the_next_stops() -> None:
+    """If this fails, Patroni would lose its quorum, because Autopilot removes a rebooting server
+    from the voters.
     """
     design = sengu.parse_design("""
 hosts: {dc: [a, b, c, web]}

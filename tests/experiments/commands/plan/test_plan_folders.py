@@ -20,7 +20,7 @@ OWN_NAMES = TESTS / "fidelity/data/run-sheets/own-names"
 PATRONICTL = "patronictl -c /etc/patroni/config.yml"
 
 
-def folder(top: Path, files: Mapping[str, str]) -> Path:
+def write_directory(top: Path, files: Mapping[str, str]) -> Path:
     """Write files; a path with ``{n}`` is written for the hosts 1 to 3."""
     for path, text in files.items():
         for number in "123" if "{n}" in path else "1":
@@ -30,13 +30,13 @@ def folder(top: Path, files: Mapping[str, str]) -> Path:
     return top
 
 
-def names_of(top: Path) -> CommandRewriter:
+def make_rewriter(top: Path) -> CommandRewriter:
     """Return the command rewriter for the files in a directory."""
     design_input = DesignInput.of([top], copies=find_host_directories([top]))
     return CommandRewriter(design_input.design, design_input.deployment, red_hat=is_red_hat([top]))
 
 
-def typed(plan: Plan) -> list[str]:
+def list_commands(plan: Plan) -> list[str]:
     """Return all commands."""
     return [command for line in plan.steps for command in line.commands]
 
@@ -56,7 +56,7 @@ def test_the_runbook_uses_the_hosts_and_leader_of_the_directory(tmp_path: Path) 
     """
     files = {"pg{n}/etc/patroni.yml": PATRONI, "list.txt": LISTED, "mail1/etc/motd": "Hello\n"}
     files["pg1/etc/systemd/system/patroni.service.d/override.conf"] = "[Service]\nRestart=no\n"
-    plan = sengu.plan(folder(tmp_path, files), trials=1)
+    plan = sengu.plan(write_directory(tmp_path, files), trials=1)
     assert [line.what for line in plan.steps][-2:] == [
         "hand shop over from pg3 to pg1",
         "reboot pg3",
@@ -64,23 +64,23 @@ def test_the_runbook_uses_the_hosts_and_leader_of_the_directory(tmp_path: Path) 
     hands_over = (
         "ssh pg1 patronictl -c /etc/patroni.yml switchover shop --candidate member_1 --force"
     )
-    assert hands_over in typed(plan)
+    assert hands_over in list_commands(plan)
     assert "no program that sengu simulates: mail1." in plan.sheet()
 
 
 def test_the_current_master_can_be_specified(tmp_path: Path) -> None:
-    """After a failover the files are out of date, and there is no design to change."""
-    top = folder(tmp_path, {"pg{n}/etc/patroni.yml": PATRONI})
+    """After a failover the files are out of date, and there is no design file to edit."""
+    top = write_directory(tmp_path, {"pg{n}/etc/patroni.yml": PATRONI})
     assert sengu.plan(top, hosts="pg2", masters="pg2", trials=1).masters == ["shop on pg2"]
     with pytest.raises(ValueError, match="app1 has no server that could be the master"):
         sengu.plan(top, masters="app1")
 
 
-def test_units_and_programs_are_those_of_the_hosts(tmp_path: Path) -> None:
-    """If this fails, systemctl stops nothing, and apt does not know what pip has installed."""
+def test_commands_use_the_units_and_programs_of_the_hosts(tmp_path: Path) -> None:
+    """If this fails, systemctl stops nothing, and apt cannot upgrade what pip has installed."""
     unit = "[Service]\nExecStart=/opt/venv/bin/patroni /srv/shop.yml\n"
     files = {"pg{n}/etc/a.yml": PATRONI, "pg{n}/etc/systemd/system/ha.service": unit}
-    names = names_of(folder(tmp_path, files))
+    names = make_rewriter(write_directory(tmp_path, files))
     assert names("ssh pg1 systemctl restart patroni") == "ssh pg1 systemctl restart ha"
     assert names(f"ssh pg1 {PATRONICTL} list shop").startswith(
         "ssh pg1 /opt/venv/bin/patronictl -c /srv/shop.yml "
@@ -96,7 +96,9 @@ def test_etcd_gets_its_endpoint_and_is_upgraded_with_dnf(tmp_path: Path) -> None
         "ETCD_LISTEN_CLIENT_URLS=https://192.0.2.{n}:2379\nETCD_TRUSTED_CA_FILE=/etc/ca.pem\n"
     )
     files = {"pg{n}/etc/patroni.yml": PATRONI, "pg{n}/etc/etcd/etcd.conf": etcd}
-    names = names_of(folder(tmp_path, files | {"pg1/etc/os-release": 'ID_LIKE="rhel fedora"\n'}))
+    names = make_rewriter(
+        write_directory(tmp_path, files | {"pg1/etc/os-release": 'ID_LIKE="rhel fedora"\n'})
+    )
     expected = (
         "ssh pg2 etcdctl --endpoints https://192.0.2.2:2379 --cacert /etc/ca.pem endpoint health"
     )
@@ -108,11 +110,13 @@ def test_etcd_gets_its_endpoint_and_is_upgraded_with_dnf(tmp_path: Path) -> None
 def test_file_contents_are_not_executed(tmp_path: Path) -> None:
     """If this fails, the local shell or the one behind ssh would run them."""
     files = {"pg{n}/etc/patroni.yml": PATRONI.replace("member_{n}", "a{n}; reboot")}
-    command = names_of(folder(tmp_path, files))(f"ssh pg1 {PATRONICTL} switchover --candidate pg1 ")
+    command = make_rewriter(write_directory(tmp_path, files))(
+        f"ssh pg1 {PATRONICTL} switchover --candidate pg1 "
+    )
     assert shlex.split(" ".join(shlex.split(command)))[-1] == "a1; reboot"
 
 
-def test_redis_hands_over_by_itself_at_its_own_port(tmp_path: Path) -> None:
+def test_redis_switchover_uses_the_configured_port(tmp_path: Path) -> None:
     """If this fails, redis-cli would use the wrong port, or the runbook would contain the
     password.
     """
@@ -120,11 +124,11 @@ def test_redis_hands_over_by_itself_at_its_own_port(tmp_path: Path) -> None:
         shutil.copytree(host / "etc", tmp_path / host.name)
     plan = sengu.plan(tmp_path, hosts="db1", trials=1)
     cli = 'REDISCLI_AUTH="$REDIS_PASSWORD" redis-cli -h db1 -p 6390'
-    assert typed(plan)[0].startswith(f"{cli} FAILOVER TO $(getent ahostsv4 db2")
+    assert list_commands(plan)[0].startswith(f"{cli} FAILOVER TO $(getent ahostsv4 db2")
     assert plan.steps[0].back == f"{cli} FAILOVER ABORT" and plan.steps[0].back in plan.sheet()
     assert any(
         "/var/lib/haproxy/stats" in command and "first is DOWN" in command
-        for command in typed(plan)
+        for command in list_commands(plan)
     )
     assert "not-a-secret" not in plan.sheet() and "read -rs REDIS_PASSWORD" in plan.sheet()
 
@@ -139,12 +143,12 @@ def test_each_node_of_a_cluster_has_its_port(tmp_path: Path) -> None:
             f"{str(n + 3) * 40} 192.0.2.{n % 3 + 1}:7001@17001 slave {str(n) * 40} 0 0 {n} up",
         )
     ]
-    names = names_of(folder(tmp_path, {"nodes.txt": "\n".join(lines)}))
+    names = make_rewriter(write_directory(tmp_path, {"nodes.txt": "\n".join(lines)}))
     command = names("redis-cli -h 192.0.2.2 -p PORT CLUSTER FAILOVER   # PORT: of its", "cache-1")
     assert command == "redis-cli -h 192.0.2.2 -p 7001 CLUSTER FAILOVER"
 
 
-def test_postgresql_alone_is_planned_from_its_standbys(tmp_path: Path) -> None:
+def test_postgresql_without_patroni_is_planned_from_its_standbys(tmp_path: Path) -> None:
     """If this fails, Patroni would be assumed, or the delayed replica would be promoted."""
     follows = "primary_conninfo = 'host=one user=copies port=5433'\nprimary_slot_name = '{}'\n"
     files = {
@@ -153,18 +157,20 @@ def test_postgresql_alone_is_planned_from_its_standbys(tmp_path: Path) -> None:
     }
     files["late/etc/postgresql/16/shop/postgresql.conf"] = "recovery_min_apply_delay = '1h'\n"
     files |= {f"{host}/etc/hostname": f"{host}\n" for host in ("one", "two")}
-    commands = "\n".join(typed(sengu.plan(folder(tmp_path, files), hosts="one", trials=1)))
+    commands = "\n".join(
+        list_commands(sengu.plan(write_directory(tmp_path, files), hosts="one", trials=1))
+    )
     makes = "SELECT pg_create_physical_replication_slot('late', true); SELECT pg_promote()"
     assert f'ssh two runuser -u postgres -- psql -p 5433 <<< "{makes}"' in commands
     assert "cd /var/lib/postgresql/16/shop " in commands
     assert "'host=two port=5433 user=copies'" in commands
 
 
-def test_consuls_leader_goes_last_of_the_servers(tmp_path: Path) -> None:
+def test_consuls_leader_is_the_last_server(tmp_path: Path) -> None:
     """If this fails, the rollout would cause an unnecessary election."""
     server = 'server = true\nbootstrap_expect = 3\nnode_name = "n{n}"\nbind_addr = "192.0.2.{n}"\n'
     peers = "Node ID Address State Voter\nn2 1-2-3 192.0.2.2:8300 leader true 3\n"
-    top = folder(tmp_path, {"n{n}/consul.hcl": server, "peers.txt": peers})
+    top = write_directory(tmp_path, {"n{n}/consul.hcl": server, "peers.txt": peers})
     plan = sengu.plan(top, upgrade="consul", trials=1)
     assert [line.what for line in plan.steps] == [f"upgrade consul@n{n}" for n in (1, 3, 2)]
 
@@ -176,8 +182,8 @@ def test_consuls_leader_goes_last_of_the_servers(tmp_path: Path) -> None:
         ("# master\nmysqladmin ping", "answers"),
     ],
 )
-def test_a_script_of_keepalived_is_read(script: str, asks: str, tmp_path: Path) -> None:
-    """Its name does not tell whether the address follows the master."""
+def test_a_keepalived_script_is_read(script: str, asks: str, tmp_path: Path) -> None:
+    """The script's name does not show whether the virtual IP follows the master."""
     conf = (
         'vrrp_script look {\n script "/usr/local/bin/look_master.sh"\n}\n'
         "vrrp_instance one {\n priority 10{n}\n virtual_ipaddress {\n 192.0.2.9\n }\n"
@@ -189,7 +195,7 @@ def test_a_script_of_keepalived_is_read(script: str, asks: str, tmp_path: Path) 
         "db{n}/usr/local/bin/look_master.sh": f"#!/bin/sh\n{script}\n",
     }
     files["db1/etc/keepalived/keepalived.conf"] = conf.replace("10{n}", "200")
-    (address,) = DesignInput.of([folder(tmp_path, files)]).design.spec.keepalived.values()
+    (address,) = DesignInput.of([write_directory(tmp_path, files)]).design.spec.keepalived.values()
     assert address.track_script["look"].asks == asks
 
 

@@ -9,7 +9,11 @@ from pathlib import Path
 import pytest
 
 import sengu
-from sengu.experiments.commands.plan.shell_quoting import expand_markers, local_word, remote_word
+from sengu.experiments.commands.plan.shell_quoting import (
+    expand_markers,
+    mark_local_word,
+    mark_remote_word,
+)
 
 SSH = 'ssh() { shift; bash -c "$*"; }; '
 """Like ssh: joins its arguments, and gives them to another shell."""
@@ -35,14 +39,14 @@ def _run(command: str) -> str:
     ],
 )
 def test_a_word_arrives_unchanged_in_any_quotes(template: str, text: str) -> None:
-    """If this fails, the operator's shell would run text of a configuration file."""
-    command = template.format(local=local_word(text), remote=remote_word(text))
+    """If this fails, the operator's shell would execute text from a configuration file."""
+    command = template.format(local=mark_local_word(text), remote=mark_remote_word(text))
     assert _run(expand_markers(command)) == text
 
 
-def test_a_runbook_of_odd_files(tmp_path: Path) -> None:
-    """If this fails, a path would be executed, a directory name become a tag, or ssh get an unknown
-    host.
+def test_a_runbook_quotes_unusual_names(tmp_path: Path) -> None:
+    """If this fails, a path would be executed, a directory name would become an HTML tag, or ssh
+    would get an unknown host.
     """
     addresses = {"=1+1": "192.0.2.1", "db 2'": "192.0.2.2", "db3": "192.0.2.3"}
     files = {

@@ -50,7 +50,7 @@ def years(rng: np.random.Generator) -> dict[str, Floats]:
     return minutes
 
 
-def runs_of(minutes: dict[str, Floats]) -> pd.DataFrame:
+def make_runs(minutes: dict[str, Floats]) -> pd.DataFrame:
     """Return the runs table of such a study."""
     rows = [
         {**dict.fromkeys(NEEDED, 0), "design": design, "profile": "p", "status": "ok",
@@ -61,7 +61,7 @@ def runs_of(minutes: dict[str, Floats]) -> pd.DataFrame:
     return pd.DataFrame(rows)
 
 
-def ranking_of(runs: pd.DataFrame) -> Ranking:
+def make_ranking(runs: pd.DataFrame) -> Ranking:
     empty = {name: table_from_rows(name, []) for name in TABLES}
     results = rankings(Tables(**{**empty, "runs": runs}))
     return next(ranking for ranking in results if ranking.metric == DOWNTIME)
@@ -74,8 +74,8 @@ def test_a_consistent_difference_is_never_called_undecided() -> None:
     kinds = set()
     for _ in range(STUDIES):
         minutes = years(rng)
-        runs = runs_of(minutes)
-        ranking = ranking_of(runs)
+        runs = make_runs(minutes)
+        ranking = make_ranking(runs)
         sentences = [winner.text() for winner in verdicts(ranking)]
         best = " ".join(describe_typical_years([ranking], "p"))
         marked = "(!)" in render_text([render_rankings([ranking], "p")]).partition("In brackets")[0]
@@ -94,7 +94,7 @@ def test_a_consistent_difference_is_never_called_undecided() -> None:
                 assert (int(number), int(total)) == (less[winner], minutes[winner].size), sentence
                 assert less[winner] > less[other] and not sure, sentence
             kinds.add((open_, sure, bool(match)))
-    # Each kind of sentence was there.
+    # Every kind of sentence occurred.
     assert {(True, False, False), (False, True, False), (False, False, True)} <= kinds
 
 
@@ -104,7 +104,7 @@ def test_a_decision_is_marked_as_significant_in_the_table() -> None:
     kinds = set()
     for _ in range(STUDIES // 2):
         minutes = years(rng)
-        runs = runs_of(minutes)
+        runs = make_runs(minutes)
         empty = {name: table_from_rows(name, []) for name in TABLES}
         results = rankings(Tables(**{**empty, "runs": runs}), (), {DOWNTIME: CONFIDENCE})
         ranking = next(each for each in results if each.metric == DOWNTIME)
@@ -126,7 +126,7 @@ def test_a_decision_is_marked_as_significant_in_the_table() -> None:
 def test_uncertain_rates_prevent_a_decision() -> None:
     """If this fails, "Decided after 80 years" is printed beside "may have more"."""
     minutes = {"a": np.arange(30.0), "b": np.arange(30.0) + 9}
-    ranking = ranking_of(runs_of(minutes))
+    ranking = make_ranking(make_runs(minutes))
     best, other = ranking.standings
     look = Look(30, (Reach(other.design, "p", "downtime", 0.1, None),))
     stopping = Stopping(Decision("downtime"), (look,), "")
@@ -143,7 +143,7 @@ def test_only_downtime_is_called_close() -> None:
     """If this fails, lost writes are bounded although one unseen partition may dominate them."""
     shared = 50 + np.arange(40.0)
     (verdict,) = verdicts(
-        ranking_of(runs_of({"a": shared, "b": shared + np.tile([1.0, -1.0], 20)}))
+        make_ranking(make_runs({"a": shared, "b": shared + np.tile([1.0, -1.0], 20)}))
     )
     assert "a year at most" in verdict.close
     assert [metric for metric in HARM if verdict._replace(metric=metric).close] == [DOWNTIME]

@@ -32,7 +32,7 @@ def study() -> sengu.Results:
     return sengu.run(["deck-redis", "deck-redis-never-moved"], "cloud-2015", years=8, workers=1)
 
 
-def words_of(picture: sengu.Picture) -> str:
+def extract_figure_text(picture: sengu.Picture) -> str:
     """Return all text of a figure as one line."""
     ax = picture.figure.axes[0]
     legend = ax.get_legend()
@@ -41,7 +41,7 @@ def words_of(picture: sengu.Picture) -> str:
     return " ".join(" ".join(texts).split())
 
 
-def cells_of(page: str) -> str:
+def extract_page_text(page: str) -> str:
     """Return the text of an HTML page, with a bar between cells and paragraphs."""
     apart = re.sub(r"</?(?:td|th|tr|p|li|div|text)\b[^>]*>", " | ", page)
     return " ".join(unescape(re.sub("<[^>]+>", " ", apart)).split())
@@ -49,11 +49,11 @@ def cells_of(page: str) -> str:
 
 @pytest.mark.slow
 def test_the_mean_of_a_design_has_one_interval(study: sengu.Results) -> None:
-    """Two people would quote two numbers for the same thing, from two pages of one study."""
+    """If this fails, two pages of one study would give different numbers for the same quantity."""
     adjusted = study.adjusted()
     ranking = study.compare().rankings[0]
-    text = cells_of(study._repr_html_())
-    whole = [words_of(study.figure("waterfall", by=by)) for by in ("cause", "stage")]
+    text = extract_page_text(study._repr_html_())
+    whole = [extract_figure_text(study.figure("waterfall", by=by)) for by in ("cause", "stage")]
     for summary in study.summary().designs:
         mean = summary.numbers[DOWNTIME]
         (standing,) = (
@@ -70,7 +70,7 @@ def test_the_mean_of_a_design_has_one_interval(study: sengu.Results) -> None:
         )
         expected = mean.text(format_minutes)
         causes, stages = (
-            words_of(study.figure("waterfall", by=by, designs=[summary.design]))
+            extract_figure_text(study.figure("waterfall", by=by, designs=[summary.design]))
             for by in ("cause", "stage")
         )
         assert all(expected in words for words in (*whole, causes, stages))
@@ -86,7 +86,7 @@ def test_the_mean_of_a_design_has_one_interval(study: sengu.Results) -> None:
 
 @pytest.mark.slow
 def test_the_difference_of_two_designs_has_one_interval(study: sengu.Results) -> None:
-    """A reviewer would see that the table and the picture below it do not agree."""
+    """If this fails, the table and the figure below it would disagree."""
     ranking = study.compare().rankings[0]
     best, other = ranking.standings
     more = other.difference
@@ -97,15 +97,15 @@ def test_the_difference_of_two_designs_has_one_interval(study: sengu.Results) ->
     ].to_dict("records")
     sign = 1 if row["design"] == other.design else -1
     ends = sorted([sign * row["plain_low"], sign * row["plain_high"]])
-    # Taken the other way round, a difference may be another number in its last digit.
+    # With the designs swapped, the last digit of a difference may change.
     assert ends == pytest.approx([more.low, more.high], rel=1e-12)
     picture = study.figure("paired", designs=[other.design, best.design])
-    assert (more.text(format_minutes, " a year") in words_of(picture)) == other.sure
+    assert (more.text(format_minutes, " a year") in extract_figure_text(picture)) == other.sure
 
 
 @pytest.mark.slow
 def test_every_printed_number_has_its_interval(study: sengu.Results) -> None:
-    """Each new table or picture could bring an interval of its own."""
+    """If this fails, a new table or figure could compute its own, different interval."""
     known: dict[str, set[str]] = {}
     for summary in study.summary().designs:
         values = [(formatter_of(name), value) for name, value in summary.numbers.items()]
@@ -115,13 +115,13 @@ def test_every_printed_number_has_its_interval(study: sengu.Results) -> None:
     # Counts and shares of two digits are too often equal by chance.
     known = {text: bounds for text, bounds in known.items() if text.endswith((" min", " h"))}
     places = {
-        "results": cells_of(study._repr_html_()),
-        "summary": cells_of(study.summary()._repr_html_()),
-        "overview": cells_of(study.overview()._repr_html_()),
-        "comparison": cells_of(study.compare()._repr_html_()),
-        "nines": words_of(study.figure("nines")),
-        "causes": words_of(study.figure("waterfall", by="cause")),
-        "stages": words_of(study.figure("waterfall", by="stage")),
+        "results": extract_page_text(study._repr_html_()),
+        "summary": extract_page_text(study.summary()._repr_html_()),
+        "overview": extract_page_text(study.overview()._repr_html_()),
+        "comparison": extract_page_text(study.compare()._repr_html_()),
+        "nines": extract_figure_text(study.figure("nines")),
+        "causes": extract_figure_text(study.figure("waterfall", by="cause")),
+        "stages": extract_figure_text(study.figure("waterfall", by="stage")),
     }
     for place, text in places.items():
         count = 0

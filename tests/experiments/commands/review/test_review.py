@@ -5,7 +5,11 @@ import re
 import pytest
 
 from sengu.experiments.api.designs import parse_design
-from sengu.experiments.commands.review.assumptions import main_cause, profile_entries, source_status
+from sengu.experiments.commands.review.assumptions import (
+    classify_source,
+    list_profile_entries,
+    main_cause,
+)
 from sengu.experiments.commands.review.differences import describe_differences
 from sengu.experiments.commands.review.plan import plan_page
 from sengu.experiments.fmea.annual.estimator import estimate_year
@@ -27,13 +31,15 @@ def test_the_page_names_the_rate_that_matters_most() -> None:
         "host crash, with 100 % of the downtime: each host goes down once in 2 years, "
         "typically for 5 min"
     )
-    *_, operators = profile_entries(profile)
+    *_, operators = list_profile_entries(profile)
     assert "fail over by hand in 32 min" in operators.text
     assert operators.status == "assumed"
 
 
-def test_designs_that_look_the_same_say_what_differs() -> None:
-    """Two equal drawings side by side would leave the reader to guess, or to read YAML."""
+def test_designs_that_look_the_same_list_their_differences() -> None:
+    """If this fails, the reader would have to guess how two identical drawings differ, or read the
+    YAML.
+    """
     _, first = load_design("deck-redis", [])
     _, patient = load_design("deck-redis", ["sentinel.foo.down-after-milliseconds=60s"])
     _, other = load_design("patroni-2-sites", [])
@@ -88,7 +94,7 @@ def test_durations_are_formatted_for_readers(seconds: float, clock: str, elapsed
 )
 def test_assumptions_are_marked(source: str, mark: str) -> None:
     """If this fails, an assumed rate looks like a measured one."""
-    assert source_status(source) == mark
+    assert classify_source(source) == mark
 
 
 @pytest.mark.parametrize("text", ["a.b", "a.b=1", "a.b=1,2,3", "=1,2", "a.b=,2"])

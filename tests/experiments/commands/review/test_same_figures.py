@@ -34,10 +34,10 @@ faults:
 """
 
 
-def test_every_surface_prints_the_same_year(
+def test_every_output_prints_the_same_annual_figures(
     tmp_path: Path, capsys: pytest.CaptureFixture[str], monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    """If this fails, one design has several annual downtimes, and people quote any of them."""
+    """If this fails, one design has a different annual downtime in each output."""
     monkeypatch.setattr(remedies, "find_remedy", lambda *arguments: None)
     design, profile = tmp_path / "shop.yaml", tmp_path / "crashes.yaml"
     design.write_text(DESIGN)
@@ -50,12 +50,12 @@ def test_every_surface_prints_the_same_year(
     terminal = " ".join(capsys.readouterr().out.split())
     assert all(f"{label} {text}" in terminal for label, text in expected.items()), terminal
 
-    monkeypatch.setattr(appendix, "downtime_figures", lambda review: ())
+    monkeypatch.setattr(appendix, "render_downtime_figures", lambda review: ())
     options: dict[str, Any] = {"years": 1, "horizon": "1d", "incidents": 0, "workers": 1}
     html = sengu.review(design, profile, out=tmp_path / "page.html", **options).read_text()
     page = " ".join(unescape(html).split())
     tiles = re.findall(r"<p>([\w ]+) a year <b>(.*?)</b> <small>(.*?)</small>", page)
-    assert {label: as_text(mean, bounds) for label, mean, bounds in tiles} == expected
+    assert {label: format_with_interval(mean, bounds) for label, mean, bounds in tiles} == expected
     assert "Under the profile <b>crashes</b>" in page
     availability = re.findall(r"availability <b>([\d.]+) %", page)
     assert 1 - float(*availability) / 100 == pytest.approx(1 - year.availability, rel=0.06)
@@ -66,11 +66,11 @@ def test_every_surface_prints_the_same_year(
     with PROCESS_LOCK:
         ROUTES["/year"](board, {"text": DESIGN, "rates": {}, "prices": [0, 0]}, messages.append)
     (rows,) = messages[-1]["columns"]
-    assert [as_text(*rows[label]) for label in expected] == [*expected.values()]
+    assert [format_with_interval(*rows[label]) for label in expected] == [*expected.values()]
 
 
 def test_annual_differences_are_weighed_in_the_unit_of_their_metric(tmp_path: Path) -> None:
-    """If this fails, seconds of downtime are taken for minutes when designs are compared."""
+    """If this fails, seconds of downtime are read as minutes when designs are compared."""
     profile = tmp_path / "crashes.yaml"
     profile.write_text(PROFILE)
     year = sengu.faults(sengu.parse_design(DESIGN), profile=profile, workers=1).year
@@ -80,7 +80,7 @@ def test_annual_differences_are_weighed_in_the_unit_of_their_metric(tmp_path: Pa
     assert f"b has {format_seconds(0.01 * year.mean_of('down_s'))} more downtime" in advice.text
 
 
-def as_text(mean: str, bounds: str) -> str:
+def format_with_interval(mean: str, bounds: str) -> str:
     """Return an estimate and its interval as the terminal prints them."""
     bounds = bounds.replace("95 % CI ", "")
     return mean if bounds == mean else f"{mean} ({bounds})"

@@ -52,7 +52,7 @@ vrrp_instance one
 MONITOR = "exec mysqlfailover --master=me@db1 --slaves=me@db2\n"
 
 
-def patched(folder: Path, files: dict[str, str], changes: dict[str, str]) -> Patch:
+def apply_patch(folder: Path, files: dict[str, str], changes: dict[str, str]) -> Patch:
     """Write the files, apply the patch for these changes, and return it."""
     for name, text in files.items():
         (folder / name).write_bytes(text.encode("latin-1"))
@@ -72,7 +72,7 @@ def patched(folder: Path, files: dict[str, str], changes: dict[str, str]) -> Pat
     return patch
 
 
-def lines_changed(folder: Path, name: str, before: str) -> list[str]:
+def list_changed_lines(folder: Path, name: str, before: str) -> list[str]:
     """Return the lines that are new in a file."""
     after = (folder / name).read_bytes().decode("latin-1")
     old, new = before.splitlines(keepends=True), after.splitlines(keepends=True)
@@ -127,25 +127,25 @@ def test_only_the_values_change(tmp_path: Path, name: str, end: str) -> None:
     """If this fails, the user's comments, quotes, units, line endings or encoding would be lost."""
     text, changes, expected = CASES[name]
     before = text.replace("\n", end)
-    assert not patched(tmp_path, {name: before}, changes).by_hand
-    assert lines_changed(tmp_path, name, before) == expected
+    assert not apply_patch(tmp_path, {name: before}, changes).by_hand
+    assert list_changed_lines(tmp_path, name, before) == expected
     after = (tmp_path / name).read_bytes()
     assert after.count(end.encode()) == after.count(b"\n")
 
 
-def test_a_file_may_end_without_a_line_end(tmp_path: Path) -> None:
-    """If this fails, `patch` would refuse the last hunk, or add a line end."""
-    patched(
+def test_a_file_may_lack_a_final_newline(tmp_path: Path) -> None:
+    """If this fails, `patch` would refuse the last hunk, or add a newline."""
+    apply_patch(
         tmp_path, {"s.conf": SENTINEL.rstrip()}, {"sentinel.shop.down-after-milliseconds": "5s"}
     )
     assert (tmp_path / "s.conf").read_text(encoding="utf-8").endswith(" shop 5000")
 
 
 @pytest.mark.parametrize("variable", ["{{ patroni_ttl }}", "${TTL:-30}", "$TTL", "@TTL@"])
-def test_placeholders_stay(tmp_path: Path, variable: str) -> None:
-    """If this fails, the template of all hosts would lose its variable."""
+def test_placeholders_are_preserved(tmp_path: Path, variable: str) -> None:
+    """If this fails, a template that all hosts share would lose its variable."""
     text = PATRONI.replace("'30'", f"'{variable}'")
-    patch = patched(tmp_path, {"patroni.yml.j2": text}, {"patroni.shop.ttl": "20s"})
+    patch = apply_patch(tmp_path, {"patroni.yml.j2": text}, {"patroni.shop.ttl": "20s"})
     assert not patch.text
     assert patch.by_hand == (f"{tmp_path / 'patroni.yml.j2'}:7: ttl: 20",)
 
@@ -187,7 +187,7 @@ sentinel known-sentinel my_shop 192.0.2.13 26380 cc
 """
 
 
-def reached(**texts: str) -> list[str]:
+def list_sentinel_commands(**texts: str) -> list[str]:
     """Return the commands that change an option on all Sentinels of these files."""
     configs = [config for name, text in texts.items() for config in parse_configs(text, name)]
     values = {("sentinel", "my_shop", "parallel-syncs"): "2"}
@@ -195,18 +195,18 @@ def reached(**texts: str) -> list[str]:
 
 
 def test_every_sentinel_gets_the_command() -> None:
-    """If this fails, one would wait 5 s and the others 30 s, so the failover would take as long as
-    before.
+    """If this fails, one Sentinel would wait 5 s and the others 30 s, so the failover would take as
+    long as before.
     """
     setting = "sentinel set my_shop parallel-syncs 2"
     others = [f"-h 192.0.2.12 -p 26379 {setting}", f"-h 192.0.2.13 -p 26380 {setting}"]
-    assert reached(a=KNOWN) == [*others, "# on the host of a:", f"-p 5000 {setting}"]
-    assert reached(a=f"requirepass x\nbind 192.0.2.11\n{KNOWN}") == [
+    assert list_sentinel_commands(a=KNOWN) == [*others, "# on the host of a:", f"-p 5000 {setting}"]
+    assert list_sentinel_commands(a=f"requirepass x\nbind 192.0.2.11\n{KNOWN}") == [
         *(line.replace(" sentinel", " --askpass sentinel", 1) for line in others),
         f"-h 192.0.2.11 -p 5000 --askpass {setting}",
     ]
     second = KNOWN.replace("aa", "bb").replace("192.0.2.12 26379 bb", "192.0.2.11 5000 aa")
-    assert sorted(reached(a=KNOWN, b=second)) == sorted(
+    assert sorted(list_sentinel_commands(a=KNOWN, b=second)) == sorted(
         [*others, f"-h 192.0.2.11 -p 5000 {setting}"]
     )
 
@@ -258,8 +258,8 @@ UNUSUAL = {
 def test_unusual_files_are_patched_correctly(tmp_path: Path, name: str) -> None:
     """If this fails, the patch would apply, but the program would ignore it or fail to start."""
     file, text, path, value, expected = UNUSUAL[name]
-    assert not patched(tmp_path, {file: text}, {path: value}).by_hand
-    assert lines_changed(tmp_path, file, text) == expected
+    assert not apply_patch(tmp_path, {file: text}, {path: value}).by_hand
+    assert list_changed_lines(tmp_path, file, text) == expected
     # The file now has the value, so a second patch is empty.
     after = Deployment(read_configs(str(tmp_path / file)))
     assert not patch_of(edits_of(after, path.split("."), value)).text
@@ -295,13 +295,15 @@ def test_unpatchable_changes_are_left_to_the_operator(tmp_path: Path, name: str)
 def test_a_patch_shows_no_password_beside_the_change(tmp_path: Path, secret: str) -> None:
     """Users share patches, so the context lines must not leak secrets."""
     text = SENTINEL.replace("\n", f"\n{secret}\n", 1)
-    patch = patched(tmp_path, {"s.conf": text}, {"sentinel.shop.down-after-milliseconds": "5s"})
+    patch = apply_patch(tmp_path, {"s.conf": text}, {"sentinel.shop.down-after-milliseconds": "5s"})
     assert b"s3cret" not in patch.text and not patch.shows_secrets
-    assert lines_changed(tmp_path, "s.conf", text) == ["sentinel down-after-milliseconds shop 5000"]
+    assert list_changed_lines(tmp_path, "s.conf", text) == [
+        "sentinel down-after-milliseconds shop 5000"
+    ]
 
 
 def test_a_password_in_a_changed_line_is_reported(tmp_path: Path) -> None:
-    """The changed line of mysqlfailover holds its accounts, so they cannot be hidden."""
+    """The changed line of mysqlfailover contains its credentials, so they cannot be hidden."""
     text = MONITOR.replace("me@db1", "me:s3cret@db1")
-    patch = patched(tmp_path, {"monitor.sh": text}, {"mysqlfailover.monitor.interval": "5s"})
+    patch = apply_patch(tmp_path, {"monitor.sh": text}, {"mysqlfailover.monitor.interval": "5s"})
     assert b"s3cret" in patch.text and patch.shows_secrets

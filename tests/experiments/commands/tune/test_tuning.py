@@ -8,7 +8,11 @@ import sengu
 from sengu.experiments.api.design_input import DesignInput
 from sengu.experiments.commands.tune.answer import _DesignBuilder, _select_timeouts
 from sengu.experiments.commands.tune.measuring import Measured
-from sengu.experiments.commands.tune.timeouts import list_timeouts, settings_of, steps_between
+from sengu.experiments.commands.tune.timeouts import (
+    format_settings,
+    list_round_values,
+    list_timeouts,
+)
 from sengu.experiments.commands.tune.wording import describe_baseline
 from sengu.models.base.files.errors import SpecError
 
@@ -67,7 +71,7 @@ def test_the_median_wait_is_reported_with_the_longest() -> None:
 
 
 def test_values_that_the_program_would_change_are_never_proposed() -> None:
-    """If this fails, Patroni would run with other timers than the user configured."""
+    """If this fails, Patroni would not use the timers that the user configured."""
     chosen = sengu.design("patroni-3-hosts")
     timeouts = list_timeouts(chosen.spec)
     assert [timeout.key for timeout in timeouts] == ["ttl", "retry-timeout", "loop-wait"]
@@ -94,14 +98,14 @@ def test_one_option_of_several_blocks_is_one_choice() -> None:
     }
     watched = timeouts["sentinel.down-after-milliseconds"]
     assert len(watched.paths) == 2
-    assert len(settings_of([watched], ("10s",))) == 2
-    assert settings_of([watched], (watched.today,)) == []
+    assert len(format_settings([watched], ("10s",))) == 2
+    assert format_settings([watched], (watched.today,)) == []
 
 
-def test_usual_values_are_tried() -> None:
+def test_round_values_are_tried() -> None:
     """If this fails, the user would be told to set 17.3 s."""
-    assert steps_between("2s", "20s") == ("2s", "3s", "5s", "10s", "15s", "20s")
-    assert steps_between("1", "5") == ("1", "2", "3", "5")
+    assert list_round_values("2s", "20s") == ("2s", "3s", "5s", "10s", "15s", "20s")
+    assert list_round_values("1", "5") == ("1", "2", "3", "5")
 
 
 @pytest.mark.parametrize(
@@ -119,7 +123,7 @@ def test_invalid_arguments_are_rejected(arguments: dict[str, object], expected: 
 
 
 def test_any_other_value_can_be_varied() -> None:
-    """Only the predefined timeouts could be tuned."""
+    """If this fails, only the predefined timeouts could be tuned."""
     design_input = DesignInput.of(["deck-redis"], {}, {})
     (quorum,) = _select_timeouts(design_input, ["sentinel.foo.quorum=2,3"], [])
     assert (quorum.system, quorum.key, quorum.today) == ("sentinel", "quorum", "2")
@@ -137,8 +141,8 @@ def test_several_designs_are_refused() -> None:
 
 @pytest.mark.slow
 def test_the_estimate_agrees_with_simulated_years() -> None:
-    """If this fails, the recommendation would apply to another system than `sengu run`
-    simulates.
+    """If this fails, the recommendation would apply to a different system from the one that `sengu
+    run` simulates.
     """
     often = sengu.profile("cloud-2026").set("faults.zone-outage.every", "100000y")
     today = sengu.tune("patroni-haproxy", profile=often, vary="fall", workers=1).choices["today"]
