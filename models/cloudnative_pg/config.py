@@ -56,7 +56,7 @@ _OPERATOR_NAME: Final = re.compile(r"cnpg-controller-manager|(?:.+-)?cloudnative
 """The name of the operator's Deployment, in its manifest and in its chart."""
 
 
-def with_dashed_names(section: Directive | None) -> Iterator[Directive]:
+def iter_dashed_children(section: Directive | None) -> Iterator[Directive]:
     """Yield a section's children with their names converted: ``failoverDelay`` to
     ``failover-delay``.
     """
@@ -92,9 +92,9 @@ def _add(draft: Draft) -> None:
         others = [Directive((key, line.value), line.mark) for key, line in nested if line]
         cluster: dict[str, Any] = {
             **draft.version_option("cloudnative-pg"),
-            **draft.options(OPTIONS, [*with_dashed_names(spec), *others]),
-            **_synchronous_block(draft, config.root, spec),
-            **_operator_hosts(draft, name, pods),
+            **draft.options(OPTIONS, [*iter_dashed_children(spec), *others]),
+            **_build_synchronous_block(draft, config.root, spec),
+            **_find_operator_hosts(draft, name, pods),
             "restart": Sourced(RESTART, ASSUMED),
         }
         draft.blocks["cloudnative-pg"] = {name: cluster}
@@ -113,7 +113,7 @@ def _lacks_readiness_guard(draft: Draft) -> bool:
     return bool(older("1.28.3") or (older("1.29.1") and not older("1.29")))
 
 
-def _synchronous_block(draft: Draft, root: Directive, spec: Directive) -> dict[str, Any]:
+def _build_synchronous_block(draft: Draft, root: Directive, spec: Directive) -> dict[str, Any]:
     """Return the ``synchronous`` block, from that section or the older ``maxSyncReplicas``.
 
     Source: ``getSyncReplicasData`` in ``pkg/postgres/replication/legacy.go``.
@@ -127,7 +127,9 @@ def _synchronous_block(draft: Draft, root: Directive, spec: Directive) -> dict[s
             if annotation
             else []
         )
-        return {"synchronous": draft.options(SYNCHRONOUS, [*quorum, *with_dashed_names(section)])}
+        return {
+            "synchronous": draft.options(SYNCHRONOUS, [*quorum, *iter_dashed_children(section)])
+        }
     if maximum is None or read_int(maximum, 0) < 1:
         return {}
     minimum = read_int(spec.last("minSyncReplicas"), 0)
@@ -139,7 +141,7 @@ def _synchronous_block(draft: Draft, root: Directive, spec: Directive) -> dict[s
     return {"synchronous": Sourced(options, draft.origin(maximum))}
 
 
-def _operator_hosts(draft: Draft, name: str, pods: list[str]) -> dict[str, Sourced]:
+def _find_operator_hosts(draft: Draft, name: str, pods: list[str]) -> dict[str, Sourced]:
     """Return the operator's pods from kubectl output. One on a database's node shares its host."""
     listed = running_pods(draft.deployment)
     database_on_node = {pod.node: pod.name for pod in reversed(listed) if pod.name in pods}

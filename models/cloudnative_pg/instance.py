@@ -126,7 +126,7 @@ class Instance(Entity):
         """Do nothing: the next task follows from the cluster status."""
 
     @property
-    def renews(self) -> bool:
+    def can_renew_lease(self) -> bool:
         """Whether it can renew the lease, if it holds it."""
         alive = self.process.running and self.server.process.alive
         return alive and not self.cluster.orphaned and self.cluster.answers(self.host)
@@ -174,7 +174,7 @@ class Instance(Entity):
             return "" if self.server.receiver.primary_incarnation else "take over"
         if holder in (None, self):
             return "take over"
-        return "wait for lease" if holder.renews else "claim"
+        return "wait for lease" if holder.can_renew_lease else "claim"
 
     def _isolated_task(self) -> Task:
         """Return the next task while no API server is reachable.
@@ -202,10 +202,10 @@ class Instance(Entity):
         if task == "claim":
             self.process.record("claims")
         if task and task != "wait for lease":
-            self.work.set(self.kernel.now + self._delay_ns(task), lambda: self._execute(task))
+            self.work.set(self.kernel.now + self._draw_delay_ns(task), lambda: self._execute(task))
         self.polls_lease = task in ("wait for lease", "claim")
 
-    def _delay_ns(self, task: Task) -> int:
+    def _draw_delay_ns(self, task: Task) -> int:
         spec, draws = self.cluster.spec, self.kernel.stream(self.path, "work")
         if task == "start":
             return _RESTART_DELAY.sample_ns(draws)

@@ -81,10 +81,10 @@ class Pod(Entity):
         is_ready = status == "serves"
         if status != "unseen" and self.ready is not is_ready:
             self.change.set(
-                self.kernel.now + self._delay_ns(status), lambda: self._set_ready(is_ready)
+                self.kernel.now + self._draw_delay_ns(status), lambda: self._set_ready(is_ready)
             )
 
-    def _delay_ns(self, status: PodStatus) -> int:
+    def _draw_delay_ns(self, status: PodStatus) -> int:
         draws = self.kernel.stream(self.path, "change")
         if status == "silent":
             # The node controller sees both the last renewal and the expiry at its next check.

@@ -27,7 +27,7 @@ from sengu.models.consul.anti_entropy import RPC_HOLD_NS, AntiEntropy, LeaderNew
 from sengu.models.consul.checks import Check
 from sengu.models.consul.gossip import GOSSIP_INTERVAL_S, Gossip
 from sengu.models.consul.raft import Server
-from sengu.models.consul.rpc_connection import KEEPALIVE_NS, Link, RpcConnection, link_to
+from sengu.models.consul.rpc_connection import KEEPALIVE_NS, Link, RpcConnection, get_link_state
 from sengu.models.consul.spec import Era
 from sengu.sim.clock import NS_PER_S, from_seconds
 from sengu.sim.grid import Paired
@@ -95,7 +95,7 @@ class Agent(Entity):
         self.servers = servers
         self.forwarding = forwarding
         self.own_server = next((server for server in servers if server.process is process), None)
-        self.server = self.own_server or self._random_server(servers)
+        self.server = self.own_server or self._pick_random_server(servers)
         self.switch_timer = Timer(kernel, f"{self.path}/give-up")
         self.decay_timer = Timer(kernel, f"{self.path}/list-decay")
         self.leave_timer = Timer(kernel, f"{self.path}/leave")
@@ -107,7 +107,7 @@ class Agent(Entity):
             f"{self.path}/hang", process, self.network, self.era, remote_server, self._on_closed
         )
 
-        def received_news() -> LeaderNews | None:
+        def get_received_news() -> LeaderNews | None:
             news = leader_news()
             return news if news is not None and self.reaches(news.leader) else None
 
@@ -116,9 +116,9 @@ class Agent(Entity):
             self.era,
             servers[0].catalogue,
             len(gossip.members),
-            lambda: None if self.leaving else self.leader_in_reach,
-            received_news,
-            self._hanging_connection,
+            lambda: None if self.leaving else self.reachable_leader,
+            get_received_news,
+            self._find_hanging_connection,
         )
         process.program = self
         if self.own_server is None:
@@ -148,7 +148,7 @@ class Agent(Entity):
 
     def is_refused_by(self, server: Server) -> bool:
         """Return whether a call fails at once: the server is dead, or the link rejects packets."""
-        return link_to(server, self.network, self.process.host.name) == "refused"
+        return get_link_state(server, self.network, self.process.host.name) == "refused"
 
     @computed
     def reachability(self) -> Reachability:
@@ -161,15 +161,15 @@ class Agent(Entity):
         return "refused" if self.is_refused_by(server) else "silent"
 
     @computed
-    def leader_in_reach(self) -> Server | None:
+    def reachable_leader(self) -> Server | None:
         """The leader that its calls reach through its server; None if they fail."""
         server = self.server
         if server is None or self.reachability != "answered":
             return None
-        return server.leader_in_reach
+        return server.reachable_leader
 
     @property
-    def is_held(self) -> bool:
+    def are_reads_delayed(self) -> bool:
         """Whether its server delays stale reads that another server could answer.
 
         A restarted server answers none until it has heard from a leader (since 0.7).
@@ -181,7 +181,7 @@ class Agent(Entity):
             return False
         return any(other.has_seen_leader for other in self.reachable_servers())
 
-    def _hanging_connection(self) -> RpcConnection | None:
+    def _find_hanging_connection(self) -> RpcConnection | None:
         """Return the connection on which a write would hang: its own, or its server's."""
         if self.connection.new_calls_hang:
             return self.connection
@@ -192,7 +192,7 @@ class Agent(Entity):
 
     # Server selection ------------------------------------------------------------------------
 
-    def _random_server(self, servers: tuple[Server, ...]) -> Server | None:
+    def _pick_random_server(self, servers: tuple[Server, ...]) -> Server | None:
         return self.kernel.stream(self.path, "server").choice(servers) if servers else None
 
     def reachable_servers(self) -> tuple[Server, ...]:
@@ -220,7 +220,7 @@ class Agent(Entity):
         if self.reachability == "silent" and self.era == "new":
             answers_probes = self.gossip.can_probe(self.process.host.name, server)
             return "silent" if answers_probes else "suspect", server
-        return ("held", server) if self.is_held else (self.reachability, None)
+        return ("held", server) if self.are_reads_delayed else (self.reachability, None)
 
     def _on_server_state(self, change: tuple[ServerState, Server | None]) -> None:
         (server_state, server), now = change, self.kernel.now
@@ -242,7 +242,7 @@ class Agent(Entity):
 
     def _select_server(self) -> None:
         self.switch_timer.clear()
-        self.server = self._random_server(self._known_servers())
+        self.server = self._pick_random_server(self._known_servers())
         self._drop_lost_servers()
         if self.server is None and (decay_ns := self.gossip.list_decay_ns(self.process.host.name)):
             self.lists_lost_servers = True
@@ -255,7 +255,7 @@ class Agent(Entity):
     def _should_rotate(self) -> bool:
         """Return whether a failed coordinate update could select a server that cannot answer."""
         server = self.server
-        if self.leader_in_reach is not None or server is None or self.reachability != "answered":
+        if self.reachable_leader is not None or server is None or self.reachability != "answered":
             return False
         others = self._known_servers()
         return server.has_seen_leader and not all(other.has_seen_leader for other in others)
@@ -279,7 +279,7 @@ class Agent(Entity):
         if self.own_server is not None:
             self.own_server.started()
         else:
-            self.server = self._random_server(self.reachable_servers())
+            self.server = self._pick_random_server(self.reachable_servers())
         for check in self.checks:
             check.register()
         self.anti_entropy.started()
@@ -337,7 +337,7 @@ class Agent(Entity):
             self.leave_timer.set(self.kernel.now + _LEAVE_NOTICED_NS, self._on_leave_noticed)
 
     def _announce_leave(self) -> None:
-        for view in self.gossip.views_of(self.process.host.name):
+        for view in self.gossip.get_views(self.process.host.name):
             view.leave()
 
     def _on_leave_noticed(self) -> None:
@@ -348,7 +348,7 @@ class Agent(Entity):
     def _finish_leave(self) -> None:
         self.process.finished()
         if self.process.alive:
-            for view in self.gossip.views_of(self.process.host.name):
+            for view in self.gossip.get_views(self.process.host.name):
                 view.join()
 
     def add_check(self, check: Check) -> None:

@@ -145,12 +145,12 @@ class AntiEntropy(Entity):
         Watch(kernel, f"{self.path}/leader", leader_news, self._on_leader_event, initial=None)
 
     def _full_grid(self) -> Paired:
-        return self._grid(self.full_sync_ns, FULL_SYNC_NS * self.factor)
+        return self._build_grid(self.full_sync_ns, FULL_SYNC_NS * self.factor)
 
     def _retry_grid(self) -> Paired:
-        return self._grid(RETRY_NS, RETRY_NS * self.factor)
+        return self._build_grid(RETRY_NS, RETRY_NS * self.factor)
 
-    def _grid(self, low_ns: int, spread_ns: int) -> Paired:
+    def _build_grid(self, low_ns: int, spread_ns: int) -> Paired:
         """Return a grid with gaps of low + U(0, spread), starting now.
 
         Each gap has that distribution, but pairs of gaps have a fixed sum (``Paired``).

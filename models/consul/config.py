@@ -116,7 +116,7 @@ def _locate(inventory: Inventory) -> None:
             inventory.host(name, inventory.label(config.name))
 
 
-def _edits(deployment: Deployment, path: Sequence[str], value: str) -> Iterator[Edit]:
+def _iter_edits(deployment: Deployment, path: Sequence[str], value: str) -> Iterator[Edit]:
     """Yield the edits that change an option of a service's check."""
     for registration in registrations(deployment.of(CONSUL_FILES)):
         if registration.name != as_name(path[path.index("services") + 1]):
@@ -168,7 +168,7 @@ _FLAG: Final = re.compile(
 )
 
 
-def _from_command(container: Container) -> Iterator[Directive]:
+def _read_command(container: Container) -> Iterator[Directive]:
     """Yield ``CONSUL_LOCAL_CONFIG`` and the agent's flags; the image defaults to ``-dev``."""
     is_image = container.image.rpartition("/")[2] == "consul"
     commands = [*container.find_commands("consul"), *(container.commands if is_image else ())]
@@ -201,7 +201,7 @@ CONSUL_FILES: Final = ConfiguredProgram(
         "|bootstrap|server(?!=[/\\d])|dns_config|ui|ui_dir|ui_config|leave_on_terminate"
     ),
     images="consul(?!.?templ)",
-    from_command=_from_command,
+    from_command=_read_command,
     started_as=("consul",),
     log=r"consul\[|\[(?:INFO|WARN|ERROR|DEBUG)\] +(?:agent|consul|raft|serf)\b",
     known_options=KnownOptions("consul"),
@@ -213,6 +213,6 @@ CONSUL_FILES: Final = ConfiguredProgram(
     add=_add,
     tuned=("interval", "timeout"),
     scripts=script_commands,
-    edits=_edits,
+    edits=_iter_edits,
     written=_to_configs,
 )

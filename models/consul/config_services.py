@@ -79,17 +79,17 @@ def draft_services(draft: Draft, configs: Sequence[Config]) -> dict[str, Any]:
             hosts = _instance_hosts(draft, name, copies, configs)
             origin = draft.origin(*registration.service.each("name"), *http_check.each("http"))
             options = draft.options(CHECK, http_check.inside)
-            services[name] = _application_service(draft, name, hosts, origin, options)
-        elif service := _redis_master_service(draft, registration, configs, services):
+            services[name] = _build_application_service(draft, name, hosts, origin, options)
+        elif service := _build_redis_master_service(draft, registration, configs, services):
             services[name] = service
     if not services and not draft.stores:
         hosts = _instance_hosts(draft, "web", (), ())
         interval = {"interval": Sourced(PAGE["interval"], ASSUMED)}
-        services["web"] = _application_service(draft, "web", hosts, ASSUMED, interval)
+        services["web"] = _build_application_service(draft, "web", hosts, ASSUMED, interval)
     return services
 
 
-def _application_service(
+def _build_application_service(
     draft: Draft, name: str, hosts: list[str], origin: str, options: dict[str, Sourced]
 ) -> dict[str, Any]:
     draft.services[name] = hosts
@@ -128,7 +128,7 @@ def _agent_host(draft: Draft, config: Config, configs: Sequence[Config]) -> str:
     return hosts.pop() if len(hosts) == 1 else ""
 
 
-def _redis_master_service(
+def _build_redis_master_service(
     draft: Draft, registration: Registration, configs: Sequence[Config], services: dict[str, Any]
 ) -> dict[str, Any] | None:
     """Return the block of a service whose script passes only on the Redis master."""

@@ -129,14 +129,14 @@ class Dns:
         too_stale = self._too_stale.get(server.host)
         if too_stale is None or too_stale.due:
             # The query goes to the leader, or fails at once without one.
-            if server.leader_in_reach is None:
+            if server.reachable_leader is None:
                 return DnsAnswer("servfail")
         elif self.era == "new" and not server.has_seen_leader:
             return DnsAnswer("servfail")
         elif server.stale_view is not None:
             view = server.stale_view
         if question.kind == "node":
-            address = self._node(view, question.name)
+            address = self._resolve_node(view, question.name)
             return DnsAnswer("noerror", (address,)) if address else DnsAnswer("nxdomain")
         if question.kind == "":
             return DnsAnswer("nxdomain")
@@ -148,7 +148,7 @@ class Dns:
             return DnsAnswer("noerror", healthy)
         return DnsAnswer("empty" if rows and self.era == "2015" else "nxdomain")
 
-    def _node(self, view: Catalogue | Snapshot, name: str) -> str:
+    def _resolve_node(self, view: Catalogue | Snapshot, name: str) -> str:
         """Return the address of a node, healthy or not; "" if it is unknown."""
         for host in sorted(self.agents):
             if host.lower() == name:
@@ -184,7 +184,7 @@ class Lookup(Entity):
             return DnsAnswer("servfail")
         if agent.reachability == "silent":
             return DnsAnswer("timeout")
-        if agent.is_held:
+        if agent.are_reads_delayed:
             return DnsAnswer("timeout")
         return self.dns.look_up(self.question, server)
 

@@ -108,7 +108,7 @@ class Gossip:
         self.members = members
         self.views: dict[tuple[str, str], MemberView] = {}
 
-    def views_of(self, host: str) -> list[MemberView]:
+    def get_views(self, host: str) -> list[MemberView]:
         """Return all servers' views of the member on ``host``."""
         return [view for (_, member), view in self.views.items() if member == host]
 
@@ -168,10 +168,10 @@ class Gossip:
         sides get the same result.
         """
         member_list = self._member_list(server)
-        heard = [view for view in member_list if view.is_heard()]
+        heard = [view for view in member_list if view.answers_probe()]
         near = [view for view in heard if view.status == "alive"]
         far = [view for view in heard if view.status != "alive" and not view.has_restarted]
-        dead = sum(view.status == "failed" and not view.is_heard() for view in member_list)
+        dead = sum(view.status == "failed" and not view.answers_probe() for view in member_list)
         sides = sorted((near, far), key=lambda side: (len(side), [v.member.path for v in side]))
         draw, now = self.kernel.stream("consul/gossip", "re-merge"), self.kernel.now
         return min(
@@ -236,7 +236,7 @@ class MemberView(Entity):
         self.gossip = gossip
         self.verdict = Timer(kernel, f"{self.path}/verdict")
         unknown: Contact = "unknown"
-        Watch(kernel, f"{self.path}/sight", self._contact, self._on_contact, initial=unknown)
+        Watch(kernel, f"{self.path}/sight", self._contact_state, self._on_contact, initial=unknown)
 
     @property
     def has_restarted(self) -> bool:
@@ -248,7 +248,7 @@ class MemberView(Entity):
         """Whether any server lists the member as having left."""
         return any(view.status == "left" for view in (self, *self.other_views))
 
-    def is_heard(self) -> bool:
+    def answers_probe(self) -> bool:
         """Return whether the member answers a direct or an indirect probe (``probeNode``)."""
         if not self.member.running:
             return False
@@ -256,20 +256,20 @@ class MemberView(Entity):
             return True
         return any(near.open and far.open and process.running for process, near, far in self.relays)
 
-    def _contact(self) -> Contact:
+    def _contact_state(self) -> Contact:
         if not self.observer.process.running:
             return "unknown"
-        return "heard" if self.is_heard() else "silent"
+        return "heard" if self.answers_probe() else "silent"
 
     def _on_contact(self, contact: Contact) -> None:
         self._cancel_pending()
         if contact == "heard":
-            self._on_heard()
+            self._on_reachable()
         elif contact == "silent" and self.status == "alive":
             self.incarnation = self.member.incarnation
             self._schedule("failed", self._detection_at_ns())
 
-    def _on_heard(self) -> None:
+    def _on_reachable(self) -> None:
         if self.status == "alive":
             return  # It refuted the suspicion in time.
         if self.has_restarted:
@@ -319,12 +319,12 @@ class MemberView(Entity):
 
     def join(self) -> None:
         """Mark a member as alive after it leaves and restarts at the same instant."""
-        if self.status == "left" and self._contact() == "heard":
+        if self.status == "left" and self._contact_state() == "heard":
             self._set("alive")
 
     def leave(self) -> None:
         """Mark the member as having left, if its message arrives."""
-        if self._contact() == "heard":
+        if self._contact_state() == "heard":
             self._cancel_pending()
             self.status = "left"
 

@@ -122,7 +122,7 @@ class HttpApi(Entity):
             return "no-server"
         if not agent.reaches(server):
             return "no-server" if agent.is_refused_by(server) else "silent"
-        leader = server.leader_in_reach
+        leader = server.reachable_leader
         if leader is None:
             return "no-leader"
         return "good" if leader.has_quorum else "no-quorum"
@@ -143,7 +143,7 @@ class HttpApi(Entity):
         elif state == "silent":
             self._wait(request._replace(hang=self.agent.connection.new_call_hang_id))
         elif state == "good":
-            leader = self.agent.leader_in_reach
+            leader = self.agent.reachable_leader
             written = leader is not None and leader.commit(request.apply)
             request.done(200 if written else 500)
         elif state == "no-leader" and self._is_held(request):
@@ -212,7 +212,7 @@ class AgentListing(Entity):
         """Return the current state of the query with this token."""
         if not self.agent.process.running:
             return self._new_query_state
-        return self.agent.connection.state_of_call(token) or self._new_query_state
+        return self.agent.connection.get_call_state(token) or self._new_query_state
 
     @computed
     def _new_query_state(self) -> QueryState:
@@ -224,7 +224,7 @@ class AgentListing(Entity):
             return "silent"
         if agent.reachability == "silent":
             return "silent"
-        if agent.leader_in_reach is not None:
+        if agent.reachable_leader is not None:
             return "answered"
         return "stale" if self.allow_stale and self._is_accepted_without_leader() else "error"
 
@@ -233,7 +233,7 @@ class AgentListing(Entity):
         agent, server = self.agent, self.agent.server
         if server is None or agent.reachability != "answered":
             return False
-        return agent.era == "2015" or server.has_seen_leader or agent.is_held
+        return agent.era == "2015" or server.has_seen_leader or agent.are_reads_delayed
 
     def nodes(self) -> tuple[tuple[str, str], ...]:
         """Return (name, address) of all nodes, including dead ones, sorted."""

@@ -165,7 +165,7 @@ class Server(Entity):
         return self.process.running and reached + 1 >= self.majority
 
     @computed
-    def leader_in_reach(self) -> Server | None:
+    def reachable_leader(self) -> Server | None:
         """The leader to which it forwards requests, possibly itself."""
         known_leader = self.known_leader
         if known_leader is None or not (known_leader.role == "leader" and known_leader.established):
@@ -245,7 +245,7 @@ class Server(Entity):
             self.stale_index = self.catalogue.index
             self.stale_view = self.catalogue.snapshot()
 
-    def _may_get_vote_of(self, other: Server) -> bool:
+    def _may_get_vote_from(self, other: Server) -> bool:
         """Return whether ``other`` would consider a vote request (``requestVote``).
 
         A server that knows a leader rejects the request. Since raft 32051c1 (January 2016) it makes
@@ -256,7 +256,7 @@ class Server(Entity):
         return both_vote and is_free and self.reaches(other)
 
     def _may_win(self) -> bool:
-        possible_votes = sum(1 for other in self.others if self._may_get_vote_of(other))
+        possible_votes = sum(1 for other in self.others if self._may_get_vote_from(other))
         return self.suffrage == "voter" and possible_votes + 1 >= self.majority
 
     def _should_start_election(self) -> bool:
@@ -300,7 +300,7 @@ class Server(Entity):
         self.term += 1
         votes, highest = 1, self.term
         for other in self.others:
-            if not self._may_get_vote_of(other):
+            if not self._may_get_vote_from(other):
                 continue
             other._count_failed_elections()
             if other.term >= self.term:
@@ -367,7 +367,7 @@ class Server(Entity):
 
         Source: ``Leave`` in ``consul/server.go``.
         """
-        leader = self.leader_in_reach
+        leader = self.reachable_leader
         if leader is not None and leader.has_quorum:
             self.suffrage = "none"
 

@@ -42,7 +42,7 @@ KEEPALIVE_NS: Final = 30 * NS_PER_S
 PING_TIMEOUT_NS: Final[dict[Era, int]] = {"2015": TCP_TIMEOUT_NS, "new": 10 * NS_PER_S}
 
 
-def link_to(server: Server, network: Network, source: str) -> Link:
+def get_link_state(server: Server, network: Network, source: str) -> Link:
     """Return the outcome of a call from the host ``source`` to ``server``."""
     arrives = network.route(source, server.host).answers
     outcome = call_outcome(network, source, server.process, arrives=arrives)
@@ -99,14 +99,14 @@ class RpcConnection(Entity):
     def new_calls_hang(self) -> bool:
         """Whether the server that new calls go to is silent."""
         server, host = self.current_server(), self.process.host.name
-        return server is not None and link_to(server, self.network, host) == "silent"
+        return server is not None and get_link_state(server, self.network, host) == "silent"
 
     @property
     def new_call_hang_id(self) -> int:
         """The number of the hang that a new call to a silent server joins."""
         return self.hangs_begun + (self.silent_server is None)
 
-    def state_of_call(self, hangs_begun: int) -> Literal["", "silent", "error"]:
+    def get_call_state(self, hangs_begun: int) -> Literal["", "silent", "error"]:
         """Return the state of a call made after ``hangs_begun`` hangs; "" if it is unaffected."""
         if self.last_failed_hang > hangs_begun:
             return "error"
@@ -118,7 +118,7 @@ class RpcConnection(Entity):
         server = self.silent_server or self.current_server()
         if server is None:
             return None, "answered"
-        return server, link_to(server, self.network, self.process.host.name)
+        return server, get_link_state(server, self.network, self.process.host.name)
 
     def _on_link_change(self, state: LinkState) -> None:
         server, link = state

@@ -57,9 +57,11 @@ class Reconciler(Entity):
         self.server = server
         self.catalogue = catalogue
         self.rank = kernel.claim_rank(self.path)
-        Watch(kernel, f"{self.path}/wish", self._desired, self._on_desired_change, initial=None)
+        Watch(
+            kernel, f"{self.path}/wish", self._desired_state, self._on_desired_change, initial=None
+        )
 
-    def _desired(self) -> Desired:
+    def _desired_state(self) -> Desired:
         """Return the leader, if it can commit, and the member's status in its list."""
         leader = self.leader()
         if leader is None or not leader.has_quorum:
@@ -88,7 +90,7 @@ class Reconciler(Entity):
         self.kernel.call_at(at_ns, self.rank, self._write)
 
     def _write(self) -> None:
-        desired = self._desired()
+        desired = self._desired_state()
         # If the status has changed again, a later write is already scheduled.
         if desired is not None and not self._is_reconciled(*desired):
             leader, status = desired

@@ -70,7 +70,7 @@ def _query_results(nodes: Entries, services: Services) -> Mapping[str, Entries]:
 
 
 @lru_cache(maxsize=256)
-def _queries_of(services: Entries) -> tuple[tuple[str, str], ...]:
+def _list_queries(services: Entries) -> tuple[tuple[str, str], ...]:
     """Return (service name, query name) for each listed service."""
     return tuple((name, f"service/{name}") for name, _ in services)
 
@@ -281,24 +281,24 @@ class ConsulTemplate(Entity):
         if self.command_running:
             self.render_pending = True
             return
-        lines = self._lines()
+        lines = self._render_lines()
         if lines is None:
             return
         if self.quiescence is not None:
-            self.quiescence.rendered(self.kernel.now)
+            self.quiescence.mark_rendered(self.kernel.now)
         if self.write(lines):
             self.rewrites += 1
             self.process.record("rendered")
             self._run_command()
 
-    def _lines(self) -> tuple[Line, ...] | None:
+    def _render_lines(self) -> tuple[Line, ...] | None:
         """Render the last results; return None until every query has one."""
         results = self.results
         nodes, listed = results.get(NODES), results.get(SERVICES)
         if nodes is None or listed is None:
             return None
         services = []
-        for name, query in _queries_of(listed):
+        for name, query in _list_queries(listed):
             instances = results.get(query)
             if instances is None:
                 return None
@@ -356,7 +356,7 @@ class ConsulTemplate(Entity):
         """Start all queries. Nothing is rendered until each has been answered."""
         self._reset()
         if self.quiescence is not None:
-            self.quiescence.rendered(self.kernel.now)
+            self.quiescence.mark_rendered(self.kernel.now)
 
     def stopped(self) -> None:
         """Drop all state. The file remains."""

@@ -49,15 +49,15 @@ def render(nodes: Entries, services: Services, datacenter: str) -> tuple[Line, .
     """Return the lines of the file, from the top."""
     lines: list[Line] = []
     for name, address in nodes:
-        lines.append(_line(address, name))
-        lines.append(_line(address, f"{name}.node.{datacenter}.consul"))
+        lines.append(_make_line(address, name))
+        lines.append(_make_line(address, f"{name}.node.{datacenter}.consul"))
     for service, instances in services:
         full = f"{service}.service.{datacenter}.consul"
-        lines += [_line(address, full) for _, address in instances]
+        lines += [_make_line(address, full) for _, address in instances]
     return tuple(lines)
 
 
 # Interning the lines makes it fast to compare a file with its predecessor.
 @lru_cache(maxsize=4096)
-def _line(address: str, name: str) -> Line:
+def _make_line(address: str, name: str) -> Line:
     return address, (name,)

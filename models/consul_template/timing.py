@@ -46,6 +46,6 @@ class Quiescence:
         since_ns = self.rendered_ns if self.version == "0.10" else self.first_ns
         return max(now_ns, min(now_ns + self.spec.min, since_ns + self.spec.max_ns))
 
-    def rendered(self, now_ns: int) -> None:
+    def mark_rendered(self, now_ns: int) -> None:
         """Reset the timers after a render, or at the start of the program."""
         self.rendered_ns, self.first_ns = now_ns, -1

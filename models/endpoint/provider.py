@@ -87,7 +87,13 @@ class ManagedFailover(Entity):
             self._on_master_lost,
             initial=False,
         )
-        Watch(kernel, f"{self.path}/back", lambda: self.returning, self._restart_as_replicas, empty)
+        Watch(
+            kernel,
+            f"{self.path}/back",
+            lambda: self.returning_masters,
+            self._restart_as_replicas,
+            empty,
+        )
         Watch(kernel, f"{self.path}/astray", runbook.misconfigured, self._repair, empty)
         if not readable:
             Watch(
@@ -143,7 +149,7 @@ class ManagedFailover(Entity):
         return True
 
     @computed
-    def returning(self) -> tuple[str, ...]:
+    def returning_masters(self) -> tuple[str, ...]:
         """The old masters that can be started as replicas."""
         masters = [master.process.host.name for master in self._masters()]
         return tuple(

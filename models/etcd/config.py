@@ -32,13 +32,13 @@ _FLAG: Final = re.compile(r"(?:(?<!\S)--?|\bETCD_)(\w[\w-]*)[= ]+((?:,[ \\]*\n *
 def read_etcd(text: str, name: str) -> Directive:
     """Parse YAML, an environment file, or the flags and variables in a systemd unit."""
     lines = (
-        _setting(match[1], match[2], Mark(name, text.count("\n", 0, match.start()) + 1, 1))
+        _make_directive(match[1], match[2], Mark(name, text.count("\n", 0, match.start()) + 1, 1))
         for match in (_FLAG if "[Service]" in text else _SETTING).finditer(text)
     )
     return Directive((), Mark(name, 1, 1), tuple(lines))
 
 
-def _setting(name: str, value: str, mark: Mark) -> Directive:
+def _make_directive(name: str, value: str, mark: Mark) -> Directive:
     """Build a directive, normalising ``ETCD_INITIAL_CLUSTER`` to ``initial-cluster``.
 
     Source: etcd's manual, "Configuration options".
@@ -66,7 +66,7 @@ def locate_etcd(inventory: Inventory) -> None:
     placed = ((config.hosts, config.instance) for config in in_cluster if config.hosts)
     declared = [*{hosts[0]: instance.mark for hosts, instance in placed if instance}.values()]
     entries = (word.partition("=") for line in lines for word in line.words[1:])
-    names = [*{url: _host(inventory, name, url) for name, _, url in entries}.values()]
+    names = [*{url: _parse_peer_host(inventory, name, url) for name, _, url in entries}.values()]
     if len(declared) > 1 and (len(declared) > len(names) or not all(names)):
         lines, members = (
             [Directive((), declared[0])],
@@ -91,23 +91,23 @@ def _member_lists(configs: Sequence[Config]) -> list[Directive]:
     return [line for line in lines if {*longest} & {*line.words}]
 
 
-def _host(inventory: Inventory, name: str, url: str) -> str:
+def _parse_peer_host(inventory: Inventory, name: str, url: str) -> str:
     """Return the host of a member's peer URL, or the member's name if that is a placeholder."""
     is_template = is_placeholder(host_of(url)) and not is_placeholder(name)
     return inventory.machine(host_aliases([url])) or name * is_template
 
 
-def _in_container(container: Container) -> Iterator[Directive]:
+def _read_container(container: Container) -> Iterator[Directive]:
     variables = (line for name, line in container.variables.items() if name.startswith("ETCD_"))
     settings = (*variables, *container.flags("etcd"))
-    if lines := tuple(_setting(line.words[0], line.value, line.mark) for line in settings):
+    if lines := tuple(_make_directive(line.words[0], line.value, line.mark) for line in settings):
         yield Directive((), container.mark, lines)
 
 
-def _in_script(command: Command) -> Iterator[Directive]:
+def _read_script(command: Command) -> Iterator[Directive]:
     if command.name == "etcd" and command.option("--initial-cluster"):
         for name, value in _FLAG.findall(" ".join(command.arguments)):
-            yield _setting(name, value, command.mark)
+            yield _make_directive(name, value, command.mark)
 
 
 ETCD_FILES: Final = ConfiguredProgram(
@@ -120,8 +120,8 @@ ETCD_FILES: Final = ConfiguredProgram(
     ),
     in_yaml=True,
     images="etcd(?!.?(?:keeper|browser|manager|viewer))",
-    in_script=_in_script,
-    in_container=_in_container,
+    in_script=_read_script,
+    in_container=_read_container,
     started_as=("etcd",),
     log=r"etcd(?:\[|server/)|raft/\w+\.go|became leader at term",
     block="etcd",

@@ -18,7 +18,7 @@ _PEER_TIMEOUT_S: Final = 4.3
 """The time until etcd reports a silent peer (``ConnReadTimeout`` of rafthttp is 5 s)."""
 
 
-def _notices(member: Member) -> Iterator[Notice]:
+def _iter_notices(member: Member) -> Iterator[Notice]:
     for peer in member.others if member.process.running else ():
         if not member.reaches(peer):
             after_s = 0.0 if peer.process.refuses else _PEER_TIMEOUT_S
@@ -26,7 +26,7 @@ def _notices(member: Member) -> Iterator[Notice]:
             yield Notice(f"peer-inactive {field}", after_s, f"peer-active {field}")
 
 
-def _values(words: Mapping[str, str], scene: LogContext) -> Mapping[str, str]:
+def _extract_fields(words: Mapping[str, str], scene: LogContext) -> Mapping[str, str]:
     """Return the fields of a line; etcd identifies members by a hash of their names."""
     member_id = scene.member_id(scene.host)
     return {
@@ -50,8 +50,8 @@ ETCD_LOG: Final = ProgramLog(
     begins='{{"level":"{level}","ts":"{at:%Y-%m-%dT%H:%M:%S}.{ms}Z",'
     '"caller":"etcdserver/server.go:2062","msg":"',
     ends='"}',
-    values=_values,
-    notices=_notices,
+    values=_extract_fields,
+    notices=_iter_notices,
     lines=(
         # A candidate and its voters log the election within one round trip.
         LogLine(

@@ -247,7 +247,7 @@ class Member(Entity):
         if self.spec.pre_vote and 1 + sum(map(self._is_up_to_date, voters)) < self.majority:
             return
         self.term += 1
-        behind = [voter for voter in voters if voter._adopts_term_of(self)]
+        behind = [voter for voter in voters if voter._try_adopt_term(self)]
         if 1 + sum(map(self._is_up_to_date, behind)) >= self.majority:
             self.lead()
             return
@@ -265,7 +265,7 @@ class Member(Entity):
             self.known_leader is not None and heard_ago_ns < lease_ns
         )
 
-    def _adopts_term_of(self, candidate: Member) -> bool:
+    def _try_adopt_term(self, candidate: Member) -> bool:
         """Become a follower in the candidate's term if that is higher; return whether it was.
 
         ``Step`` ignores a ``MsgVote`` with a lower term, but responds to a ``MsgPreVote``.

@@ -52,14 +52,20 @@ class Link(Entity):
         super().__init__(cluster.kernel, path)
         self.cluster, self.ends = cluster, (first, second)
         self.step = Timer(cluster.kernel, f"{path}/step")
-        Watch(cluster.kernel, f"{path}/cut", self._is_cut, self._on_cut_change, initial=False)
+        Watch(
+            cluster.kernel,
+            f"{path}/cut",
+            self._is_partitioned,
+            self._on_partition_change,
+            initial=False,
+        )
 
-    def _is_cut(self) -> bool:
+    def _is_partitioned(self) -> bool:
         first, second = (end.process for end in self.ends)
         open_ = self.cluster.network.route(first.host.name, second.host.name).open
         return not (first.running and second.running and open_)
 
-    def _on_cut_change(self, cut: bool) -> None:
+    def _on_partition_change(self, cut: bool) -> None:
         now, timeout_ns = self.kernel.now, self.cluster.spec.gmcast_peer_timeout
         if cut:
             if self.carries:
@@ -140,7 +146,7 @@ class Cluster(Entity):
 
     # Reachability ------------------------------------------------------------------------------
 
-    def component_of(self, member: Member) -> tuple[str, ...]:
+    def find_component(self, member: Member) -> tuple[str, ...]:
         """Return the members that ``member`` reaches, directly or by relay, including itself."""
         if member.view is None or not member.process.running:
             return ()
@@ -165,7 +171,7 @@ class Cluster(Entity):
         link = self.links[frozenset((member.address, peer.address))]
         return link.carries and not (member.time_wait.active or peer.time_wait.active)
 
-    def view_of(self, address: str) -> View:
+    def get_view(self, address: str) -> View:
         """Return the view of a member; an empty one if it is not connected."""
         return self.members[address].view or _NO_VIEW
 
@@ -222,7 +228,7 @@ class Cluster(Entity):
         self, view: View, remaining: Iterable[str], departed: Iterable[str] = ()
     ) -> bool:
         """Return whether ``remaining`` has a quorum. Members that left gracefully count half."""
-        votes = {address: self._votes(address) for address in view.members}
+        votes = {address: self._count_votes(address) for address in view.members}
         present = 2 * sum(votes.get(peer, 0) for peer in remaining) + sum(
             votes[peer] for peer in departed
         )
@@ -230,7 +236,7 @@ class Cluster(Entity):
         is_split = present == total and self.spec.pc_ignore_sb
         return present > total or is_split or self.spec.pc_ignore_quorum
 
-    def _votes(self, address: str) -> int:
+    def _count_votes(self, address: str) -> int:
         return self.spec.weights.get(self.members[address].process.host.name, 1)
 
     def remove_member(self, member: Member, view: View) -> None:

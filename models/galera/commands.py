@@ -11,7 +11,7 @@ from sengu.models.galera.runbook import GaleraRunbook
 NodeTarget: TypeAlias = ServerTarget[GaleraNode, GaleraRunbook]
 
 
-def _status(target: NodeTarget) -> dict[str, object]:
+def _get_status(target: NodeTarget) -> dict[str, object]:
     node, view = target.server, target.server.member.view
     primary = view is not None and view.primary
     return {
@@ -30,7 +30,7 @@ GALERA_COMMANDS: Final = (
     Command("SELECT 1", lambda target: 1, "`1`"),
     Command(
         "SHOW STATUS LIKE 'wsrep_%'",
-        _status,
+        _get_status,
         "a dict with `wsrep_cluster_size`, `wsrep_cluster_status`, `wsrep_local_state_comment` and "
         "`wsrep_ready`",
     ),

@@ -97,15 +97,15 @@ def bootstrap_line(node: Directive) -> Directive | None:
     return node.last("wsrep-new-cluster") or (address if is_empty else None)
 
 
-def _longest_address(deployment: Deployment) -> Directive | None:
+def _find_longest_address(deployment: Deployment) -> Directive | None:
     """Return the ``wsrep_cluster_address`` with the most members."""
     lines = [line for node in nodes(deployment) if (line := node.last(ADDRESS))]
     return max(lines, key=lambda line: len(cluster_address_hosts(line)), default=None)
 
 
-def _arbitrators(deployment: Deployment) -> Iterator[tuple[Directive, Sequence[str]]]:
+def _find_arbitrators(deployment: Deployment) -> Iterator[tuple[Directive, Sequence[str]]]:
     """Yield the line of each ``garbd``, with its declared host or else the members without data."""
-    members = cluster_address_hosts(line) if (line := _longest_address(deployment)) else []
+    members = cluster_address_hosts(line) if (line := _find_longest_address(deployment)) else []
     for config in deployment.of(GARBD_FILES):
         for child in config.root.everywhere():
             if child.words[:1] == ("galera-nodes",):
@@ -113,7 +113,7 @@ def _arbitrators(deployment: Deployment) -> Iterator[tuple[Directive, Sequence[s
                 yield child, config.hosts or [name for name in members if name not in with_data]
 
 
-def _in_container(container: Container) -> Iterator[Directive]:
+def _read_container(container: Container) -> Iterator[Directive]:
     """Yield an arbitrator for a ``garbd`` container, regardless of its options."""
     yield Directive((), container.mark, (Directive(("galera-nodes",), container.mark),))
 
@@ -164,9 +164,9 @@ def _locate(inventory: Inventory) -> None:
     servers = [*nodes(deployment)]
     if not servers:
         return
-    arbitrators = [*_arbitrators(deployment)]
+    arbitrators = [*_find_arbitrators(deployment)]
     without_data = {name for _, names in arbitrators for name in names}
-    longest = _longest_address(deployment)
+    longest = _find_longest_address(deployment)
     size = len(cluster_address_hosts(longest)) if longest else 0
     servers_with_files = (
         Server(aliases, [*server.each("wsrep-node-address")][-1:], settings=server)
@@ -199,7 +199,7 @@ def _locate(inventory: Inventory) -> None:
     inventory.add(replace(group, line=first, voters=voters, title="Galera"))
 
 
-def _edits(deployment: Deployment, path: Sequence[str], value: str) -> Iterator[Edit]:
+def _iter_edits(deployment: Deployment, path: Sequence[str], value: str) -> Iterator[Edit]:
     """Yield an edit of each node's provider options, or a new line below its address."""
     name, wanted = provider_name(path[-1]), _format_option(path[-1], value)
     for node in nodes(deployment):
@@ -225,7 +225,7 @@ def _set_provider_option(name: str, wanted: str) -> LineEdit:
     return change
 
 
-def _commands(values: Values, deployment: Deployment | None) -> Iterator[str]:
+def _iter_commands(values: Values, deployment: Deployment | None) -> Iterator[str]:
     """Yield ``SET GLOBAL``, which takes effect at once and lasts until the next restart."""
     for path, value in values.items():
         if path[0] == "galera":
@@ -254,8 +254,8 @@ GALERA_FILES: Final = ConfiguredProgram(
     locate=_locate,
     add=_add,
     tuned=("evs-suspect-timeout", "evs-keepalive-period"),
-    edits=_edits,
-    commands=_commands,
+    edits=_iter_edits,
+    commands=_iter_commands,
     written=_to_configs,
 )
 
@@ -264,7 +264,7 @@ GARBD_FILES: Final = ConfiguredProgram(
     read_ini,
     re.compile(r"^[ \t]*(GALERA_(?:NODES|GROUP|OPTIONS))=", re.MULTILINE),
     images="garb(?!age)|galera.?arbit",
-    in_container=_in_container,
+    in_container=_read_container,
     started_as=("garbd",),
     known_options=_KNOWN,
 )

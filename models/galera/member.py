@@ -101,12 +101,12 @@ class Member(Entity):
     @computed
     def reachable_members(self) -> tuple[str, ...]:
         """The members that it reaches, directly or by relay, including itself."""
-        return self.cluster.component_of(self)
+        return self.cluster.find_component(self)
 
     @computed
     def cluster_state(self) -> ClusterState:
         """The cluster state from which its next view change is planned."""
-        views = tuple(map(self.cluster.view_of, self.reachable_members))
+        views = tuple(map(self.cluster.get_view, self.reachable_members))
         missing = {peer for view in views for peer in view.members} - {*self.reachable_members}
         return ClusterState(self.reachable_members, views, tuple(sorted(missing)))
 

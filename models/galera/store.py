@@ -62,7 +62,7 @@ class GaleraStore(BranchingStore[GaleraNode]):
         no_source: GaleraNode | None = None
         for node in nodes.values():
             path = f"{node.path}/receives"
-            Watch(ground.kernel, path, self._source_finder(node), node.receive, no_source)
+            Watch(ground.kernel, path, self._make_source_finder(node), node.receive, no_source)
 
     # Writers -----------------------------------------------------------------------------------
 
@@ -107,7 +107,7 @@ class GaleraStore(BranchingStore[GaleraNode]):
         synced = next((node for node in nodes if node.synced), None)
         return synced or max(nodes, key=lambda node: node.head_now().offset, default=None)
 
-    def _source_finder(self, node: GaleraNode) -> Callable[[], GaleraNode | None]:
+    def _make_source_finder(self, node: GaleraNode) -> Callable[[], GaleraNode | None]:
         def find() -> GaleraNode | None:
             view = node.member.view
             if view is None or not node.synced:
@@ -124,7 +124,7 @@ class GaleraStore(BranchingStore[GaleraNode]):
     def meter_writes(self, offered_per_s: Callable[[Server], float]) -> None:
         """Count the writes of a whole component at the node that represents it."""
         for node in self.servers.values():
-            source = self._source_finder(node)
+            source = self._make_source_finder(node)
 
             def offered(
                 node: GaleraNode = node, source: Callable[[], GaleraNode | None] = source

@@ -11,7 +11,7 @@ from sengu.models.group_replication.runbook import GroupRunbook
 MemberTarget: TypeAlias = ServerTarget[GroupMember, GroupRunbook]
 
 
-def _members(target: MemberTarget) -> list[dict[str, str]]:
+def _list_members(target: MemberTarget) -> list[dict[str, str]]:
     """Return the members in this server's view; only itself if it is in no group."""
     server, group = target.server, target.runbook.store.group
     listed = server.view.members if server.view is not None else (server.address,)
@@ -43,7 +43,7 @@ GROUP_COMMANDS: Final = (
     ),
     Command(
         "SELECT * FROM performance_schema.replication_group_members",
-        _members,
+        _list_members,
         "a list of dicts with `MEMBER_HOST`, `MEMBER_STATE` and `MEMBER_ROLE`",
     ),
     Command("SET GLOBAL super_read_only = <on>", _set_read_only, "`None`", acts=True),

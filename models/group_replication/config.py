@@ -93,7 +93,7 @@ def _add(draft: Draft) -> None:
     if not (members := draft.groups.get(("group-replication", STORE))):
         return
     servers = group_servers(draft.deployment)
-    group: dict[str, Any] = {"members": members.listed, **_version(draft)}
+    group: dict[str, Any] = {"members": members.listed, **_choose_version(draft)}
     if has_old_defaults(draft.deployment):
         origin = f"the default before 8.0.21 ({release_origin(draft)})"
         group |= {key: Sourced(value, origin) for key, value in _OLD_DEFAULTS.items()}
@@ -130,7 +130,7 @@ def _seed_addresses(seeds: Directive) -> Iterator[str]:
     return filter(None, (word.strip() for word in ",".join(seeds.words[1:]).split(",")))
 
 
-def _version(draft: Draft) -> dict[str, Sourced]:
+def _choose_version(draft: Draft) -> dict[str, Sourced]:
     """Return the nearest simulated version: 8.0 before 8.4, and otherwise 8.4."""
     nearest = "8.0" if draft.deployment.older("mysql", "8.4") else "8.4"
     if draft.deployment.older("mysql", "8"):
@@ -152,7 +152,7 @@ def _servers_with_files(inventory: Inventory) -> Iterator[Server]:
         yield Server(aliases, [*filter(None, address_lines)][:1], first=first, settings=server)
 
 
-def _edits(deployment: Deployment, path: Sequence[str], value: str) -> Iterator[Edit]:
+def _iter_edits(deployment: Deployment, path: Sequence[str], value: str) -> Iterator[Edit]:
     """Yield an edit of each member's option, or a new line after its first group option."""
     key, written = path[-1], format_like(value, "", "s")
     for server in group_members(deployment):
@@ -160,7 +160,7 @@ def _edits(deployment: Deployment, path: Sequence[str], value: str) -> Iterator[
         yield timeout_edit(server.last(key), first, key.replace("-", "_"), written)
 
 
-def _commands(values: Values, deployment: Deployment | None) -> Iterator[str]:
+def _iter_commands(values: Values, deployment: Deployment | None) -> Iterator[str]:
     """Yield ``SET PERSIST``, which must be run on each member."""
     for path, value in values.items():
         if path[0] == "group-replication":
@@ -186,7 +186,7 @@ GROUP_FILES: Final = ConfiguredProgram(
     locate=_locate,
     add=_add,
     tuned=("group-replication-member-expel-timeout",),
-    edits=_edits,
-    commands=_commands,
+    edits=_iter_edits,
+    commands=_iter_commands,
     written=_to_configs,
 )

@@ -63,7 +63,7 @@ class Detector(Entity):
         no_view: View | None = None
         Watch(kernel, f"{path}/unheard", self._silent_peers, self._track_silence, initial=no_peers)
         Watch(kernel, f"{path}/majority", self._is_minority, self._track_majority, initial=False)
-        Watch(kernel, f"{path}/news", self._newer_view, self._receive_view, initial=no_view)
+        Watch(kernel, f"{path}/news", self._find_newer_view, self._receive_view, initial=no_view)
 
     # Suspicions --------------------------------------------------------------------------------
 
@@ -86,9 +86,9 @@ class Detector(Entity):
         self.member.suspects -= recovered
         for peer in sorted(recovered):
             self.member.record("reachable", member=peer)
-        self._plan_suspicion()
+        self._schedule_suspicion()
 
-    def _plan_suspicion(self) -> None:
+    def _schedule_suspicion(self) -> None:
         """Suspect the next silent peer at the first detector tick after its 5 s."""
         self.suspecting.clear()
         new = [since_ns for peer, since_ns in self.silent_since if peer not in self.member.suspects]
@@ -108,7 +108,7 @@ class Detector(Entity):
         self.suspected_at = (*self.suspected_at, *((peer, now) for peer in new))
         for peer in new:
             member.record("unreachable", member=peer)
-        self._plan_suspicion()
+        self._schedule_suspicion()
         self._check_suspects()
 
     # Expulsion ---------------------------------------------------------------------------------
@@ -141,7 +141,7 @@ class Detector(Entity):
         """
         now, joining = self.kernel.now, self.group.joining[expelled[0]]
         reachable = self.group.is_connected(self.member, joining.member)
-        if reachable and joining.requests_between(now - DETECTOR_NS, now):
+        if reachable and joining.sends_request_between(now - DETECTOR_NS, now):
             admitted_ns = max(now, joining.admission_ns(now - DETECTOR_NS))
             self.removing.set(admitted_ns, partial(self._readmit, expelled))
         else:
@@ -189,7 +189,7 @@ class Detector(Entity):
 
     # Views from other members ------------------------------------------------------------------
 
-    def _newer_view(self) -> View | None:
+    def _find_newer_view(self) -> View | None:
         """Return the agreed view if this member lacks it and reaches a peer that has it."""
         member, agreed = self.member, self.group.agreed
         if member.view is None or member.view == agreed or not member.process.running:

@@ -34,7 +34,7 @@ _WAIT_INCREASE_NS: Final = NS_PER_S
 _ATTEMPTS: Final = 11
 
 
-class Dialling(Entity):
+class BlockingReconnect(Entity):
     """One member's blocking attempts to reconnect.
 
     ``stuck`` is set once its send buffer to an unresponsive member is full. ``busy`` is set during
@@ -57,24 +57,24 @@ class Dialling(Entity):
             kernel,
             f"{path}/filling",
             self._is_buffer_filling,
-            self._on_filling_change,
+            self._on_buffer_filling_change,
             initial=False,
         )
         Watch(kernel, f"{path}/over", self._should_stop, self._stop, initial=False)
 
-    def _is_any_silent(self, addresses: Iterable[str]) -> bool:
+    def _is_any_host_silent(self, addresses: Iterable[str]) -> bool:
         members = self.group.members
         return any(self.group.is_silent(self.member, members[address]) for address in addresses)
 
     def _is_buffer_filling(self) -> bool:
         """Return whether writes continue while another member's host is unresponsive."""
         group, member = self.group, self.member
-        if not group.has_quorum(member) or not self._is_any_silent(group.agreed.members):
+        if not group.has_quorum(member) or not self._is_any_host_silent(group.agreed.members):
             return False
         primary = group.members.get(group.agreed.primary)
         return primary is not None and group.receives_heartbeats(member, primary)
 
-    def _on_filling_change(self, is_filling: bool) -> None:
+    def _on_buffer_filling_change(self, is_filling: bool) -> None:
         if is_filling and not self.stuck:
             is_primary = self.group.agreed.primary == self.member.address
             wait_ns = _PRIMARY_BUFFER_NS if is_primary else _SECONDARY_BUFFER_NS
@@ -89,7 +89,7 @@ class Dialling(Entity):
     def _should_stop(self) -> bool:
         """Return whether all hosts respond again, or this member has died."""
         return self.stuck and not (
-            self.member.process.alive and self._is_any_silent(self.group.members)
+            self.member.process.alive and self._is_any_host_silent(self.group.members)
         )
 
     def _stop(self, is_over: bool) -> None:

@@ -15,9 +15,9 @@ from typing import Final, TypeVar
 
 from sengu.models.base.network.tcp_direction import Sender, TcpDirection
 from sengu.models.group_replication.detector import DETECTOR_NS, Detector
-from sengu.models.group_replication.dialling import IDLE_TIMEOUT_NS, Dialling
-from sengu.models.group_replication.joining import Joining
-from sengu.models.group_replication.leaving import Leaving
+from sengu.models.group_replication.dialling import IDLE_TIMEOUT_NS, BlockingReconnect
+from sengu.models.group_replication.joining import JoinProcedure
+from sengu.models.group_replication.leaving import ShutdownProcedure
 from sengu.models.group_replication.member import GroupMember, View
 from sengu.sim.engine import Kernel
 from sengu.sim.grid import Regular
@@ -45,10 +45,10 @@ class Group(Entity):
     network: Final[Network]
     ticks: Final[Regular]
     links: Final[Mapping[frozenset[str], TcpDirection]]
-    joining: Final[Mapping[str, Joining]]
-    leaving: Final[Mapping[str, Leaving]]
+    joining: Final[Mapping[str, JoinProcedure]]
+    leaving: Final[Mapping[str, ShutdownProcedure]]
     detectors: Final[Mapping[str, Detector]]
-    dialling: Final[Mapping[str, Dialling]]
+    dialling: Final[Mapping[str, BlockingReconnect]]
     agreed: View = state(_NO_VIEW)
 
     def __init__(self, kernel: Kernel, name: str, members: Mapping[str, GroupMember]) -> None:
@@ -58,22 +58,22 @@ class Group(Entity):
         phase_ns = kernel.stream(self.path, "detector").between(0, DETECTOR_NS)
         self.ticks = Regular(phase_ns, DETECTOR_NS)
         pairs = combinations(members, 2)
-        self.links = MappingProxyType({frozenset(pair): self._link(*pair) for pair in pairs})
+        self.links = MappingProxyType({frozenset(pair): self._build_link(*pair) for pair in pairs})
         for member in members.values():
             member.group = self
-        self.joining = self._per_member(Joining)
-        self.leaving = self._per_member(Leaving)
-        self.detectors = self._per_member(Detector)
-        self.dialling = self._per_member(Dialling)
+        self.joining = self._build_per_member(JoinProcedure)
+        self.leaving = self._build_per_member(ShutdownProcedure)
+        self.detectors = self._build_per_member(Detector)
+        self.dialling = self._build_per_member(BlockingReconnect)
         no_source: GroupMember | None = None
         for member in members.values():
-            source = partial(self._source_of, member)
+            source = partial(self._find_source, member)
             Watch(kernel, f"{member.path}/receives", source, member.receive, no_source)
 
-    def _per_member(self, part: Callable[[Group, GroupMember], T]) -> Mapping[str, T]:
+    def _build_per_member(self, part: Callable[[Group, GroupMember], T]) -> Mapping[str, T]:
         return MappingProxyType({key: part(self, member) for key, member in self.members.items()})
 
-    def _link(self, address: str, peer: str) -> TcpDirection:
+    def _build_link(self, address: str, peer: str) -> TcpDirection:
         """Build the connection of two members, which resumes at TCP's next retransmission.
 
         It always carries heartbeats, and a member that hears nothing keeps it open.
@@ -246,7 +246,7 @@ class Group(Entity):
 
     # Data --------------------------------------------------------------------------------------
 
-    def _source_of(self, member: GroupMember) -> GroupMember | None:
+    def _find_source(self, member: GroupMember) -> GroupMember | None:
         """Return the primary whose writes a member gets."""
         primary = self.members.get(self.agreed.primary)
         if primary is None or primary is member or member.view != self.agreed:

@@ -96,7 +96,7 @@ class GroupManager(ManagerOf[GroupStore]):
             server.address: (
                 server.member_state,
                 server.address in self.group.agreed.members,
-                server.leads,
+                server.is_writable_primary,
             )
             for server in servers
         }
@@ -126,10 +126,10 @@ class GroupManager(ManagerOf[GroupStore]):
             old.super_read_only = True
         self.chosen = member
         drawn_ns = _SWITCHOVER_TIME.sample_ns(self.kernel.stream(self.path, "switch"))
-        self.switching.set(self.kernel.now + drawn_ns, self._switch)
+        self.switching.set(self.kernel.now + drawn_ns, self._switch_primary)
         return True
 
-    def _switch(self) -> None:
+    def _switch_primary(self) -> None:
         member = self.chosen
         if member is not None and self.group.has_quorum(member):
             self.group.install(member, self.group.agreed.members, member.address)

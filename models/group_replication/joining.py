@@ -47,7 +47,7 @@ connection.
 """
 
 
-class Joining(Entity):
+class JoinProcedure(Entity):
     """START GROUP_REPLICATION and auto-rejoin of one member.
 
     Attributes:
@@ -75,14 +75,14 @@ class Joining(Entity):
         self.group, self.member = group, member
         self.step = Timer(kernel, f"{path}/step")
         self.timeout = Timer(kernel, f"{path}/patience")
-        Watch(kernel, f"{path}/door", self.is_admissible, self._plan_join, initial=False)
+        Watch(kernel, f"{path}/door", self.is_admissible, self._schedule_join, initial=False)
 
     # Attempts ----------------------------------------------------------------------------------
 
     def begin(self) -> None:
         """Try to join after a start of the server, or on an operator's command."""
         self.tries_left = -1
-        self._attempt()
+        self._start_attempt()
 
     def rejoin(self) -> None:
         """Start auto-rejoin after an expulsion."""
@@ -92,11 +92,11 @@ class Joining(Entity):
     def _attempt_rejoin(self) -> None:
         if self.tries_left:
             self.tries_left -= 1
-            self._attempt()
+            self._start_attempt()
         else:
             self._give_up()
 
-    def _attempt(self) -> None:
+    def _start_attempt(self) -> None:
         self.requesting = self.automatic = True
         self.first_request_ns = self.kernel.now + _XCOM_START_NS
         self.timeout.set(self.kernel.now + _VIEW_TIMEOUT_NS, self._time_out)
@@ -145,7 +145,7 @@ class Joining(Entity):
         missed = self.redialled and drawn < _P_MISSED_POLL
         return _next_poll_ns(closed_ns, poll_ns) if missed else poll_ns
 
-    def requests_between(self, from_ns: int, to_ns: int) -> bool:
+    def sends_request_between(self, from_ns: int, to_ns: int) -> bool:
         """Return whether the member sends a join request in this interval."""
         requests = Regular(self.first_request_ns, _RETRY_PERIOD_NS)
         return self.requesting and requests.first_tick_after(from_ns - _REQUESTING_NS) <= to_ns
@@ -154,7 +154,7 @@ class Joining(Entity):
         """Return whether the member wants to join, and the group would accept its request."""
         return self.requesting and self.member.process.running and self.group.can_admit(self.member)
 
-    def _plan_join(self, admissible: bool) -> None:
+    def _schedule_join(self, admissible: bool) -> None:
         join_time = self.member.spec.join_time
         if not admissible:
             if self.requesting:

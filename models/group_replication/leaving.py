@@ -25,7 +25,7 @@ _TRANSACTION_KILL_NS: Final = 50 * NS_PER_S
 _EXIT_DELAY: Final = Uniform(0.9, 2.0)
 
 
-class Leaving(Entity):
+class ShutdownProcedure(Entity):
     """The shutdown of one member. ``busy`` is whether clients were writing when it began."""
 
     member: Final[GroupMember]

@@ -91,7 +91,7 @@ class GroupMember(ConsensusData):
         return self.view.primary == self.address and self.member_state == "ONLINE"
 
     @property
-    def leads(self) -> bool:
+    def is_writable_primary(self) -> bool:
         """Whether it passes a strict health check: ONLINE, PRIMARY, and not ``super_read_only``."""
         return self.view is not None and self.is_master and not self.super_read_only
 
@@ -106,7 +106,7 @@ class GroupMember(ConsensusData):
         return self.view is not None and 2 * len(self.suspects) < len(self.view.members)
 
     @computed
-    def confirmed(self) -> bool:
+    def has_consensus(self) -> bool:
         """Whether its writes reach consensus; a server outside any group needs none."""
         return self.view is None or (self.group is not None and self.group.reaches_consensus(self))
 
@@ -119,20 +119,20 @@ class GroupMember(ConsensusData):
             and self.phase == "open"
             and not (self.super_read_only or self.refuses_logins)
             and not (process.latent_noticed or process.disk_full)
-            and self.confirmed
+            and self.has_consensus
         )
 
     @property
     def holds_writes(self) -> bool:
         """Whether a write blocks, waiting for other members, without any error."""
-        return self.process.running and not (self.super_read_only or self.confirmed)
+        return self.process.running and not (self.super_read_only or self.has_consensus)
 
     @property
     def refusal(self) -> tuple[str, str]:
         """The reason why a running primary acknowledges no writes, and the option responsible."""
         if self.super_read_only:
             return "is read-only", "super_read_only"
-        if not self.confirmed:
+        if not self.has_consensus:
             waits_for_all = self.spec.waits_for_all and self.sees_majority
             option = "group_replication_consistency" if waits_for_all else ""
             return "waits for the other members", option
@@ -146,7 +146,7 @@ class GroupMember(ConsensusData):
     def answer(self, question: str) -> bool | None:
         """Answer a health check as a local script does, from ``replication_group_members``."""
         if question.endswith(("master", "primary")) or question == "/":
-            return self.leads
+            return self.is_writable_primary
         is_secondary = self.view is not None and not self.is_master
         return not question.endswith(("slave", "replica", "secondary")) or is_secondary
 
@@ -232,10 +232,10 @@ class GroupMember(ConsensusData):
         if self.group is not None:
             self.group.renew_links(self)
         self.schedule_transition(
-            self.spec.start_time if self.clean else self.spec.crash_recovery, self._open
+            self.spec.start_time if self.clean else self.spec.crash_recovery, self._open_port
         )
 
-    def _open(self) -> None:
+    def _open_port(self) -> None:
         self.phase, self.clean = "open", False
         self.record("ready-for-connections")
         if self.spec.group_replication_start_on_boot and self.group is not None:

@@ -18,7 +18,7 @@ if TYPE_CHECKING:
 _MANUAL: Final = "https://dev.mysql.com/doc/refman/8.4/en"
 
 
-def _explicit_setting(server: Directive, name: str) -> Directive | None:
+def _find_explicit_setting(server: Directive, name: str) -> Directive | None:
     """Return the line that sets an option, unless its value is a placeholder."""
     line = server.last(name)
     return line if line is not None and is_filled_in(line) else None
@@ -34,7 +34,7 @@ def _explicit_setting(server: Directive, name: str) -> Directive | None:
 def begins_a_second_group(deployment: Deployment) -> Iterator[Breach]:
     """Find ``group_replication_bootstrap_group = ON``, which is only for the first start."""
     for server in group_members(deployment):
-        line = _explicit_setting(server, "group-replication-bootstrap-group")
+        line = _find_explicit_setting(server, "group-replication-bootstrap-group")
         if line is not None and is_on(line):
             values = "group_replication_bootstrap_group = ON"
             yield Breach(line.mark, values, "group_replication_bootstrap_group = OFF")
@@ -70,7 +70,7 @@ def never_comes_back(deployment: Deployment) -> Iterator[Breach]:
 def stays_out_after_restart(deployment: Deployment) -> Iterator[Breach]:
     """Find ``group_replication_start_on_boot = OFF``, which the manual uses for the first start."""
     for server in group_members(deployment):
-        line = _explicit_setting(server, "group-replication-start-on-boot")
+        line = _find_explicit_setting(server, "group-replication-start-on-boot")
         if line is not None and not is_on(line):
             option = "group_replication_start_on_boot"
             yield Breach(line.mark, f"{option} = OFF", f"{option} = ON")
@@ -105,7 +105,7 @@ def expels_too_late(deployment: Deployment) -> Iterator[Breach]:
     needs up to 14 s to join (``tests/fidelity/data/mysql-group``).
     """
     for server in group_members(deployment):
-        line = _explicit_setting(server, "group-replication-member-expel-timeout")
+        line = _find_explicit_setting(server, "group-replication-member-expel-timeout")
         if line is not None and read_int(line, 5) > 30:
             option = "group_replication_member_expel_timeout"
             yield Breach(line.mark, f"{option} = {line.value}", f"{option} = 30 or less")

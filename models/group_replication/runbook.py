@@ -64,14 +64,14 @@ class GroupRunbook(RunbookOf[GroupStore]):
         servers = [server for server in self.store.servers.values() if _is_up(server)]
         members = [server for server in servers if server.view == self.group.agreed]
         if members:
-            self._force(max(members, key=self.group.reached))
+            self._force_members(max(members, key=self.group.reached))
         elif servers:
             self._bootstrap(
                 max(servers, key=lambda server: (server.head_now().offset, server.address))
             )
         self._rejoin_servers()
 
-    def _force(self, first: GroupMember) -> None:
+    def _force_members(self, first: GroupMember) -> None:
         """Force a view of the members that this one reaches."""
         reached = (
             server

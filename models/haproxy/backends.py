@@ -129,7 +129,7 @@ class ServerLine:
         return option is not None and option.words[0] == "disabled"
 
     @property
-    def has_all(self) -> bool:
+    def has_known_options(self) -> bool:
         """Whether all its options are known; a placeholder may expand to more."""
         return not any(
             is_placeholder(word) and line.words[index - 1] not in _WITH_VALUE
@@ -221,19 +221,19 @@ class Backend:
 
     def _parse_check(self, option: Directive, kind: str) -> Check:
         if kind == "httpchk":
-            return self._http_check(option)
+            return self._parse_http_check(option)
         if kind == "tcp-check":
-            return self._tcp_check(option)
+            return self._parse_tcp_check(option)
         return Check(option, kind, "", "unknown" if kind == "external-check" else "anyone")
 
-    def _http_check(self, option: Directive) -> Check:
+    def _parse_http_check(self, option: Directive) -> Check:
         """Parse ``option httpchk``, or the URI of ``http-check send``."""
         # `httpchk URI` or `httpchk METHOD URI VERSION`
         line, path = option, (*option.words[2:4], "/")[len(option.words) > 3]
         sent = self.setting("http-check", "send")
         if sent is not None and "uri" in sent.words[:-1]:
             line, path = sent, sent.words[sent.words.index("uri") + 1]
-        expectations = [entry.words[2:] for entry in self._lines("http-check", "expect")]
+        expectations = [entry.words[2:] for entry in self._find_lines("http-check", "expect")]
         refused = any(
             ("!" in words) != words[-1].startswith("5")
             for words in expectations
@@ -247,19 +247,19 @@ class Backend:
                 return Check(line, "httpchk", f"{path} with '{role[0]}'", "leader")
         if path == "/" and self.store != "postgresql":
             return Check(line, "httpchk", path, "unknown")
-        return Check(line, "httpchk", path, _passes(path, refused=refused))
+        return Check(line, "httpchk", path, _passing_roles(path, refused=refused))
 
-    def _tcp_check(self, option: Directive) -> Check:
+    def _parse_tcp_check(self, option: Directive) -> Check:
         """Parse ``option tcp-check``, which may query the role of Redis or a path of Patroni."""
-        for line in self._lines("tcp-check"):
+        for line in self._find_lines("tcp-check"):
             if line.words[1] == "expect" and (role := _ROLE.search(line.value)):
                 is_leader = (role[1] == "master") != ("!" in line.words)
                 return Check(line, "tcp-check", role[0], "leader" if is_leader else "readers")
             if line.words[1] == "send" and (page := _REQUEST.match(line.value)):
-                return Check(line, "tcp-check", page[1], _passes(page[1]))
+                return Check(line, "tcp-check", page[1], _passing_roles(page[1]))
         return Check(option, "tcp-check", "", "anyone")
 
-    def _lines(self, *words: str) -> list[Directive]:
+    def _find_lines(self, *words: str) -> list[Directive]:
         """Return the lines that start with these words; those of ``defaults`` if there are none."""
         lines = [line for line in self.section.each(*words) if len(line.words) > len(words)]
         return lines or ([*self.defaults.each(*words)] if self.defaults else [])
@@ -273,19 +273,19 @@ class Backend:
     def _port(self) -> str:
         """The check port that a ``connect`` line sets for all servers, if any."""
         word = "http-check" if self.check.kind == "httpchk" else "tcp-check"
-        for line in reversed(self._lines(word, "connect")):
+        for line in reversed(self._find_lines(word, "connect")):
             if "port" in line.words[:-1]:
                 return line.words[line.words.index("port") + 1]
         return ""
 
     @property
-    def asked_elsewhere(self) -> set[str]:
+    def separate_check_ports(self) -> set[str]:
         """The check ports that differ from the servers' own ports."""
         ports = ((self.port(server), server.address.port) for server in self.servers)
         return {check_port for check_port, server_port in ports if check_port != server_port}
 
 
-def _passes(path: str, *, refused: bool = False) -> Passes:
+def _passing_roles(path: str, *, refused: bool = False) -> Passes:
     """Return the roles that pass a check of Patroni's REST API, given the expected status."""
     word = path.partition("?")[0]
     if word == "/" or _LEADER.search(word):
@@ -295,7 +295,7 @@ def _passes(path: str, *, refused: bool = False) -> Passes:
     return "anyone" if _ANYONE.search(word) and not refused else "unknown"
 
 
-def sections_of(config: Config) -> Iterator[Backend]:
+def iter_backends(config: Config) -> Iterator[Backend]:
     """Yield each reachable backend with its ``defaults``: the named ones, or the last above."""
     last_defaults: Directive | None = None
     named = {
@@ -343,7 +343,7 @@ _PROXIES: Final = {
 """Patterns of the servers that are other proxies: their names, or their default ports."""
 
 
-def proxy_of(backend: Backend, deployment: Deployment) -> str:
+def detect_proxy(backend: Backend, deployment: Deployment) -> str:
     """Return the proxy that all servers run, except a pooler beside each database."""
     database_addresses = (
         address for addresses in deployment.listening.values() for address in addresses
@@ -361,7 +361,7 @@ def proxy_of(backend: Backend, deployment: Deployment) -> str:
     return ""
 
 
-def store_of(backend: Backend, apis: set[str], deployment: Deployment) -> str | None:
+def detect_store(backend: Backend, apis: set[str], deployment: Deployment) -> str | None:
     """Return a backend's kind of store, by its check and then by its servers.
 
     ``apis`` are the ports of Patroni's REST API.
@@ -369,7 +369,7 @@ def store_of(backend: Backend, apis: set[str], deployment: Deployment) -> str | 
     check, servers = backend.check, backend.servers
     if check.kind in _PROTOCOL_CHECKS:
         return _PROTOCOL_CHECKS[check.kind]
-    check_ports = backend.asked_elsewhere
+    check_ports = backend.separate_check_ports
     if backend.mode == "http" and not check_ports:
         return None  # a web service
     if role := _ROLE.fullmatch(check.asks):

@@ -35,16 +35,22 @@ from sengu.models.base.files.placeholders import is_placeholder
 from sengu.models.base.files.programs import ConfiguredProgram
 from sengu.models.base.files.servers import Server
 from sengu.models.base.files.sourced import Sourced, as_name
-from sengu.models.haproxy.backends import Backend, ServerLine, proxy_of, sections_of, store_of
+from sengu.models.haproxy.backends import (
+    Backend,
+    ServerLine,
+    detect_proxy,
+    detect_store,
+    iter_backends,
+)
 from sengu.models.haproxy.config_sections import (
     PROXY,
     SERVER,
     Section,
-    application_section,
+    build_application_section,
+    build_store_section,
+    iter_servers,
     proxy_timeouts,
     route_clients,
-    servers_of,
-    store_section,
 )
 from sengu.models.mysql.config import is_managed
 from sengu.models.patroni.config import PATRONI_FILES, rest_api_ports
@@ -102,29 +108,29 @@ def _backends(deployment: Deployment) -> Iterator[Backend]:
     for config in deployment.of(HAPROXY_FILES):
         candidates = [
             backend
-            for backend in sections_of(config)
+            for backend in iter_backends(config)
             if backend.servers and len(backend.section.words) > 1  # a name is required
         ]
-        check_ports = {port for backend in candidates for port in backend.asked_elsewhere}
+        check_ports = {port for backend in candidates for port in backend.separate_check_ports}
         if deployment.of(PATRONI_FILES):
             apis |= {port for port in check_ports if is_placeholder(port)}
         for backend in candidates:
             ports = {server.address.port for server in backend.servers}
             is_interface = backend.check.kind == "httpchk" and ports <= apis | check_ports
-            proxy = proxy_of(backend, deployment)
-            store = None if is_interface or proxy else store_of(backend, apis, deployment)
+            proxy = detect_proxy(backend, deployment)
+            store = None if is_interface or proxy else detect_store(backend, apis, deployment)
             yield replace(backend, store=store, proxy=proxy)
 
 
 def _server_lists(deployment: Deployment, store: str) -> Iterator[Iterator[Server]]:
     """Yield the servers of each section for this kind of data store, except disabled ones."""
     for backend in backends(deployment):
-        if backend.store == store and not _is_floating(deployment, backend):
+        if backend.store == store and not _relies_on_failover_manager(deployment, backend):
             spare = [server.line for server in backend.servers if server.is_disabled]
-            yield (server for server in servers_of(backend) if server.lines[0] not in spare)
+            yield (server for server in iter_servers(backend) if server.lines[0] not in spare)
 
 
-def _is_floating(deployment: Deployment, backend: Backend) -> bool:
+def _relies_on_failover_manager(deployment: Deployment, backend: Backend) -> bool:
     """Return whether this section relies on a MySQL failover manager to reach the source.
 
     Such a section has at most one server: a floating address, or a slot that a script fills.
@@ -174,7 +180,7 @@ def _add(draft: Draft) -> None:
                     f"{place}: HAProxy's {backend.name}; simulated clients bypass it"
                 )
             elif name not in listen:
-                listen[name] = application_section(draft, backend, name)
+                listen[name] = build_application_section(draft, backend, name)
                 limits = limits or proxy_timeouts(draft, backend)
     files = draft.deployment.of(HAPROXY_FILES)
     if files and draft.stores and not any("haproxy" in use for use in draft.stores.values()):
@@ -194,12 +200,12 @@ def _store_sections(draft: Draft) -> Iterable[Section]:
         if store is None:
             continue
         place = draft.place(backend.section)
-        if _is_floating(draft.deployment, backend):
+        if _relies_on_failover_manager(draft.deployment, backend):
             if any(not server.is_disabled for server in backend.servers):
                 draft.guesses.append(f"that {backend.name} ({place}) follows the source")
             continue
         name = as_name(backend.section.words[1])
-        section = Section(name, store, backend, store_section(draft, backend, store))
+        section = Section(name, store, backend, build_store_section(draft, backend, store))
         first = sections.setdefault(name, section)
         if first.check != section.check:
             simulated = draft.place(first.backend.section)
@@ -231,15 +237,17 @@ def _proxy_ports(deployment: Deployment) -> set[str]:
     return {address.port for proxy in others for address in proxy.listens(deployment)}
 
 
-def _edits(deployment: Deployment, path: Sequence[str], value: str) -> Iterator[Edit]:
+def _iter_edits(deployment: Deployment, path: Sequence[str], value: str) -> Iterator[Edit]:
     """Yield edits of an option on each server, or on the section's ``default-server``."""
     for backend in backends(deployment):
         if as_name(backend.section.words[1]) == path[-2]:
-            edits = (_server_edit(backend, server, path[-1], value) for server in backend.servers)
+            edits = (
+                _build_server_edit(backend, server, path[-1], value) for server in backend.servers
+            )
             yield from {(edit.mark, edit.wanted): edit for edit in edits}.values()
 
 
-def _server_edit(backend: Backend, server: ServerLine, key: str, value: str) -> Edit:
+def _build_server_edit(backend: Backend, server: ServerLine, key: str, value: str) -> Edit:
     defaults = [line for line in server.above if line in backend.section.inside]
     option = server.option(key)
     if option is not None and option.mark in (server.line.mark, *(line.mark for line in defaults)):
@@ -275,13 +283,15 @@ def _to_configs(writer: DesignFileBuilder, store: str) -> Iterator[Config]:
                 first, others = servers.short_form
                 hosts = (getattr(servers, first), *getattr(servers, others))
                 listen_path = [*path, "listen", port]
-                sections.append(_listen_section(writer, listen_path, port, listen, hosts, block))
+                sections.append(
+                    _build_listen_section(writer, listen_path, port, listen, hosts, block)
+                )
         if len(sections) > 1 or not block:
             yield writer.config(HAPROXY_FILES, path, sections)
             yield writer.unit("haproxy", proxy, path)
 
 
-def _listen_section(
+def _build_listen_section(
     writer: DesignFileBuilder,
     path: Sequence[str],
     name: str,
@@ -321,7 +331,7 @@ server <member> <address>:5432 check port 8008"""
 """The file that confd writes in Patroni's image (``extras/confd/templates/haproxy.tmpl``)."""
 
 
-def _in_container(container: Container) -> Iterator[Directive]:
+def _read_container(container: Container) -> Iterator[Directive]:
     if "PATRONI_SCOPE" in container.variables:
         yield with_mark(_read(_PATRONI_IMAGE_CONFIG, ""), container.mark)
 
@@ -339,10 +349,10 @@ HAPROXY_FILES: Final = ConfiguredProgram(
     block="haproxy",
     locate=_locate,
     add=_add,
-    in_container=_in_container,
+    in_container=_read_container,
     before=_server_lists,
     tuned=("inter", "fastinter", "downinter", "fall", "rise"),
-    edits=_edits,
+    edits=_iter_edits,
     written=_to_configs,
     listens=_listen_addresses,
 )

@@ -41,7 +41,7 @@ class Section(NamedTuple):
         return {key: option.value for key, option in self.options.items() if key != "backup"}
 
 
-def servers_of(backend: Backend) -> Iterator[Server]:
+def iter_servers(backend: Backend) -> Iterator[Server]:
     """Yield the servers of a section, with their names and addresses."""
     for server in backend.servers:
         _, name, *rest = server.line.words
@@ -56,7 +56,7 @@ def servers_of(backend: Backend) -> Iterator[Server]:
                 )
 
 
-def store_section(draft: Draft, backend: Backend, store: str) -> dict[str, Any]:
+def build_store_section(draft: Draft, backend: Backend, store: str) -> dict[str, Any]:
     """Return the ``listen`` block of a data store: its health check and backup servers."""
     check, servers = backend.check, backend.servers
     block: dict[str, Any] = {
@@ -79,7 +79,7 @@ def store_section(draft: Draft, backend: Backend, store: str) -> dict[str, Any]:
     return (
         block
         | _check_options(draft, backend)
-        | _backup_servers(draft, backend, draft.servers_of(store))
+        | _backup_servers(draft, backend, draft.iter_servers(store))
     )
 
 
@@ -109,21 +109,21 @@ def _can_route_writes(draft: Draft, section: Section) -> bool:
         return False
     if backend.check.passes == "leader" or store not in draft.blocks.get("mysql", ()):
         return True
-    lacks_source = draft.servers_of(store)[0] in _unlisted_servers(draft, backend, store)
+    lacks_source = draft.iter_servers(store)[0] in _unlisted_servers(draft, backend, store)
     return not (lacks_source or draft.has_co_primaries)
 
 
 def _unlisted_servers(draft: Draft, backend: Backend, store: str) -> list[str]:
     """Return the servers of a store that a section lacks; none if it lists an unknown one."""
-    listed = {as_name(draft.machine(server.aliases)) for server in servers_of(backend)}
-    servers = draft.servers_of(store)
+    listed = {as_name(draft.machine(server.aliases)) for server in iter_servers(backend)}
+    servers = draft.iter_servers(store)
     matched = {host for host in servers if listed & {*map(as_name, draft.aliases(host))}}
     if len(matched) < len(listed) or "" in listed:
         return []
     return [host for host in servers if host not in matched and host not in draft.assumed_hosts]
 
 
-def application_section(draft: Draft, backend: Backend, listen: str) -> dict[str, Any]:
+def build_application_section(draft: Draft, backend: Backend, listen: str) -> dict[str, Any]:
     """Return a ``listen`` block whose servers become an application behind HAProxy.
 
     They have no files, so their hosts count as assumed.
@@ -131,7 +131,7 @@ def application_section(draft: Draft, backend: Backend, listen: str) -> dict[str
     name = listen
     while name in (*draft.services, *draft.stores, "app"):
         name += "-servers"
-    machines = (draft.machine(server.aliases) for server in servers_of(backend))
+    machines = (draft.machine(server.aliases) for server in iter_servers(backend))
     named = (host or f"{name}{number}" for number, host in enumerate(machines, 1))
     hosts = [*dict.fromkeys(map(draft.host, islice(named, MAX_HOSTS)))]
     if (backend.store or backend.check.passes == "leader") and len(hosts) > 1:
@@ -164,7 +164,7 @@ def _backup_servers(draft: Draft, backend: Backend, servers: Sequence[str]) -> d
     lines = [server.line for server in backend.servers if server.option("backup")]
     machines = [
         draft.machines.find(listed.aliases)
-        for listed in servers_of(backend)
+        for listed in iter_servers(backend)
         if listed.lines[0] in lines
     ]
     hosts = [host for host in map(as_name, machines) if host in servers]

@@ -12,7 +12,7 @@ from typing import Final, Literal
 from sengu.models.base.hosts.process import Process
 from sengu.models.base.network.connection import Port, call_outcome
 from sengu.models.haproxy.spec import HaproxySpec, ListenSpec
-from sengu.models.haproxy.system import connects_for
+from sengu.models.haproxy.system import connect_timeout_ns
 from sengu.sim.grid import Regular
 from sengu.sim.network import Network
 from sengu.sim.state import Entity, computed, hidden, state
@@ -145,7 +145,7 @@ class HealthCheck(Entity):
         inter_ns, options = self.spec.inter, self.options
         if finding == "unreachable":
             has_limit = options.timeout_check is not None
-            return connects_for(inter_ns, options.timeout_connect, timeout_check=has_limit)
+            return connect_timeout_ns(inter_ns, options.timeout_connect, timeout_check=has_limit)
         return inter_ns if options.timeout_check is None else options.timeout_check
 
     # Checks ----------------------------------------------------------------------------------

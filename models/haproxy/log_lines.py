@@ -12,7 +12,7 @@ from typing import Final
 from sengu.models.base.log_lines import LogContext, LogLine, ProgramLog
 
 
-def _values(words: Mapping[str, str], scene: LogContext) -> Mapping[str, str]:
+def _extract_fields(words: Mapping[str, str], scene: LogContext) -> Mapping[str, str]:
     backend, _, server = words.get("server", "").partition("/")
     return {"backend": backend, "server": server.rpartition("@")[2], "kind": "proxy"}
 
@@ -24,7 +24,7 @@ HAPROXY_LOG: Final = ProgramLog(
     tags=("haproxy",),
     form=r"\[(?:NOTICE|WARNING|ALERT)\]\s+(?:\d+/\d+ )?\(\d+\) : ",
     file="haproxy.log",
-    values=_values,
+    values=_extract_fields,
     lines=(
         LogLine(
             "UP", "Server {backend}/{server} is UP", "published", at="UP",

@@ -59,7 +59,7 @@ class Proxies:
     @property
     def lanes(self) -> list[Lane]:
         """The timeline lane of each instance."""
-        return [_lane_of(proxy) for _, proxy in sorted(self.by_host.items())]
+        return [_build_lane(proxy) for _, proxy in sorted(self.by_host.items())]
 
     @property
     def retained_state(self) -> None:
@@ -102,7 +102,7 @@ def backend_resolver(
     return resolve
 
 
-def _lane_of(haproxy: Haproxy) -> Lane:
+def _build_lane(haproxy: Haproxy) -> Lane:
     """Return the timeline lane of an HAProxy: whether every section has a server that is up."""
 
     def state() -> str:

@@ -11,7 +11,7 @@ from sengu.models.base.files.placeholders import is_filled_in
 from sengu.models.base.files.values import TimeSetting, format_seconds, read_int, time_setting
 from sengu.models.haproxy.backends import Backend, ServerLine
 from sengu.models.haproxy.config import backends
-from sengu.models.haproxy.system import connects_for
+from sengu.models.haproxy.system import connect_timeout_ns
 from sengu.models.patroni.config import PATRONI_FILES, rest_api_ports, timer
 from sengu.models.redis.config import REDIS_FILES, is_multi_master
 from sengu.models.sentinel.config import SENTINEL_FILES
@@ -40,7 +40,7 @@ def _detection_time(backend: Backend, server: ServerLine) -> tuple[float, str]:
     fall = read_int(server.option("fall"), 3)
     connect = time_setting("", backend.setting("timeout", "connect"), inter.value_s, unit="ms")
     has_limit = backend.setting("timeout", "check")
-    wait_s = connects_for(inter.value_s, connect.value_s, timeout_check=has_limit)
+    wait_s = connect_timeout_ns(inter.value_s, connect.value_s, timeout_check=has_limit)
     longest_s = inter.value_s + fall * wait_s + (fall - 1) * fast.value_s
     values = (
         f"{inter} + fall {fall} × {format_seconds(wait_s)} "
@@ -91,7 +91,7 @@ def sessions_stay(deployment: Deployment) -> Iterator[Breach]:
     """Find leader backends without ``on-marked-down shutdown-sessions``."""
     for backend in _leader_backends(deployment):
         for server in backend.checked:
-            if server.option("on-marked-down") is None and server.has_all:
+            if server.option("on-marked-down") is None and server.has_known_options:
                 values = f"{backend.name} has no on-marked-down"
                 line = server.above[0] if server.above else server.line
                 default_server = backend.section.last("default-server")
@@ -224,7 +224,7 @@ def servers_not_checked(deployment: Deployment) -> Iterator[Breach]:
             server
             for server in backend.servers
             if not server.checked
-            and server.has_all
+            and server.has_known_options
             and not (backend.checked and server.option("backup"))
         ]
         if backend.store and backend.count > 1 and unchecked:

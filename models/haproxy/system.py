@@ -17,7 +17,7 @@ if TYPE_CHECKING:
 _Time = TypeVar("_Time", int, float)
 
 
-def connects_for(inter: _Time, timeout_connect: _Time, *, timeout_check: object) -> _Time:
+def connect_timeout_ns(inter: _Time, timeout_connect: _Time, *, timeout_check: object) -> _Time:
     """Return the connect timeout of a health check.
 
     ``timeout_check`` is truthy if ``timeout check`` is set. Source: ``src/check.c``, and ``timeout

@@ -22,7 +22,9 @@ def start_keepalived(ground: Infrastructure, context: BuildContext) -> Addresses
             ground, name, lambda announce: _start_instances(ground, context, name, spec, announce)
         )
 
-    return Addresses((start(*item) for item in sorted(ground.design.keepalived.items())), _lane_of)
+    return Addresses(
+        (start(*item) for item in sorted(ground.design.keepalived.items())), _build_lane
+    )
 
 
 def _start_instances(
@@ -41,7 +43,7 @@ def _start_instances(
                 f"{process.path}/{name}/{script}",
                 process,
                 script_spec,
-                _script_check(context, script_spec, host),
+                _make_script_check(context, script_spec, host),
             )
             for script, script_spec in sorted(spec.track_script.items())
         )
@@ -54,7 +56,7 @@ def _start_instances(
     return tuple(instances)
 
 
-def _script_check(
+def _make_script_check(
     context: BuildContext, script: TrackScriptSpec, host: str
 ) -> Callable[[], bool | None]:
     """Return a function that runs a script on a host: True, False, or None for a timeout."""
@@ -82,7 +84,7 @@ def _script_check(
     return check
 
 
-def _lane_of(instance: VrrpInstance, group: str) -> Lane:
+def _build_lane(instance: VrrpInstance, group: str) -> Lane:
     """Return the timeline lane of one host: whether it holds the address, alone or not."""
 
     def state() -> str:

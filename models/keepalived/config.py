@@ -26,7 +26,7 @@ from sengu.models.base.files.programs import ConfiguredProgram, line_pattern
 from sengu.models.base.files.servers import Server
 from sengu.models.base.files.sourced import ASSUMED, Sourced, Values, as_name
 from sengu.models.keepalived.braces import read_braces
-from sengu.models.keepalived.config_hosts import PROXIES, hosts_of, locate
+from sengu.models.keepalived.config_hosts import PROXIES, find_hosts, locate
 from sengu.models.keepalived.config_instance import TRACKED, TRACKS, Instance
 
 if TYPE_CHECKING:
@@ -170,15 +170,15 @@ def _higher_prio_advert_option(draft: Draft, sharing: list[Instance]) -> dict[st
     ranked = sorted(sharing, key=lambda instance: instance.priority)
     lines = []
     for instance in ranked[:-1] or ranked:
-        line = _setting(instance, "higher_prio_send_advert", "vrrp_higher_prio_send_advert")
-        strict = _setting(instance, "strict_mode", "vrrp_strict")
+        line = _find_setting(instance, "higher_prio_send_advert", "vrrp_higher_prio_send_advert")
+        strict = _find_setting(instance, "strict_mode", "vrrp_strict")
         if line is None or not _is_enabled(line) or (strict and _is_enabled(strict)):
             return {}
         lines.append(line)
     return {"higher-prio-send-advert": Sourced("yes", draft.origin(*lines))}
 
 
-def _setting(instance: Instance, name: str, global_name: str) -> Directive | None:
+def _find_setting(instance: Instance, name: str, global_name: str) -> Directive | None:
     return instance.line.last(name) or instance.root.at("global_defs", global_name)
 
 
@@ -244,7 +244,7 @@ def _server_lists(deployment: Deployment, store: str) -> Iterator[Iterable[Serve
     if store == "mysql" and _vip_target(deployment) == "store":
         yield (
             server
-            for server in hosts_of(instances_of_first_address(deployment))
+            for server in find_hosts(instances_of_first_address(deployment))
             if server.aliases.addresses
         )
 
@@ -281,7 +281,7 @@ def _to_configs(writer: DesignFileBuilder, store: str) -> Iterator[Config]:
             yield writer.config(KEEPALIVED_FILES, path, [*scripts, instance])
 
 
-def _edits(deployment: Deployment, path: Sequence[str], value: str) -> Iterator[Edit]:
+def _iter_edits(deployment: Deployment, path: Sequence[str], value: str) -> Iterator[Edit]:
     """Yield edits of the named script, or of the instances that share the address."""
     key, written = path[-1].replace("-", "_"), format_like(value, "", "s")
     wanted = f"{key} {written}"
@@ -308,7 +308,7 @@ _ADVERT_INT: Final = (
 )
 
 
-def _commands(values: Values, deployment: Deployment | None) -> Iterator[str]:
+def _iter_commands(values: Values, deployment: Deployment | None) -> Iterator[str]:
     """Yield the steps to change ``advert_int`` safely.
 
     VRRP version 2 drops advertisements with another interval (``keepalived/vrrp/vrrp.c``,
@@ -323,7 +323,7 @@ def _commands(values: Values, deployment: Deployment | None) -> Iterator[str]:
         yield from _ADVERT_INT
 
 
-def _in_container(container: Container) -> Iterator[Directive]:
+def _read_container(container: Container) -> Iterator[Directive]:
     """Yield the file of osixia/keepalived (``assets/keepalived.conf``, ``default.yaml``)."""
     if container.image == "osixia/keepalived":
         lines = (
@@ -351,12 +351,12 @@ KEEPALIVED_FILES: Final = ConfiguredProgram(
     addresses=(("unicast_src_ip",), ("mcast_src_ip",)),
     block="keepalived",
     images="keepalived",
-    in_container=_in_container,
+    in_container=_read_container,
     locate=_locate,
     add=_add,
     before=_server_lists,
     written=_to_configs,
     tuned=("advert-int", "interval", "timeout", "fall", "rise", "weight"),
-    edits=_edits,
-    commands=_commands,
+    edits=_iter_edits,
+    commands=_iter_commands,
 )

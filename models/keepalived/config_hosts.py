@@ -37,13 +37,13 @@ def locate(
     elif target == "store" and len(stores) == 1:
         members = _match_members(inventory, configs, sharing, stores[0])
     else:
-        members = [*_on_own_hosts(inventory, configs, sharing)]
+        members = [*_assign_own_hosts(inventory, configs, sharing)]
         if proxy:
             inventory.add(replace(proxy, members=members))
     inventory.add(Group("keepalived", members, "address", title="keepalived"))
 
 
-def hosts_of(sharing: Iterable[Instance]) -> list[Server]:
+def find_hosts(sharing: Iterable[Instance]) -> list[Server]:
     """Return the hosts of the instances and of their unicast peers; at least two."""
     servers: list[Server] = []
     peers: dict[str, Directive] = {}
@@ -66,10 +66,12 @@ def hosts_of(sharing: Iterable[Instance]) -> list[Server]:
     return servers
 
 
-def _names(inventory: Inventory, configs: Sequence[Config], sharing: list[Instance]) -> list[str]:
+def _resolve_host_names(
+    inventory: Inventory, configs: Sequence[Config], sharing: list[Instance]
+) -> list[str]:
     """Return the host of each instance and peer, by address or path; empty if unknown."""
     path_hosts = inventory.hosts_by_path(configs) if len(configs) == len(sharing) else []
-    names = (inventory.machine(server.aliases) for server in hosts_of(sharing))
+    names = (inventory.machine(server.aliases) for server in find_hosts(sharing))
     return [name or path_host or "" for name, path_host in zip_longest(names, path_hosts)]
 
 
@@ -77,7 +79,7 @@ def _match_members(
     inventory: Inventory, configs: Sequence[Config], sharing: list[Instance], group: Group
 ) -> list[Member]:
     """Match each instance to a member of the group; a single file applies to all proxies."""
-    names = [as_name(name) for name in _names(inventory, configs, sharing)]
+    names = [as_name(name) for name in _resolve_host_names(inventory, configs, sharing)]
     is_proxy = group.block in PROXIES
     if not {*names} <= {*group.hosts} and not is_proxy:
         inventory.guesses.append("that keepalived runs on the database servers")
@@ -89,11 +91,11 @@ def _match_members(
     return [members[host] for host in dict.fromkeys(hosts) if host]
 
 
-def _on_own_hosts(
+def _assign_own_hosts(
     inventory: Inventory, configs: Sequence[Config], sharing: list[Instance]
 ) -> Iterator[Member]:
     """Yield a host for each instance and peer, even if its file names none."""
-    names, servers = _names(inventory, configs, sharing), hosts_of(sharing)
+    names, servers = _resolve_host_names(inventory, configs, sharing), find_hosts(sharing)
     rows = zip_longest(names, _directory_names(sharing), servers, sharing)
     for position, (name, directory, server, instance) in enumerate(rows, 1):
         lines = server.lines or ([instance.line] if instance and len(sharing) > 1 else [])

@@ -23,7 +23,7 @@ def _comparable_instances(deployment: Deployment) -> list[Instance]:
     return [instance for instance in instances(deployment) if instance.is_filled_in]
 
 
-def _peers(instance: Instance, candidates: list[Instance]) -> list[Instance]:
+def _find_peers(instance: Instance, candidates: list[Instance]) -> list[Instance]:
     """Return the instances on other hosts that share the address; each host has its own file."""
     return [
         other
@@ -65,7 +65,7 @@ def equal_priority(deployment: Deployment) -> Iterator[Breach]:
     """Find the same ``priority`` on two hosts, including the default."""
     comparable = _comparable_instances(deployment)
     for index, instance in enumerate(comparable):
-        for other in _peers(instance, comparable[:index]):
+        for other in _find_peers(instance, comparable[:index]):
             if other.priority == instance.priority:
                 mark = (instance.line.last("priority") or instance.line).mark
                 values = f"{instance.name}: priority {instance.priority} on both hosts"
@@ -93,7 +93,7 @@ def weight_moves_nothing(deployment: Deployment) -> Iterator[Breach]:
     """
     comparable = _comparable_instances(deployment)
     for instance in comparable:
-        others = _peers(instance, comparable)
+        others = _find_peers(instance, comparable)
         for name, line in instance.weights.items():
             lowest = instance.max_priority - abs(read_int(line, 0))
             weight = f"{name} has weight {line.value}"
@@ -185,7 +185,7 @@ def both_have_the_address(deployment: Deployment) -> Iterator[Breach]:
     """Find a different ``virtual_router_id``, or a different ``advert_int`` in VRRP version 2."""
     comparable = _comparable_instances(deployment)
     for index, instance in enumerate(comparable):
-        for other in _peers(instance, comparable[:index]):
+        for other in _find_peers(instance, comparable[:index]):
             if instance.addresses and instance.router != other.router:
                 values = f"{instance.name}: virtual_router_id {instance.router} and {other.router}"
                 line, router_id = instance.line.last("virtual_router_id"), other.router

@@ -127,7 +127,9 @@ def _assume_zones(draft: Draft, sets: list[PodSet], pods: list[str], servers: li
     """Spread the pods that have a zone constraint, and put all others in one zone."""
     pinned = [as_name(zone.value) for pod_set in sets for zone in pod_set.zones]
     zones = [*dict.fromkeys((*pinned, *_ASSUMED_ZONES[len({*pinned}) :]))]
-    spread = [pod_set.pods for pod_set in sets if pod_set.in_zones or len(pod_set.zones) == 1]
+    spread = [
+        pod_set.pods for pod_set in sets if pod_set.spreads_over_zones or len(pod_set.zones) == 1
+    ]
     if spread:
         draft.zones |= dict.fromkeys(pods, zones[0]) | dict(
             zip(servers, cycle(zones), strict=False)

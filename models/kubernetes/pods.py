@@ -82,7 +82,7 @@ class PodSet:
     uncertain: tuple[str, ...] = ()
 
     @property
-    def in_zones(self) -> bool:
+    def spreads_over_zones(self) -> bool:
         """Whether they are spread over zones where possible."""
         return any(key in _ZONES for key, _ in self.apart)
 

@@ -195,7 +195,7 @@ def pods_on_one_node(deployment: Deployment) -> Iterator[Breach]:
 )
 def no_eviction_allowed(deployment: Deployment) -> Iterator[Breach]:
     """Find a ``minAvailable`` that equals the number of pods, or a ``maxUnavailable`` of 0."""
-    for budget, count in _budgets(deployment):
+    for budget, count in _iter_budgets(deployment):
         min_available, max_unavailable = budget.last("minAvailable"), budget.last("maxUnavailable")
         if max_unavailable is not None and max_unavailable.value in ("0", "0%"):
             yield Breach(
@@ -212,7 +212,7 @@ def no_eviction_allowed(deployment: Deployment) -> Iterator[Breach]:
             )
 
 
-def _budgets(deployment: Deployment) -> Iterator[tuple[Directive, int]]:
+def _iter_budgets(deployment: Deployment) -> Iterator[tuple[Directive, int]]:
     """Yield each budget with the number of pods that it selects; 0 if these are unknown."""
     sets = pod_sets(deployment)
     yield from ((entry.budget, len(entry.pods)) for entry in sets if entry.budget is not None)

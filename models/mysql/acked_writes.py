@@ -94,9 +94,9 @@ class AckedWrites:
         self.authoritative = server
         self.count_losses()
 
-    def reverted_to(self, server: Transactions) -> None:
+    def revert_to(self, server: Transactions) -> None:
         """Make ``server`` authoritative again. The writes that it has no longer count as lost."""
-        gtids = server.received_now()
+        gtids = server.received_gtids()
         for stream in self._streams():
             count = gtids.count(stream)
             self._lost[stream] = [
@@ -106,9 +106,9 @@ class AckedWrites:
         self.count_losses()
 
     def _authoritative_set(self) -> GtidSet | None:
-        return None if self.authoritative is None else self.authoritative.received_now()
+        return None if self.authoritative is None else self.authoritative.received_gtids()
 
-    def _lost_now(self, stream: Stream, gtids: GtidSet | None) -> list[Interval]:
+    def _find_lost_intervals(self, stream: Stream, gtids: GtidSet | None) -> list[Interval]:
         """Return the lost intervals of a stream, given the authoritative server's ``gtids``."""
         lost = self._lost[stream]
         if self.authoritative is None or gtids is None:
@@ -131,14 +131,14 @@ class AckedWrites:
     def lost(self) -> float:
         """The number of acknowledged writes lost so far."""
         gtids = self._authoritative_set()
-        return sum(_length(self._lost_now(stream, gtids)) for stream in self._streams())
+        return sum(_length(self._find_lost_intervals(stream, gtids)) for stream in self._streams())
 
     def count_losses(self) -> None:
         """Count the writes lost so far, and notify the listeners."""
         gtids = self._authoritative_set()
         for stream in self._streams():
             before = _length(self._lost[stream])
-            self._lost[stream] = self._lost_now(stream, gtids)
+            self._lost[stream] = self._find_lost_intervals(stream, gtids)
             self._notify(stream.source, _length(self._lost[stream]) - before)
 
     def _notify(self, source: str, count: float) -> None:
@@ -153,9 +153,9 @@ class AckedWrites:
         """The number of writes acknowledged so far."""
         return sum(self.counts[stream].at(self.kernel.now) for stream in self._streams())
 
-    def missing(self, server: Transactions, others: Iterable[Transactions]) -> float:
+    def count_missing(self, server: Transactions, others: Iterable[Transactions]) -> float:
         """Return the number of acknowledged writes that ``server`` has and the ``others`` lack."""
-        gtids, other_sets = server.received_now(), [other.received_now() for other in others]
+        gtids, other_sets = server.received_gtids(), [other.received_gtids() for other in others]
         return sum(
             max(
                 0.0,
@@ -168,10 +168,10 @@ class AckedWrites:
     def balance(self, others: tuple[Transactions, ...]) -> Balance:
         """Return the acknowledged writes by outcome; ``others`` are all the other servers."""
         gtids = self._authoritative_set() or GtidSet()
-        sets = [other.received_now() for other in others if other is not self.authoritative]
+        sets = [other.received_gtids() for other in others if other is not self.authoritative]
         safe = at_risk = 0.0
         for stream in self._streams():
-            lost = self._lost_now(stream, gtids)
+            lost = self._find_lost_intervals(stream, gtids)
             present = min(gtids.count(stream), self.counts[stream].at(self.kernel.now))
             copied = min(present, max((other.count(stream) for other in sets), default=0.0))
             safe += copied - _length(lost, below=copied)

@@ -11,7 +11,7 @@ from sengu.models.mysql.server import MySqlServer
 MySqlTarget: TypeAlias = ServerTarget[MySqlServer, MySqlRunbook]
 
 
-def _slave_status(target: MySqlTarget) -> dict[str, str] | None:
+def _get_slave_status(target: MySqlTarget) -> dict[str, str] | None:
     server = target.server
     if server.master is None:
         return None
@@ -37,7 +37,7 @@ _COMMANDS_5_7: Final = (
     ),
     Command(
         "SHOW SLAVE STATUS",
-        _slave_status,
+        _get_slave_status,
         "`None` for a master; otherwise a dict with `Master_Host`, `Slave_IO_Running` and "
         "`Slave_SQL_Running`",
     ),
@@ -59,8 +59,8 @@ _COMMANDS_5_7: Final = (
 )
 
 
-def _replica_status(target: MySqlTarget) -> dict[str, str] | None:
-    status = _slave_status(target)
+def _get_replica_status(target: MySqlTarget) -> dict[str, str] | None:
+    status = _get_slave_status(target)
     renames = {
         key.replace("Master", "Source").replace("Slave", "Replica"): key for key in status or ()
     }
@@ -71,7 +71,7 @@ MYSQL_COMMANDS: Final = (
     *_COMMANDS_5_7,
     Command(
         "SHOW REPLICA STATUS",
-        _replica_status,
+        _get_replica_status,
         "the same as `SHOW SLAVE STATUS`, with `Source_Host`, `Replica_IO_Running` and "
         "`Replica_SQL_Running`",
     ),

@@ -59,13 +59,13 @@ _PER_SERVER: Final = (
 
 def mysql_servers(deployment: Deployment) -> Iterator[Directive]:
     """Yield the effective options of each server."""
-    return (server for config in server_files(deployment) for server in servers_of(config.root))
+    return (server for config in server_files(deployment) for server in parse_servers(config.root))
 
 
 def servers_with_aliases(deployment: Deployment) -> Iterator[tuple[Config, Directive, HostAliases]]:
     """Yield each server with its file and the aliases of its machine."""
     for config in server_files(deployment):
-        for server, aliases in zip(servers_of(config.root), own_aliases(config), strict=True):
+        for server, aliases in zip(parse_servers(config.root), own_aliases(config), strict=True):
             # The wsrep_node_name in a copied file may be that of another declared host.
             yield config, server, aliases._replace(names=config.hosts or aliases.names)
 
@@ -74,7 +74,7 @@ def server_files(deployment: Deployment) -> list[Config]:
     """Return the option files, each followed by the nearest ``mysqld-auto.cnf``."""
     settings, files = topology_lines(deployment, "set"), deployment.of(MYSQL_FILES)
     hosts = {ALL, *(host for config in files for host in config.hosts)} if settings else set()
-    configs = [_with_script_options(config, settings, hosts) for config in files]
+    configs = [_add_script_options(config, settings, hosts) for config in files]
     persisted = [config for config in configs if _is_persisted(config.name)]
     option_files = [config for config in configs if not _is_persisted(config.name)]
     if len(option_files) < len(persisted):
@@ -91,7 +91,7 @@ def server_files(deployment: Deployment) -> list[Config]:
     return option_files
 
 
-def _with_script_options(config: Config, settings: Sequence[Directive], hosts: set[str]) -> Config:
+def _add_script_options(config: Config, settings: Sequence[Directive], hosts: set[str]) -> Config:
     """Add the options that scripts set. A declared instance counts as a server without any."""
     options = tuple(
         option
@@ -100,7 +100,7 @@ def _with_script_options(config: Config, settings: Sequence[Directive], hosts: s
         if line.value in (ALL, *config.hosts)
         or not (line.value in hosts or option.words[0] in _PER_SERVER)
     )
-    if not (options if servers_of(config.root) else config.instance):
+    if not (options if parse_servers(config.root) else config.instance):
         return config
     return _append_sections(config, Directive(("mysqld",), config.root.mark, options))
 
@@ -129,7 +129,7 @@ def timeout_edit(line: Directive | None, above: Directive, name: str, written: s
     return Edit(mark, change if line else insert_line_after(wanted), wanted)
 
 
-def servers_of(root: Directive) -> list[Directive]:
+def parse_servers(root: Directive) -> list[Directive]:
     """Return the servers of an option file, each with its sections merged.
 
     A client's file has none. With ``mysqld_multi``, each server has a numbered section in addition
@@ -327,7 +327,7 @@ MYSQL_FILES: Final = ConfiguredProgram(
     # Variables"
     new_words=VersionMarkers("mysql", "8.0.26", re.compile(r"(.+-)?(source|replicas?)(-.+)?")),
     versions=("mysql", "mariadb"),
-    machines=servers_of,
+    machines=parse_servers,
     addresses=(
         *(("report-host",), ("group-replication-local-address",), ("wsrep-node-address",)),
         ("bind-address",),

@@ -49,19 +49,19 @@ class CrashRecovery(Entity):
         logged_ns, data_ns, commits = now, now, 0.0
         level = spec.innodb_flush_log_at_trx_commit
         if level == 0 or (power_lost and level == 2):
-            data_ns -= round(self._uniform("innodb-log") * NS_PER_S)
+            data_ns -= round(self._draw_uniform("innodb-log") * NS_PER_S)
         if power_lost and spec.commits_per_sync == 0:
             stream = self.kernel.stream(self.server.path, "unsynced-binlog")
             logged_ns -= spec.unsynced_binlog.sample_ns(stream)
         elif power_lost and spec.commits_per_sync > 1:
-            commits = self._uniform("unsynced-commits") * spec.commits_per_sync
+            commits = self._draw_uniform("unsynced-commits") * spec.commits_per_sync
         own_count = self.server.own_count
         acked, in_tables = own_count.at(now), own_count.at(data_ns)
         logged = max(0.0, own_count.at(logged_ns) - commits)
         if self.server.truncate_logs(logged=logged, in_tables=in_tables):
             self.server.record_truncation(binlog=acked - logged, tables=acked - in_tables)
 
-    def _uniform(self, purpose: str) -> float:
+    def _draw_uniform(self, purpose: str) -> float:
         return self.kernel.stream(self.server.path, purpose).uniform()
 
     def started(self) -> None:

@@ -132,7 +132,7 @@ def _add(draft: Draft) -> None:
     if not (members := draft.groups.get(("mysql", STORE))):
         return
     sections = [*mysql_servers(draft.deployment)]
-    group: dict[str, Any] = {"version": _version(draft, sections)}
+    group: dict[str, Any] = {"version": _choose_version(draft, sections)}
     group |= draft.role_options(members.hosts, "master", "slaves")
     # A design has one set of options. For semi-sync, the source's and any replica's count.
     for section in sorted(
@@ -200,7 +200,7 @@ def release_origin(draft: Draft) -> str:
     return "" if release is None else draft.origin(release.line) if release.line else "--version"
 
 
-def _version(draft: Draft, sections: Sequence[Directive]) -> Sourced:
+def _choose_version(draft: Draft, sections: Sequence[Directive]) -> Sourced:
     version = simulated_version(draft.deployment)
     if any(is_mariadb(draft.deployment, server) for server in sections):
         return Sourced(version, "MariaDB is simulated as the nearest version of MySQL")
@@ -262,14 +262,14 @@ def net_timeout_name(deployment: Deployment | None) -> str:
     return "replica_net_timeout" if is_new else "slave_net_timeout"
 
 
-def _edits(deployment: Deployment, path: Sequence[str], value: str) -> Iterator[Edit]:
+def _iter_edits(deployment: Deployment, path: Sequence[str], value: str) -> Iterator[Edit]:
     name, written = net_timeout_name(deployment), format_like(value, "", "s")
     for server in mysql_servers(deployment):
         if server.inside:
             yield timeout_edit(net_timeout_line(server), server.inside[0], name, written)
 
 
-def _commands(values: Values, deployment: Deployment | None) -> Iterator[str]:
+def _iter_commands(values: Values, deployment: Deployment | None) -> Iterator[str]:
     """Yield commands that set the timeout, and the heartbeat, which does not follow it.
 
     Source: "CHANGE REPLICATION SOURCE TO", SOURCE_HEARTBEAT_PERIOD.
@@ -292,6 +292,6 @@ REPLICATION_FILES: Final = ConfiguredProgram(
     locate=_locate,
     add=_add,
     tuned=("slave-net-timeout",),
-    edits=_edits,
-    commands=_commands,
+    edits=_iter_edits,
+    commands=_iter_commands,
 )

@@ -86,7 +86,13 @@ class IoThread(Entity):
         up: PathState = "open"
         idle: Attempt = "idle"
         Watch(kernel, f"{self.path}/wire", lambda: self._path_state, self._on_path_change, up)
-        Watch(kernel, f"{self.path}/outlook", lambda: self._attempt, self._on_attempt_change, idle)
+        Watch(
+            kernel,
+            f"{self.path}/outlook",
+            lambda: self._attempt_outcome,
+            self._on_attempt_change,
+            idle,
+        )
         Watch(kernel, f"{self.path}/flows", lambda: self.flows, self._on_flow_change, False)
         Watch(
             kernel, f"{self.path}/silent", lambda: self._is_silent, self._on_silence_change, False
@@ -150,7 +156,7 @@ class IoThread(Entity):
         return closed or self.net_timeout.due
 
     @property
-    def _attempt(self) -> Attempt:
+    def _attempt_outcome(self) -> Attempt:
         """The outcome of an attempt to connect now."""
         master = self.server.master
         if self.running != "Connecting" or master is None or not self.server.process.running:
@@ -189,16 +195,18 @@ class IoThread(Entity):
         self._set_status("Connecting")
         spec = self.server.spec
         self.retry_limit.arm(self.kernel.now + spec.retry_count * spec.master_connect_retry)
-        self.retries_for = attempt = self._attempt
+        self.retries_for = attempt = self._attempt_outcome
         if attempt == "answered":
             self._connect()
         elif attempt == "silent":
             # The first SYN of the attempt has just been lost.
-            self.retry.regrid(self._grid(self.kernel.now, attempt))
+            self.retry.regrid(self._build_grid(self.kernel.now, attempt))
         else:
-            self.retry.regrid(self._grid(self.kernel.now + spec.master_connect_retry, attempt))
+            self.retry.regrid(
+                self._build_grid(self.kernel.now + spec.master_connect_retry, attempt)
+            )
 
-    def _grid(self, first_ns: int, attempt: Attempt) -> Grid:
+    def _build_grid(self, first_ns: int, attempt: Attempt) -> Grid:
         """Return the schedule of connection attempts from ``first_ns`` on."""
         spec, master = self.server.spec, self.server.master
         if attempt != "silent" or master is None:
@@ -213,11 +221,11 @@ class IoThread(Entity):
         if attempt not in ("idle", self.retries_for):
             self.retries_for = attempt
             self.retry.regrid(
-                self._grid(self.retry.grid.first_tick_after(self.kernel.now), attempt)
+                self._build_grid(self.retry.grid.first_tick_after(self.kernel.now), attempt)
             )
 
     def _may_connect(self) -> bool:
-        return self._attempt == "answered"
+        return self._attempt_outcome == "answered"
 
     def _connect(self) -> None:
         master = self.server.master
@@ -243,7 +251,7 @@ class IoThread(Entity):
         the new transactions with those numbers.
         """
         acked_writes, source = self.server.acked_writes, master.address
-        received, offered = self.server.received_now(), master.offered_at(self.kernel.now)
+        received, offered = self.server.received_gtids(), master.offered_gtids_at(self.kernel.now)
         highest = acked_writes.highest_number(received, source)
         if whole(highest) > whole(acked_writes.highest_number(offered, source)):
             return True

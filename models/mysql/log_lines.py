@@ -11,7 +11,7 @@ if TYPE_CHECKING:
     from sengu.models.mysql.server import MySqlServer
 
 
-def _values(words: Mapping[str, str], scene: LogContext) -> Mapping[str, str]:
+def _extract_fields(words: Mapping[str, str], scene: LogContext) -> Mapping[str, str]:
     address = f"{scene.address_of(words.get('master', scene.leader))}:3306"
     return {
         "program": "/usr/sbin/mysqld",
@@ -25,7 +25,7 @@ def _values(words: Mapping[str, str], scene: LogContext) -> Mapping[str, str]:
     }
 
 
-def _notices(server: MySqlServer) -> Iterator[Notice]:
+def _iter_notices(server: MySqlServer) -> Iterator[Notice]:
     """Yield a replica's failed connection attempt.
 
     It is logged immediately if it is refused, and otherwise after an assumed delay of 1 s.
@@ -85,8 +85,8 @@ MYSQL_LOG: Final = ProgramLog(
     level="System",
     begins="{at:%Y-%m-%dT%H:%M:%S}.{ms}000Z 0 [{level}] [MY-010931] [Server] ",
     file="mysql/error.log",
-    values=_values,
-    notices=_notices,
+    values=_extract_fields,
+    notices=_iter_notices,
     lines=(
         *SERVER_LINES,
         STOPS,

@@ -59,7 +59,9 @@ class MySqlRunbook(RunbookOf[MySqlStore]):
         if slave.sql_thread.wait_ns(now):
             return False
         behind_ns = slave.io_lag_ns() + slave.sql_lag_ns()
-        return not master.offered_at(now).sources_ahead_of(master.offered_at(now - behind_ns))
+        return not master.offered_gtids_at(now).sources_ahead_of(
+            master.offered_gtids_at(now - behind_ns)
+        )
 
     def start_as_replica(self, server: Server) -> None:
         """Start a server read-only. That alone does not make it a replica."""
@@ -113,7 +115,7 @@ class MySqlRunbook(RunbookOf[MySqlStore]):
         """Make a server the writable master, repoint the others, and update the names."""
         master = self.store.servers[server.address]
         host = master.process.host.name
-        published, api = self.store.spec.published, self._api(master)
+        published, api = self.store.spec.published, self._get_consul_api(master)
         if published is not None and api is not None:
             deregister = partial(deregister_master_db, api, published, lambda code: None)
             self.execute(deregister, f"ssh {host} ./deregister-master-db.sh")
@@ -251,7 +253,7 @@ class MySqlRunbook(RunbookOf[MySqlStore]):
             if busiest is not current:
                 self.store.make_authoritative(busiest)
 
-    def _api(self, master: MySqlServer) -> HttpApi | None:
+    def _get_consul_api(self, master: MySqlServer) -> HttpApi | None:
         return self.consul.http(master.process.host.name) if self.consul is not None else None
 
     def _publish_slave(self, master: MySqlServer) -> None:
@@ -259,7 +261,7 @@ class MySqlRunbook(RunbookOf[MySqlStore]):
 
         The hook is the script on slide 70 of the talk.
         """
-        published, api = self.store.spec.published, self._api(master)
+        published, api = self.store.spec.published, self._get_consul_api(master)
         servers = self.store.servers.values()
         slave = next(
             (server for server in servers if server.master is master and _is_up(server)), None

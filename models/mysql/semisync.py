@@ -156,7 +156,7 @@ class SemiSync(Entity):
         acking = [slave for slave in self._slaves if slave.receives_from(self.server)]
         return min(acking, key=lambda slave: (slave.io_lag_ns(), slave.path), default=None)
 
-    def unacked(self) -> float:
+    def count_unacked(self) -> float:
         """Return the number of local commits that are waiting for a replica.
 
         While a replica acknowledges, these are the writes of one round trip. Otherwise there is one

@@ -210,7 +210,7 @@ class MySqlServer(Transactions):
         Return :data:`NEVER_NS` if ``other`` is unreachable.
         """
         self.change_master(other)
-        before = self.received_now()
+        before = self.received_gtids()
         self.start_slave()
         if not self.io_thread.flows:
             return NEVER_NS
@@ -219,7 +219,7 @@ class MySqlServer(Transactions):
             self.network.path(own_host, other_host).delay_ns
             + self.network.path(other_host, own_host).delay_ns
         )
-        offered = other.offered_at(self.kernel.now)
+        offered = other.offered_gtids_at(self.kernel.now)
         if offered.sources_ahead_of(before):
             takes_ns += self.sql_lag_ns()
             self.received = self.received.union(offered)
@@ -235,7 +235,7 @@ class MySqlServer(Transactions):
 
     def missing_sources(self, other: MySqlServer) -> int:
         """Return the number of sources from which ``other`` has applied more transactions."""
-        return len(other.executed_now().sources_ahead_of(self.executed_now()))
+        return len(other.executed_gtids().sources_ahead_of(self.executed_gtids()))
 
     def errant_sources(self, others: tuple[MySqlServer, ...]) -> int:
         """Return the number of sources of errant transactions, which none of ``others`` has.
@@ -244,16 +244,16 @@ class MySqlServer(Transactions):
         """
         elsewhere = EMPTY
         for other in others:
-            elsewhere = elsewhere.union(other.executed_now())
-        sources = self.executed_now().sources_ahead_of(elsewhere)
+            elsewhere = elsewhere.union(other.executed_gtids())
+        sources = self.executed_gtids().sources_ahead_of(elsewhere)
         return len(sources - {self.master.address} if self.master is not None else sources)
 
     def rebuild_from(self, master: MySqlServer) -> None:
         """Clone it from ``master`` as a replica, discarding any extra transactions."""
         self.stop_receiving()
         self.acked_writes.count_losses()
-        cloned = master.executed_now()
-        discarded = self.received_now().sources_ahead_of(cloned)
+        cloned = master.executed_gtids()
+        discarded = self.received_gtids().sources_ahead_of(cloned)
         self.replace_all(cloned, master.skipped)
         self.change_master(master)
         self.record("rebuilt", master=master.address, discarded_sources=len(discarded))
@@ -288,7 +288,7 @@ class MySqlServer(Transactions):
         if self.acked_writes.authoritative is self:
             return
         if rate_per_s > 0.0 and self._has_all_clients:
-            self.acked_writes.reverted_to(self)
+            self.acked_writes.revert_to(self)
             self.notify_role_listeners()
         self.acked_writes.count_losses()
 
@@ -336,7 +336,7 @@ class MySqlServer(Transactions):
 
     def stopped(self) -> None:
         """Handle the end of the process. Replicas keep what they have received."""
-        waiting = self.semisync.unacked()
+        waiting = self.semisync.count_unacked()
         for other in self.group:
             if other.master is self:
                 other.stop_receiving()

@@ -98,9 +98,9 @@ def read_sql(lines: Text, host: str = "") -> Iterator[Directive]:
     for match, mark in find_matches(_SET, lines):
         scope, name, value = match[1].lower(), option_name(match[2]), match[3].strip()
         if scope == "persist" or _FOR_FAILOVER.search(name):
-            yield _setting(scope, host, name, value, mark)
+            yield _make_directive(scope, host, name, value, mark)
         elif name.endswith("read-only") and value.lower() in ("1", "on", "true"):
-            yield _setting(scope, host, "read-only", value, mark)
+            yield _make_directive(scope, host, "read-only", value, mark)
     yield from _read_admin_api(lines, host)
 
 
@@ -122,14 +122,14 @@ def _read_admin_api(lines: Text, host: str) -> Iterator[Directive]:
         yield Directive(("server", "seed", seeds[0], "first"), mark)
     if is_group and not any(find_matches(r"(?:adoptFromGR|manualStartOnBoot)\W+true", lines)):
         for name in ("group-replication-start-on-boot", "super-read-only"):
-            yield _setting("persist", ALL, name, "ON", mark)
+            yield _make_directive("persist", ALL, name, "ON", mark)
     for option, mark in find_matches(
         rf"\b({'|'.join(_CLUSTER_OPTIONS)})['\"]?\s*[:=]\W*(\w+)", lines
     ):
-        yield _setting("persist", ALL, _CLUSTER_OPTIONS[option[1].lower()], option[2], mark)
+        yield _make_directive("persist", ALL, _CLUSTER_OPTIONS[option[1].lower()], option[2], mark)
     for _, mark in find_matches(r"\bmulti(?:Primary|Master)\W+true", lines):
-        yield _setting("persist", ALL, "group-replication-single-primary-mode", "OFF", mark)
+        yield _make_directive("persist", ALL, "group-replication-single-primary-mode", "OFF", mark)
 
 
-def _setting(scope: str, host: str, name: str, value: str, mark: Mark) -> Directive:
+def _make_directive(scope: str, host: str, name: str, value: str, mark: Mark) -> Directive:
     return Directive(("set", scope, host), mark, (Directive((name, value), mark),))

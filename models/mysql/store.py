@@ -46,7 +46,7 @@ class MySqlGroup:
 
     def make_authoritative(self, master: MySqlServer) -> None:
         """Make an old master authoritative again, after operators have sent clients back to it."""
-        self.acked_writes.reverted_to(master)
+        self.acked_writes.revert_to(master)
         master.notify_role_listeners()
 
     def balance(self) -> Balance:
@@ -119,7 +119,7 @@ class MySqlStore(StoreOf[MySqlServer]):
     def writes_only_on(self, server: Server, others: Collection[Server]) -> float:
         """Return the number of acknowledged writes that ``server`` has and the ``others`` lack."""
         other_servers = [self.servers[other.address] for other in others]
-        return self.group.acked_writes.missing(self.servers[server.address], other_servers)
+        return self.group.acked_writes.count_missing(self.servers[server.address], other_servers)
 
     def promoted(self, address: str) -> bool:
         """Return whether this server is the authoritative one."""

@@ -70,16 +70,16 @@ class Transactions(Server):
 
     # Current state -----------------------------------------------------------------------------
 
-    def _with_own_stream(self, gtids: GtidSet, at_ns: int) -> GtidSet:
+    def _add_own_stream(self, gtids: GtidSet, at_ns: int) -> GtidSet:
         return gtids.with_count(self.own, self.own_count.at(at_ns))
 
-    def received_now(self) -> GtidSet:
+    def received_gtids(self) -> GtidSet:
         """Return all its transactions, whether applied or still in the relay log."""
-        gtids = self._with_own_stream(self.received, self.kernel.now)
+        gtids = self._add_own_stream(self.received, self.kernel.now)
         if self.receiving and self.master is not None:
             is_acknowledger = self.master.semisync.fastest_replica() is self
             lag_ns = 0 if is_acknowledger else self.steady_io_ns
-            gtids = gtids.union(self.master.offered_at(self.kernel.now - lag_ns))
+            gtids = gtids.union(self.master.offered_gtids_at(self.kernel.now - lag_ns))
         return gtids
 
     @property
@@ -87,19 +87,19 @@ class Transactions(Server):
         """Whether its SQL thread is running and has no backlog."""
         return self.sql_thread.running and not self.sql_thread.wait_ns(self.kernel.now)
 
-    def executed_now(self) -> GtidSet:
+    def executed_gtids(self) -> GtidSet:
         """Return ``gtid_executed``: the transactions in its tables."""
         now = self.kernel.now
         executed = self.sql_thread.executed(self.received, now)
         if self.receiving and self.master is not None and self._applies_immediately:
             lag_ns = self.steady_io_ns + self.steady_sql_ns
-            executed = executed.union(self.master.offered_at(now - lag_ns))
-        return self._with_own_stream(executed, now)
+            executed = executed.union(self.master.offered_gtids_at(now - lag_ns))
+        return self._add_own_stream(executed, now)
 
-    def offered_at(self, at_ns: int) -> GtidSet:
+    def offered_gtids_at(self, at_ns: int) -> GtidSet:
         """Return the transactions that its binary log offered to replicas at a recent time."""
-        gtids = self.received if self.master is None else self.executed_now()
-        gtids = self._with_own_stream(gtids, at_ns)
+        gtids = self.received if self.master is None else self.executed_gtids()
+        gtids = self._add_own_stream(gtids, at_ns)
         for stream, end in self.log_ends:
             gtids = gtids.with_count(stream, min(end, gtids.count(stream)))
         return gtids
@@ -138,8 +138,8 @@ class Transactions(Server):
         sql_ns = self.sql_lag_ns()
         executed = self.sql_thread.executed(self.received, now)
         if self._applies_immediately:
-            executed = executed.union(master.offered_at(now - io_ns - sql_ns))
-        self.received = self.received.union(master.offered_at(now - io_ns))
+            executed = executed.union(master.offered_gtids_at(now - io_ns - sql_ns))
+        self.received = self.received.union(master.offered_gtids_at(now - io_ns))
         if self.sql_thread.running:
             self.sql_thread.fall_behind(executed, max(sql_ns, self.sql_thread.wait_ns(now)), now)
         self.receiving = False
@@ -151,7 +151,7 @@ class Transactions(Server):
 
     def purge_relay_log(self) -> None:
         """Drop the transactions that were received but not applied."""
-        self.received = self.executed_now()
+        self.received = self.executed_gtids()
         self.sql_thread.forget()
 
     def replace_all(self, gtids: GtidSet, skipped: tuple[tuple[Stream, float], ...]) -> None:
@@ -169,7 +169,7 @@ class Transactions(Server):
         """Start a new stream after ``number_before``, possibly reusing numbers."""
         rate_per_s = self.own_count.rate_per_s
         self.own_count.set_rate(self.kernel.now, 0.0)
-        self.received = self._with_own_stream(self.received, self.kernel.now)
+        self.received = self._add_own_stream(self.received, self.kernel.now)
         self.own = self.own._replace(epoch=self.own.epoch + 1)
         self.acked_writes.open(self.own, number_before).set_rate(self.kernel.now, rate_per_s)
 

@@ -94,7 +94,7 @@ def _add(draft: Draft) -> None:
     draft.stores[STORE] = {"resolver": "router"}
 
 
-def _in_container(container: Container) -> Iterator[Directive]:
+def _read_container(container: Container) -> Iterator[Directive]:
     """Yield a metadata cache, as Oracle's image bootstraps against ``MYSQL_HOST``."""
     hosts = (line for name, line in container.variables.items() if name.endswith("MYSQL_HOST"))
     if host := next(hosts, None) or next(container.flags("mysqlrouter"), None):
@@ -113,7 +113,7 @@ ROUTER_FILES: Final = ConfiguredProgram(
     read_ini,
     re.compile(r"^[ \t]*(\[(?:metadata_cache|routing)\b[^\]]*\]|destinations\s*=)", re.MULTILINE),
     images=r"(?:mysql.?|\b)router",
-    in_container=_in_container,
+    in_container=_read_container,
     manages=STORE,
     started_as=("mysqlrouter",),
     block="mysql-router",

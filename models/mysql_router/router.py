@@ -105,7 +105,7 @@ class Router(RoutingProxy):
             if outcome in ("silent", "hung"):
                 duration_ns += 2 * self.spec.connect_timeout
             elif outcome == "answered" and member.sees_majority:
-                return Refresh(_primary_of(member), True, duration_ns)
+                return Refresh(_find_primary(member), True, duration_ns)
         return Refresh("", False, duration_ns)
 
     def _is_outdated(self) -> bool:
@@ -176,7 +176,7 @@ class Router(RoutingProxy):
         self.refresh_timer.clear()
 
 
-def _primary_of(member: GroupMember) -> str:
+def _find_primary(member: GroupMember) -> str:
     """Return the primary in a member's view, unless the member cannot reach it."""
     assert member.view is not None
     primary = member.view.primary

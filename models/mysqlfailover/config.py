@@ -82,7 +82,7 @@ def _add(draft: Draft) -> None:
     draft.add(Group("mysqlfailover", members or draft.members(["admin1"]), "monitor"))
     if paths := _unresolved_login_paths(draft.deployment, command):
         draft.guesses.append(f"which servers the login paths {', '.join(paths)} refer to")
-    group["version"] = _version(draft)
+    group["version"] = _choose_version(draft)
     if group.pop("read-only", None):
         # A design cannot express a script that turns read_only off, and the user may have one.
         reason = "read-only (after a failover, writes really fail until an operator turns it off)"
@@ -90,11 +90,11 @@ def _add(draft: Draft) -> None:
             for line in read_only_lines(server)[:1]:
                 draft.left_out.setdefault(line.mark.source, []).append(reason)
     group.setdefault("gtid-mode", Sourced("yes", ASSUMED))
-    draft.blocks["mysqlfailover"] = {"monitor": _monitor_block(draft, command, group)}
+    draft.blocks["mysqlfailover"] = {"monitor": _build_monitor_block(draft, command, group)}
     draft.add_operator(STORE, "mysqlfailover")
 
 
-def _version(draft: Draft) -> Sourced:
+def _choose_version(draft: Draft) -> Sourced:
     """Return 5.6 if that is deployed, and otherwise 5.7, the last that the tool supports."""
     if draft.deployment.older("mysql", "5.7"):
         return Sourced("5.6", release_origin(draft))
@@ -110,7 +110,7 @@ def _version(draft: Draft) -> Sourced:
     return Sourced("5.7", nearest)
 
 
-def _monitor_block(draft: Draft, call: Directive, group: dict[str, Any]) -> dict[str, Any]:
+def _build_monitor_block(draft: Draft, call: Directive, group: dict[str, Any]) -> dict[str, Any]:
     options = draft.options(MONITOR, call.inside)
     if {"daemon", "master-fail-retry"} <= {*options}:
         del options["master-fail-retry"]
@@ -160,7 +160,7 @@ def _read(text: str, name: str) -> Directive:
                 # Only the script is kept: its arguments may hold a password.
                 call[-1] = Directive((*call[-1].words, value.split()[0]), call[-1].mark)
             elif value and call and _is_safe_to_keep(call[-1].words[0]):
-                call[-1] = _with_value(call[-1], value, login_paths)
+                call[-1] = _format_option(call[-1], value, login_paths)
         if call:
             break
     return Directive((), Mark(name, 1, 1), tuple(call))
@@ -175,7 +175,7 @@ def _login_paths(script: str) -> Iterator[tuple[str, str]]:
             yield name[1], host[1]
 
 
-def _with_value(option: Directive, value: str, login_paths: Mapping[str, str]) -> Directive:
+def _format_option(option: Directive, value: str, login_paths: Mapping[str, str]) -> Directive:
     """Return the option with its values, without credentials and with login paths resolved.
 
     A server is ``user[:password]@host[:port]`` or ``login-path[:port]`` (``parse_connection`` of
@@ -204,7 +204,7 @@ def _listen_addresses(deployment: Deployment) -> Iterator[Address]:
             yield from (address_of(word, "3306") for word in config.root.values(name))
 
 
-def _edits(deployment: Deployment, path: Sequence[str], value: str) -> Iterator[Edit]:
+def _iter_edits(deployment: Deployment, path: Sequence[str], value: str) -> Iterator[Edit]:
     key, written = path[-1], format_like(value, "", "s")
     for config in deployment.of(MYSQLFAILOVER_FILES)[:1]:
         wanted = f"--{key}={written}"
@@ -240,6 +240,6 @@ MYSQLFAILOVER_FILES: Final = ConfiguredProgram(
     store="mysql",
     listens=_listen_addresses,
     tuned=("interval", "ping", "timeout"),
-    edits=_edits,
+    edits=_iter_edits,
     written=_to_configs,
 )

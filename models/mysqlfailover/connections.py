@@ -140,7 +140,7 @@ class Connections:
             link.open()
             return True
         if outcome in ("refused", "denied"):
-            yield from self._round_trip(link)
+            yield from self._wait_round_trip(link)
             return False
         if outcome == "hung":
             return (yield from self._await_greeting(link, opened_ns))
@@ -196,7 +196,7 @@ class Connections:
                 return False
         answered = link.current
         if not answered:
-            yield from self._round_trip(link)
+            yield from self._wait_round_trip(link)
         elif not server.process.running:
             answered = yield from self._await_reply(server, link.incarnation, limit_ns)
         if answered:
@@ -222,7 +222,7 @@ class Connections:
         """Sleep for ``duration_ns``."""
         yield Wait(self.kernel.now + duration_ns)
 
-    def _round_trip(self, link: Link) -> Work[None]:
+    def _wait_round_trip(self, link: Link) -> Work[None]:
         """Wait for the round trip of a reset or an error."""
         host = link.server.process.host.name
         out, back = self.network.path(self.host, host), self.network.path(host, self.host)

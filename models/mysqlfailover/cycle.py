@@ -65,7 +65,7 @@ class Cycle(NamedTuple):
     @property
     def ticks(self) -> tuple[Tick, ...]:
         """The ticks of a cycle, in order."""
-        return _ticks_of(self)
+        return _build_ticks(self)
 
     @property
     def offsets_ns(self) -> tuple[int, ...]:
@@ -78,7 +78,7 @@ class Cycle(NamedTuple):
         return self.alive_check_ns + PINGTIME_NS + self.errant_check_ns
 
     @property
-    def _wakes_ns(self) -> int:
+    def _wake_offset_ns(self) -> int:
         """The end of the sleep, in ns after the start of the cycle, unless the report overruns."""
         sleeps_from_ns = self.offsets_ns[-1] if self.daemon else self.slaves_checked_ns
         return sleeps_from_ns + self.interval_ns
@@ -87,12 +87,12 @@ class Cycle(NamedTuple):
     def period_ns(self) -> int:
         """The length of a cycle, ns."""
         # A console does not sleep at all if its report takes longer than the interval.
-        return max(self._wakes_ns, self.offsets_ns[-1] + 1)
+        return max(self._wake_offset_ns, self.offsets_ns[-1] + 1)
 
     @property
     def can_be_skipped(self) -> bool:
         """Whether the ticks are exact. With a silent replica, this requires the tool to sleep."""
-        return not self.probes_ns or self._wakes_ns > self.offsets_ns[-1]
+        return not self.probes_ns or self._wake_offset_ns > self.offsets_ns[-1]
 
     def grid(self, began_ns: int) -> Stepped:
         """Return the ticks of the loop whose cycle begins at ``began_ns``."""
@@ -101,7 +101,7 @@ class Cycle(NamedTuple):
 
 # Cached because a tool asks for the same cycle repeatedly.
 @lru_cache(maxsize=256)
-def _ticks_of(cycle: Cycle) -> tuple[Tick, ...]:
+def _build_ticks(cycle: Cycle) -> tuple[Tick, ...]:
     steps_ns = (
         cycle.alive_check_ns,
         PINGTIME_NS,

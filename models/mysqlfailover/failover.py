@@ -36,7 +36,7 @@ def fail_over(tool: MysqlFailover) -> Work[None]:
     tool.master_link.close()
     if tool.mode == "fail":
         tool.record("failover-not-enabled")
-        yield from _post_failover(tool, old, None)
+        yield from _run_post_failover(tool, old, None)
         raise ProgramExit("mode-fail")
     tool.record("failover-starting", mode=tool.mode)
     new = yield from _choose_candidate(tool)
@@ -205,12 +205,14 @@ def _finish(tool: MysqlFailover, old: MySqlServer, new: MySqlServer) -> Work[Non
     tool.discovered = ()
     yield from discover(tool)
     yield Wait(tool.kernel.now + _PAUSE_NS)
-    yield from _post_failover(tool, old, new)
+    yield from _run_post_failover(tool, old, new)
     unregister_slaves(tool)
     tool.record("registering", server=new.address)
     yield from _query(tool, new, "register")
     register(tool)
 
 
-def _post_failover(tool: MysqlFailover, old: MySqlServer, new: MySqlServer | None) -> Work[None]:
+def _run_post_failover(
+    tool: MysqlFailover, old: MySqlServer, new: MySqlServer | None
+) -> Work[None]:
     yield from run_script(tool, "exec-post-failover", tool.hooks.exec_post_failover, old, new)

@@ -111,7 +111,7 @@ class FailoverMonitors(ManagerOf[MySqlStore]):
     @property
     def lanes(self) -> tuple[Lane, ...]:
         """The timeline lanes of the monitors."""
-        return tuple(_lane_of(tool) for tool in self.programs)
+        return tuple(_build_lane(tool) for tool in self.programs)
 
     # For operators --------------------------------------------------------------------------------
 
@@ -195,7 +195,7 @@ def start_mysqlfailover(
         yield FailoverMonitors(ground, stores[name], clusters)
 
 
-def _lane_of(tool: MysqlFailover) -> Lane:
+def _build_lane(tool: MysqlFailover) -> Lane:
     """Return a monitor's timeline lane, which shows its phase or mode fail."""
 
     def phase() -> str:

@@ -89,7 +89,7 @@ def discover(tool: MysqlFailover) -> Work[None]:
 
 def check_errant(tool: MysqlFailover) -> None:
     """Log changes in errant transactions. With ``--pedantic``, exit if there are any."""
-    errant = tool.errant()
+    errant = tool.find_errant_replicas()
     if errant != tool.errant_known:
         tool.errant_known = errant
         if errant:

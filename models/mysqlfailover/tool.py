@@ -175,7 +175,7 @@ class MysqlFailover(Entity):
             and self.connections.connect_outcome(server) == "open"
         )
 
-    def errant(self) -> tuple[str, ...]:
+    def find_errant_replicas(self) -> tuple[str, ...]:
         """Return the replicas with transactions that no other live replica has.
 
         ``find_errant_transactions`` compares replicas with each other, so a sole replica is never
@@ -248,7 +248,7 @@ class MysqlFailover(Entity):
     def _leave_grid(self, tick_ns: int) -> None:
         """Stop skipping ticks, and run step by step from this one."""
         assert self.cycle is not None
-        tick = self.cycle.ticks[self._grid().step_at(tick_ns)]
+        tick = self.cycle.ticks[self._build_grid().step_at(tick_ns)]
         self.alarm_ns = tick_ns - tick.offset_ns + self.cycle.period_ns
         # Every host in the ARP table answered during the last report.
         reported_ns = tick_ns - tick.offset_ns - self.cycle.period_ns + self.cycle.offsets_ns[-1]
@@ -277,18 +277,18 @@ class MysqlFailover(Entity):
     def _check_errant(self) -> None:
         """Check for errant transactions at the time at which a cycle would."""
         self.clean_checks += 1
-        if self.errant():
+        if self.find_errant_replicas():
             self._leave_grid(self.kernel.now)
 
     def enter_grid(self, began_ns: int) -> None:
         """Skip ticks from now on; the current healthy cycle started at ``began_ns``."""
         self.phase, self.busy = "calm", False
         self.cycle, self.began_ns = self.cycle_now(), began_ns
-        grid = self._grid()
+        grid = self._build_grid()
         self.ticker.regrid(grid)
         self.errant_check.regrid(Regular(began_ns + self.cycle.slaves_checked_ns, grid.period_ns))
 
-    def _grid(self) -> Stepped:
+    def _build_grid(self) -> Stepped:
         """Return the ticks of the current or most recent cycle."""
         assert self.cycle is not None
         return self.cycle.grid(self.began_ns)
@@ -311,7 +311,7 @@ class MysqlFailover(Entity):
             self.master.failover_console = ""
         unregister_slaves(self)
         register(self, clear=self.command_line.force)
-        self.errant_known = self.errant()
+        self.errant_known = self.find_errant_replicas()
         if into_cycle_ns is None:
             period_ns = self.cycle_now().period_ns
             into_cycle_ns = self.kernel.stream(self.path, "phase").between(0, period_ns)
@@ -376,7 +376,7 @@ class MysqlFailover(Entity):
         if self.busy:
             connected = self.master_link.current
         else:
-            grid = self._grid()
+            grid = self._build_grid()
             connected = grid.step_at(self.kernel.now) < len(grid.offsets_ns) - 1
         return connected and self.connections.answers(self.master_link)
 

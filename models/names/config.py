@@ -77,7 +77,7 @@ def _add(draft: Draft) -> None:
         _route_clients(draft, published, has_hosts_file=has_hosts_file)
     if has_hosts_file:
         draft.origin(*listed.values(), *(line for line in node_lines if line.words[0] == "node"))
-        draft.blocks["names"] = _names_block(draft)
+        draft.blocks["names"] = _build_names_block(draft)
 
 
 def _master_services(draft: Draft) -> Iterator[PublishedName]:
@@ -129,7 +129,7 @@ def _place_clients(draft: Draft, connections: Sequence[Directive]) -> None:
         draft.client_hosts = [draft.host(host, origin) for host, origin in hosts.items()]
 
 
-def _hooks(draft: Draft) -> Iterator[Hook]:
+def _iter_hooks(draft: Draft) -> Iterator[Hook]:
     for config in draft.deployment.of(SENTINEL_FILES):
         for line in config.root.each("sentinel", "client-reconfig-script"):
             if len(line.words) > 3 and as_name(line.words[2]) in draft.blocks.get("redis", {}):
@@ -140,7 +140,7 @@ def _hooks(draft: Draft) -> Iterator[Hook]:
             yield Hook(next(iter(draft.blocks["mysql"])), "mysql", exec_after)
 
 
-def _calls_of(draft: Draft, line: Directive | None, kind: str) -> list[Directive]:
+def _find_calls(draft: Draft, line: Directive | None, kind: str) -> list[Directive]:
     """Return the calls of one kind that the script named by ``line`` makes to Consul."""
     scripts = {PurePath(file.name).name: file.root for file in draft.deployment.of(CONSUL_SCRIPTS)}
     script = scripts.get(PurePath(line.value).name) if line else None
@@ -154,15 +154,15 @@ def _hook_names(draft: Draft, keys: Mapping[str, Directive]) -> Iterator[tuple[H
     is assumed to write the key.
     """
     unresolved, unused_keys = [], dict(keys)
-    for hook in {(hook.block, hook.store): hook for hook in _hooks(draft)}.values():
-        writes = [call for call in _calls_of(draft, hook.line, "kv") if call.value in keys]
+    for hook in {(hook.block, hook.store): hook for hook in _iter_hooks(draft)}.values():
+        writes = [call for call in _find_calls(draft, hook.line, "kv") if call.value in keys]
         if writes:
             draft.origin(*writes)
             key = keys[writes[0].value]
             unused_keys.pop(writes[0].value, None)
             yield hook, key.words[2], draft.origin(hook.line, key)
-        elif nodes := _calls_of(draft, hook.line, "register"):
-            draft.origin(*_calls_of(draft, hook.line, "kv"))  # no template reads these keys
+        elif nodes := _find_calls(draft, hook.line, "register"):
+            draft.origin(*_find_calls(draft, hook.line, "kv"))  # no template reads these keys
             yield hook, nodes[0].value, draft.origin(hook.line, nodes[0])
         else:
             unresolved.append(hook)
@@ -182,7 +182,7 @@ def _add_external_nodes(draft: Draft, keys: Mapping[str, Directive]) -> Iterator
             group["published"] = Sourced(name, origin)
         else:
             names = {"master-name": name, **({"typo": "yes"} if word.endswith("}") else {})}
-            for call in _calls_of(draft, hook.line, "deregister"):
+            for call in _find_calls(draft, hook.line, "deregister"):
                 if as_name(call.value) != name:
                     names["slave-name"] = replica = as_name(call.value)
                     nodes[replica] = Sourced(group["slaves"].value[0], draft.origin(call))
@@ -198,13 +198,13 @@ def _add_monitor_hooks(draft: Draft, name: str, origin: str) -> None:
     monitor = draft.blocks["mysqlfailover"]["monitor"]
     monitor["exec-after"] = Sourced("register-master-db.sh", origin)
     line = draft.deployment.of(MYSQLFAILOVER_FILES)[0].root.last("exec-before")
-    calls = [call for call in _calls_of(draft, line, "deregister") if call.value == name]
+    calls = [call for call in _find_calls(draft, line, "deregister") if call.value == name]
     if line and calls:
-        draft.origin(*_calls_of(draft, line, "kv"))
+        draft.origin(*_find_calls(draft, line, "kv"))
         monitor["exec-before"] = Sourced("deregister-master-db.sh", draft.origin(line, *calls))
 
 
-def _names_block(draft: Draft) -> dict[str, Any]:
+def _build_names_block(draft: Draft) -> dict[str, Any]:
     """Return the ``names`` block: consul-template, and how it makes dnsmasq reread the file."""
     template_block: dict[str, Any] = {}
     if (is_old := draft.deployment.older("consul-template", "0.25")) is not None:

@@ -105,7 +105,7 @@ def build_names(
         names.resolvers[host] = SystemResolver(
             kernel, hosts[host], spec.resolver, file, dns, address_of
         )
-        consul.name_servers[host] = _name_server(hosts[host], dnsmasq)
+        consul.name_servers[host] = _make_name_server(hosts[host], dnsmasq)
     for host in names.templates:
         names.dnsmasqs[host].process.start()
         names.templates[host].process.start()
@@ -113,7 +113,7 @@ def build_names(
     return names
 
 
-def _name_server(host: Host, dnsmasq: Dnsmasq | None) -> Callable[[str], DnsAnswer]:
+def _make_name_server(host: Host, dnsmasq: Dnsmasq | None) -> Callable[[str], DnsAnswer]:
     """Return the lookup function of ``host`` and ``dig``, which bypass the hosts file."""
 
     def ask(name: str) -> DnsAnswer:

@@ -34,7 +34,7 @@ class Choice(NamedTuple):
             same_site_only and self._is_cross_site(server, self.dead)
         )
 
-    def most_advanced(self, replicas: Sequence[MySqlServer]) -> MySqlServer | None:
+    def find_most_advanced(self, replicas: Sequence[MySqlServer]) -> MySqlServer | None:
         """Return the most up-to-date replica; ties go to the same site, then the best rule."""
 
         def rank(replica: MySqlServer) -> tuple[int, bool, int]:
@@ -51,7 +51,7 @@ class Choice(NamedTuple):
             default=None,
         )
 
-    def replacement_for(self, furthest: MySqlServer, others: Sequence[MySqlServer]) -> MySqlServer:
+    def find_replacement(self, furthest: MySqlServer, others: Sequence[MySqlServer]) -> MySqlServer:
         """Return the preferred replica, which must first catch up with ``furthest``.
 
         Return ``furthest`` itself if no other replica is preferred.

@@ -157,7 +157,7 @@ def _promotion_rules(draft: Draft, root: Directive, hosts: Sequence[str]) -> dic
     return {"promotion-rules": Sourced(rules, draft.place(lines[0]))} if rules else {}
 
 
-def _edits(deployment: Deployment, path: Sequence[str], value: str) -> Iterator[Edit]:
+def _iter_edits(deployment: Deployment, path: Sequence[str], value: str) -> Iterator[Edit]:
     name, written = path[-1].title().replace("-", ""), format_like(value, "", "s")
     for config in deployment.of(ORCHESTRATOR_FILES):
         wanted = f'"{name}": {written}'
@@ -202,6 +202,6 @@ ORCHESTRATOR_FILES: Final = ConfiguredProgram(
     add=_add,
     before=_server_lists,
     tuned=("instance-poll-seconds",),
-    edits=_edits,
+    edits=_iter_edits,
     written=_to_configs,
 )

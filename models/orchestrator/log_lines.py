@@ -18,7 +18,7 @@ GIVES_UP_S: Final = 13.0
 """Half a poll interval plus ``MySQLDiscoveryReadTimeoutSeconds``. Measured: 12 to 16 s."""
 
 
-def _notices(node: Orchestrator) -> Iterator[Notice]:
+def _iter_notices(node: Orchestrator) -> Iterator[Notice]:
     for server, probe in node.probes.items() if node.process.running else ():
         if not probe.answers:
             refused = probe.outcome == "refused"
@@ -50,7 +50,7 @@ ORCHESTRATOR_LOG: Final = ProgramLog(
         **dict.fromkeys(("source", "leader"), f"{words.get('server', scene.leader)}:3306"),
         "took": "0.071s, error=dial tcp: connect",
     },
-    notices=_notices,
+    notices=_iter_notices,
     lines=(
         LogLine(
             "refused",

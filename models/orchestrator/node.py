@@ -13,7 +13,7 @@ from sengu.models.base.hosts.process import Process
 from sengu.models.base.hosts.thread import Thread, Wait, Work
 from sengu.models.base.network.connection import End
 from sengu.models.mysql.server import MySqlServer
-from sengu.models.orchestrator.probe import DEAD, TCP_TIMEOUT_NS, Analysis, Probe, analysis_of
+from sengu.models.orchestrator.probe import DEAD, TCP_TIMEOUT_NS, Analysis, Probe, analyse_source
 from sengu.models.orchestrator.spec import OrchestratorSpec
 from sengu.sim.alarm import Alarm
 from sengu.sim.clock import NS_PER_S, from_seconds
@@ -97,10 +97,10 @@ class Orchestrator(Entity):
     def analysis(self) -> Analysis:
         """Its failure analysis of the source."""
         source = self.probes[self.cluster.source]
-        return analysis_of(source.last_reading, [probe.last_reading for probe in self._replicas])
+        return analyse_source(source.last_reading, [probe.last_reading for probe in self._replicas])
 
     @property
-    def suspects(self) -> bool:
+    def suspects_source(self) -> bool:
         """Whether its last check of the source has failed."""
         return not self.probes[self.cluster.source].last_reading.valid
 
@@ -121,7 +121,7 @@ class Orchestrator(Entity):
             return None
         if self._urgent_probes:
             return self._probe_urgently
-        if not self.cluster.leads(self):
+        if not self.cluster.is_leader(self):
             return None
         analysis = self.analysis
         if analysis == "UnreachableMasterWithLaggingReplicas":
@@ -189,7 +189,7 @@ class Orchestrator(Entity):
         """
         if self.logged != self.analysis:
             self._log_analysis()
-        self._start_operation("recovers", self._recovery(self.cluster.source, ordered))
+        self._start_operation("recovers", self._run_recovery(self.cluster.source, ordered))
 
     def _start_operation(self, operation: str, steps: Work[None]) -> None:
         def work() -> Work[None]:
@@ -203,7 +203,7 @@ class Orchestrator(Entity):
     def _sleep(self, duration: Distribution) -> Wait:
         return Wait(self.kernel.now + duration.sample_ns(self.kernel.stream(self.path, "takes")))
 
-    def _recovery(self, dead: MySqlServer, ordered: bool) -> Work[None]:
+    def _run_recovery(self, dead: MySqlServer, ordered: bool) -> Work[None]:
         started_ns = self.kernel.now
         if self.spec.raft_enabled:
             # ``AttemptRecoveryRegistration`` replicates the recovery to the followers. It therefore
@@ -215,7 +215,7 @@ class Orchestrator(Entity):
         if self.probes[dead].outcome in ("silent", "hung"):
             yield Wait(self.kernel.now + _STOP_REPLICA_NS)
         if len(probes) > 1:
-            yield from self._stop_nicely(probes)
+            yield from self._stop_replicas_gracefully(probes)
         replicas = [
             probe.server for probe in probes if probe.answers and probe.server.master is dead
         ]
@@ -224,14 +224,14 @@ class Orchestrator(Entity):
         if chosen is not None and not ordered and not (yield from self._may_promote(dead, chosen)):
             chosen = None
         applies = ordered or self.spec.apply_mysql_promotion_after_master_failover
-        self.cluster.recovered(dead, started_ns)
+        self.cluster.record_recovery(dead, started_ns)
         if chosen is None or not self.probes[chosen].answers:
             self.process.record("no-replica-promoted", server=dead.address)
         elif applies:
             self._promote(chosen)
             yield from self._demote_old_source(dead)
 
-    def _stop_nicely(self, replicas: Sequence[Probe]) -> Work[None]:
+    def _stop_replicas_gracefully(self, replicas: Sequence[Probe]) -> Work[None]:
         """Stop the IO threads, and wait a limited time for the relay logs to be applied."""
         reached = [probe.server for probe in replicas if probe.answers]
         for server in reached:
@@ -252,7 +252,7 @@ class Orchestrator(Entity):
     def _regroup(self, dead: MySqlServer, replicas: list[MySqlServer]) -> Work[MySqlServer | None]:
         """Repoint the replicas to the candidate, except for any that has more transactions."""
         choice = self.cluster.choice(dead)
-        furthest = choice.most_advanced(replicas)
+        furthest = choice.find_most_advanced(replicas)
         if furthest is None:
             return None
         others = [
@@ -260,7 +260,7 @@ class Orchestrator(Entity):
             for replica in replicas
             if replica is not furthest and not furthest.missing_sources(replica)
         ]
-        chosen = choice.replacement_for(furthest, others)
+        chosen = choice.find_replacement(furthest, others)
         if chosen is not furthest:
             yield Wait(self.kernel.now + min(chosen.fetch_from(furthest), _MAX_TAKEOVER_LAG_NS))
             chosen.change_master(dead)
@@ -299,9 +299,9 @@ class Orchestrator(Entity):
 
     def take_over(self, chosen: MySqlServer) -> None:
         """Run ``graceful-master-takeover-auto``."""
-        self._start_operation("takes over", self._takeover(self.cluster.source, chosen))
+        self._start_operation("takes over", self._run_takeover(self.cluster.source, chosen))
 
-    def _takeover(self, old: MySqlServer, chosen: MySqlServer) -> Work[None]:
+    def _run_takeover(self, old: MySqlServer, chosen: MySqlServer) -> Work[None]:
         for _ in range(_TAKEOVER_ATTEMPTS):
             if chosen.io_lag_ns() + chosen.sql_lag_ns() <= _MAX_TAKEOVER_LAG_NS:
                 break

@@ -118,15 +118,15 @@ class Orchestrators(ManagerOf[MySqlStore]):
         return 2 * reachable > len(self.programs) or not self.spec.raft_enabled
 
     @computed
-    def _leader_works(self) -> bool:
+    def _is_leader_working(self) -> bool:
         return self._could_lead(self.leader)
 
-    def leads(self, node: Orchestrator) -> bool:
+    def is_leader(self, node: Orchestrator) -> bool:
         """Return whether this node is the working leader."""
-        return node is self.leader and self._leader_works
+        return node is self.leader and self._is_leader_working
 
     def _is_leaderless(self) -> bool:
-        return not self._leader_works and any(map(self._could_lead, self.programs))
+        return not self._is_leader_working and any(map(self._could_lead, self.programs))
 
     def _call_election(self, leaderless: bool) -> None:
         self.election.clear()
@@ -170,7 +170,7 @@ class Orchestrators(ManagerOf[MySqlStore]):
         """Return the candidate selection for this source."""
         return Choice(self.spec, self.sites, dead)
 
-    def recovered(self, dead: MySqlServer, started_ns: int) -> None:
+    def record_recovery(self, dead: MySqlServer, started_ns: int) -> None:
         """Record a recovery, whether or not it promoted a replica."""
         self.downtimed = dead
         self.block_recoveries(started_ns)
@@ -216,7 +216,7 @@ class Orchestrators(ManagerOf[MySqlStore]):
         leader = self.leader
         if leader.operation and leader.process.running:
             return "promote"
-        if not self._leader_works:
+        if not self._is_leader_working:
             return "elect" if self._is_leaderless() else "repair"
         if self.blocker or leader.probes[self.source].answers:
             return "repair"
@@ -225,14 +225,14 @@ class Orchestrators(ManagerOf[MySqlStore]):
             "repair"
             if analysis == "DeadMasterAndReplicas"
             else "agree"
-            if leader.suspects
+            if leader.suspects_source
             else "detect"
         )
 
     @property
     def obstacle(self) -> str:
         """The reason why no failover happens: no leader, a blocked recovery, or no replica."""
-        if not self._leader_works:
+        if not self._is_leader_working:
             if not self.spec.raft_enabled:
                 return "Orchestrator is not running"
             processes = [node.process for node in self.programs]
@@ -266,7 +266,11 @@ class Orchestrators(ManagerOf[MySqlStore]):
         if node.analysis in DEAD:
             return "held back" if self.blocker else "source dead"
         return (
-            "source unreachable" if node.suspects else "leader" if self.leads(node) else "follower"
+            "source unreachable"
+            if node.suspects_source
+            else "leader"
+            if self.is_leader(node)
+            else "follower"
         )
 
     # For operators --------------------------------------------------------------------------------
@@ -282,7 +286,7 @@ class Orchestrators(ManagerOf[MySqlStore]):
 
     def accepts(self, replica: Server) -> bool:
         """Return whether there is a leader, and it may promote this replica."""
-        return self._leader_works and self.may_promote(replica)
+        return self._is_leader_working and self.may_promote(replica)
 
     def request_switchover(self, replica: Server) -> bool:
         """Request a takeover, and acknowledge it so that it does not block the next failover."""
@@ -312,19 +316,19 @@ class Orchestrators(ManagerOf[MySqlStore]):
     ) -> Iterable[Operator]:
         """Have the on-call operator run a blocked failover manually (``-c recover``)."""
 
-        def is_held_back() -> bool:
-            if self.store.accepting or self.planned or not self._leader_works:
+        def is_failover_blocked() -> bool:
+            if self.store.accepting or self.planned or not self._is_leader_working:
                 return False
             return bool(self.blocker) and self.leader.analysis in DEAD and not self.is_promoting
 
         def order(operator: Operator) -> bool:
-            if is_held_back():
+            if is_failover_blocked():
                 operator.record("orders-recovery", server=self.source.address)
                 self.leader.recover(ordered=True)
             return False
 
         if on_call is not None and not self.by_hand:
-            on_call.add_alert(f"{PROMOTE}/{self.store.name}", is_held_back, order)
+            on_call.add_alert(f"{PROMOTE}/{self.store.name}", is_failover_blocked, order)
         return ()
 
 

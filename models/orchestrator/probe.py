@@ -123,7 +123,7 @@ class Probe(Entity):
             self.last_reading = self._reading
 
 
-def analysis_of(source: Reading, replicas: Sequence[Reading]) -> Analysis:
+def analyse_source(source: Reading, replicas: Sequence[Reading]) -> Analysis:
     """Return the failure analysis of a source."""
     valid = [replica for replica in replicas if replica.valid]
     replicating = any(replica.replicates for replica in valid)

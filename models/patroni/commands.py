@@ -15,25 +15,25 @@ def _get_endpoint(patroni: Patroni, path: str) -> int:
     return code
 
 
-def _leader(patroni: Patroni) -> Patroni | None:
+def _find_leader(patroni: Patroni) -> Patroni | None:
     return next((member for member in patroni.members.values() if member.is_leader), None)
 
 
-def _member(patroni: Patroni, host: str) -> Patroni:
+def _find_member(patroni: Patroni, host: str) -> Patroni:
     if host not in patroni.members:
         raise ValueError(f"no member '{host}'; members: {', '.join(sorted(patroni.members))}")
     return patroni.members[host]
 
 
 def _switch_over(patroni: Patroni, host: str) -> None:
-    leader, candidate = _leader(patroni), _member(patroni, host)
+    leader, candidate = _find_leader(patroni), _find_member(patroni, host)
     if leader is None:
         raise OSError("this cluster has no leader")
     leader.requests.switch_over(candidate.name)
 
 
 def _fail_over(patroni: Patroni, host: str) -> None:
-    leader, candidate = _leader(patroni), _member(patroni, host)
+    leader, candidate = _find_leader(patroni), _find_member(patroni, host)
     if leader is None:
         candidate.requests.fail_over()
     else:
@@ -41,11 +41,11 @@ def _fail_over(patroni: Patroni, host: str) -> None:
 
 
 def _restart(patroni: Patroni, host: str) -> None:
-    _member(patroni, host).requests.restart()
+    _find_member(patroni, host).requests.restart()
 
 
 def _reinit(patroni: Patroni, host: str) -> None:
-    _member(patroni, host).requests.reinitialize()
+    _find_member(patroni, host).requests.reinitialize()
 
 
 PATRONI_COMMANDS: Final = (

@@ -114,11 +114,11 @@ def _add(draft: Draft) -> None:
     files = [config.root for config in configs]
     _refuse_unsupported(files)
     server = draft.role_options(group.hosts, "primary", "replicas")
-    for section in _sections(files, "parameters"):
+    for section in _iter_sections(files, "parameters"):
         server |= draft.options(SERVER, section.inside)
     draft.blocks["postgresql"] = {group.name: server}
-    tags = {host: _tags(draft, section) for host, _, section in group.members if section}
-    draft.blocks["patroni"] = {group.name: _patroni_block(draft, files, tags)}
+    tags = {host: _read_tags(draft, section) for host, _, section in group.members if section}
+    draft.blocks["patroni"] = {group.name: _build_patroni_block(draft, files, tags)}
     draft.stores[group.name] = {"resolver": "hosts"}
     store = lease_store(configs)
     if store in ("etcd", *SIMULATED_AS_ETCD):
@@ -141,7 +141,7 @@ def _refuse_unsupported(files: Iterable[Directive]) -> None:
                 raise section.mark.error(f"Patroni with {mode} is not simulated")
 
 
-def _sections(files: Iterable[Directive], name: str) -> Iterator[Directive]:
+def _iter_sections(files: Iterable[Directive], name: str) -> Iterator[Directive]:
     """Yield the ``postgresql`` sections, or their subsection ``name``; local ones last."""
     path = ("postgresql", name) if name else ("postgresql",)
     for root in files:
@@ -151,13 +151,13 @@ def _sections(files: Iterable[Directive], name: str) -> Iterator[Directive]:
                 yield section
 
 
-def _tags(draft: Draft, section: Directive) -> dict[str, Sourced]:
+def _read_tags(draft: Draft, section: Directive) -> dict[str, Sourced]:
     """Return the tags of a member that differ from their defaults."""
     tags = draft.options(TAGS, section.inside)
     return {name: tag for name, tag in tags.items() if tag.value not in ("no", 1)}
 
 
-def _patroni_block(
+def _build_patroni_block(
     draft: Draft, files: list[Directive], tags: dict[str, dict[str, Sourced]]
 ) -> dict[str, Any]:
     """Return Patroni's timers and modes; ``patronictl show-config`` overrides the files."""
@@ -165,7 +165,7 @@ def _patroni_block(
     for root in sorted(files, key=lambda file: file.at("bootstrap") is None):
         block |= draft.options(DYNAMIC, (root.at("bootstrap", "dcs") or root).inside)
     rewind: dict[str, Sourced] = {}
-    for section in _sections(files, ""):
+    for section in _iter_sections(files, ""):
         rewind |= draft.options(REWIND, section.inside)
     if rewind:
         block["postgresql"] = rewind
@@ -208,7 +208,7 @@ def _listen_addresses(deployment: Deployment) -> Iterator[Address]:
         yield Address("", "6432")
 
 
-def _groups(deployment: Deployment) -> Iterator[dict[str, Address]]:
+def _iter_groups(deployment: Deployment) -> Iterator[dict[str, Address]]:
     """Yield the servers of each cluster that can be promoted."""
     groups: dict[str, dict[str, Address]] = {}
     for config in deployment.of(PATRONI_FILES):
@@ -221,7 +221,7 @@ def _groups(deployment: Deployment) -> Iterator[dict[str, Address]]:
     yield from groups.values()
 
 
-def _edits(deployment: Deployment, path: Sequence[str], value: str) -> Iterator[Edit]:
+def _iter_edits(deployment: Deployment, path: Sequence[str], value: str) -> Iterator[Edit]:
     """Yield edits of ``bootstrap.dcs``, or of the output of ``patronictl show-config``."""
     key = path[-1].replace("-", "_")
     for config in deployment.of(PATRONI_FILES):
@@ -283,7 +283,7 @@ def _to_configs(writer: DesignFileBuilder, store: str) -> Iterator[Config]:
     yield writer.unit("patroni", spec, path)
 
 
-def _commands(values: Values, deployment: Deployment | None) -> Iterator[str]:
+def _iter_commands(values: Values, deployment: Deployment | None) -> Iterator[str]:
     """Yield the command that changes timers; a running cluster reads them from the DCS.
 
     Source: Patroni's documentation, "Dynamic Configuration Settings".
@@ -324,11 +324,11 @@ PATRONI_FILES: Final = ConfiguredProgram(
     add=_add,
     store="postgresql",
     listens=_listen_addresses,
-    groups=_groups,
+    groups=_iter_groups,
     tuned=TUNED,
-    edits=_edits,
+    edits=_iter_edits,
     written=_to_configs,
-    commands=_commands,
+    commands=_iter_commands,
     from_command=from_command,
     in_container=spilo_settings,
 )

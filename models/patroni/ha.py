@@ -146,7 +146,7 @@ class Ha:
             return (yield from self.recovery.handle_long_action())
         if patroni.control.check_for_startup() and self.has_lock and not patroni.paused:
             return (yield from self.recovery.wait_for_start())
-        if self.recovery.under_way:
+        if self.recovery.is_switchover_pending:
             message = yield from self.recovery.check_start_result()
             if message:
                 return message
@@ -265,7 +265,7 @@ class Ha:
         patroni, request = self.patroni, self.cluster.switchover
         only_candidate = ONLY_CANDIDATE_IS_AWAITED.applies_to(patroni.spec.version)
         awaits = request is not None and (bool(request.candidate) or not only_candidate)
-        return awaits or (patroni.tags.barred and not patroni.paused)
+        return awaits or (patroni.tags.is_barred and not patroni.paused)
 
     def _follow(self, message: str) -> Work[str]:
         """Follow the leader as a standby, or no server if there is no leader."""
@@ -433,7 +433,7 @@ class Recovery:
 
     def reset(self) -> None:
         """Reset the state to that of a newly started process."""
-        self.under_way = False
+        self.is_switchover_pending = False
         self._crash_recovery_ns = -1
 
     # During a background action ----------------------------------------------------------------
@@ -476,7 +476,7 @@ class Recovery:
     def check_start_result(self) -> Work[str]:
         """Check the outcome of a start; return a message if it failed."""
         patroni, ha = self.patroni, self.ha
-        self.under_way = False
+        self.is_switchover_pending = False
         if not patroni.rewind.is_needed and not patroni.server.process.alive:
             patroni.watchdog.disable()
             if not ha.has_lock:
@@ -503,7 +503,9 @@ class Recovery:
         was_primary = control.phase == "crashed" and control.role == "primary"
         if timeout_ns and was_primary and RESTARTS_AS_PRIMARY.applies_to(spec.version):
             start = control.start(standby=False, primary=None, timeout_ns=timeout_ns)
-            self.under_way = patroni.executor.try_run("starting primary after failure", start)
+            self.is_switchover_pending = patroni.executor.try_run(
+                "starting primary after failure", start
+            )
             return "starting primary after failure"
         patroni.watchdog.disable()
         if (
@@ -517,7 +519,7 @@ class Recovery:
         if ha.has_lock:
             message = "starting as readonly because i had the session lock"
         else:
-            if not patroni.rewind.executed:
+            if not patroni.rewind.was_executed:
                 patroni.rewind.schedule_check()
             action = self.rewind_or_reinitialize()
             if action:
@@ -525,7 +527,7 @@ class Recovery:
             message = "starting as a secondary"
             patroni.server.set_synchronous_standby_names(())
         follow = control.follow(leader, timeout_ns=timeout_ns)
-        self.under_way = patroni.executor.try_run("restarting after failure", follow)
+        self.is_switchover_pending = patroni.executor.try_run("restarting after failure", follow)
         return message
 
     def _start_crash_recovery(self) -> bool:
@@ -645,13 +647,13 @@ class Race:
 
     def has_candidate(self, names: Iterable[str], position: float | None = None) -> Work[bool]:
         """Poll these members; return whether any is running and within the allowed lag."""
-        statuses = yield from self.poll(self._promotable(names))
+        statuses = yield from self.poll(self._promotable_members(names))
         if position is not None:
             return any(status.position >= position - 0.5 for status in statuses)
         return any(not self._is_lagging(status.position) for status in statuses)
 
-    def _promotable(self, names: Iterable[str]) -> list[str]:
-        return [name for name in names if not self.patroni.members[name].tags.barred]
+    def _promotable_members(self, names: Iterable[str]) -> list[str]:
+        return [name for name in names if not self.patroni.members[name].tags.is_barred]
 
     def _is_lagging(self, position: float) -> bool:
         spec, server = self.patroni.spec, self.patroni.server
@@ -664,7 +666,7 @@ class Race:
         """Return whether this member should take the free key (``is_healthiest_node``)."""
         patroni = self.patroni
         request = cluster.switchover
-        if patroni.paused and request is not None and not patroni.tags.barred:
+        if patroni.paused and request is not None and not patroni.tags.is_barred:
             # An operator's choice of candidate applies in maintenance mode too.
             return request.candidate == patroni.name
         if patroni.control.phase == "starting":
@@ -674,7 +676,7 @@ class Race:
                 KNOWS_LAST_TIMELINE.applies_to(patroni.spec.version) and not patroni.paused
             )
             return not checks_timeline or self._is_on_latest_timeline(cluster)
-        if patroni.paused or patroni.tags.barred:
+        if patroni.paused or patroni.tags.is_barred:
             return False
         if cluster.switchover is not None:
             return (yield from self._is_switchover_target(cluster))
@@ -697,7 +699,7 @@ class Race:
         own_position = int(patroni.server.position())
         if not any_lag and self._is_lagging(own_position):
             return False
-        statuses = yield from self.poll(self._promotable(sorted(names)))
+        statuses = yield from self.poll(self._promotable_members(sorted(names)))
         in_sync_mode = patroni.spec.synchronous_mode and bool(cluster.sync.leader)
         by_quorum, sync = self._is_quorum_commit_active(cluster), cluster.sync
         votes = 0 if sync.includes(patroni.name) else -1
@@ -812,14 +814,14 @@ class Requests:
         self.thread: Final = Thread(path, process, lambda reason: None)
 
     @property
-    def accepted(self) -> bool:
+    def accepts_switchover(self) -> bool:
         """Whether a switchover to this member would be accepted (``is_eligible``)."""
         patroni, sync = self.patroni, self.patroni.known.sync
         is_synchronous = patroni.spec.synchronous_mode and bool(sync.leader)
-        return not patroni.tags.barred and (not is_synchronous or sync.includes(patroni.name))
+        return not patroni.tags.is_barred and (not is_synchronous or sync.includes(patroni.name))
 
     @property
-    def under_way(self) -> bool:
+    def is_switchover_pending(self) -> bool:
         """Whether this member sees a pending switchover."""
         return self.patroni.process.running and self.patroni.known.switchover is not None
 

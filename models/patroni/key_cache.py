@@ -50,7 +50,7 @@ class KeyCache(Entity):
         return () if self.watched is None else self.watched.items
 
     @computed
-    def flows(self) -> bool:
+    def is_watch_live(self) -> bool:
         """Whether the watch is delivering changes."""
         member = self.watched
         return member is not None and member.process.running and member.answers
@@ -105,13 +105,15 @@ class KeyCache(Entity):
 
     def _watch(self, ended: Callable[[], bool]) -> None:
         """Sleep until the connection ends or stalls."""
-        self.thread.begin_when(lambda: ended() or not self.flows, lambda: self._recover(ended))
+        self.thread.begin_when(
+            lambda: ended() or not self.is_watch_live, lambda: self._recover(ended)
+        )
 
     def _recover(self, ended: Callable[[], bool]) -> Work[None]:
         if not ended() and self.watched is not None:
             self.stale_items = self.watched.items
-            yield Wait(self.kernel.now + self.ttl_ns, lambda: ended() or self.flows)
-            if self.flows:
+            yield Wait(self.kernel.now + self.ttl_ns, lambda: ended() or self.is_watch_live)
+            if self.is_watch_live:
                 self.stale_items = None
                 if not ended():
                     self._watch(ended)

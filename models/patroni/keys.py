@@ -31,7 +31,7 @@ class PatroniKeys(NamedTuple):
     client: Callable[[Process], Dcs]
     voters: str
 
-    def survives(self, host: str) -> bool:
+    def survives_loss_of(self, host: str) -> bool:
         """Return whether the servers would keep a quorum without this host."""
         remaining = [
             server for name, server in self.servers.items() if name != host and server.running
@@ -39,16 +39,18 @@ class PatroniKeys(NamedTuple):
         return len(remaining) >= len(self.servers) // 2 + 1
 
 
-def patroni_keys(ground: Infrastructure, clusters: Clusters, spec: PatroniSpec) -> PatroniKeys:
+def build_patroni_keys(
+    ground: Infrastructure, clusters: Clusters, spec: PatroniSpec
+) -> PatroniKeys:
     """Return the DCS of a Patroni cluster: etcd, Kubernetes or Consul, in order of preference."""
     if "etcd" in clusters:
-        return _etcd_keys(clusters["etcd"], spec)
+        return _build_etcd_keys(clusters["etcd"], spec)
     if "kubernetes" in clusters:
-        return _kubernetes_keys(ground, clusters["kubernetes"], spec)
-    return _consul_keys(clusters["consul"], spec)
+        return _build_kubernetes_keys(ground, clusters["kubernetes"], spec)
+    return _build_consul_keys(clusters["consul"], spec)
 
 
-def _etcd_keys(etcd: EtcdCluster, spec: PatroniSpec) -> PatroniKeys:
+def _build_etcd_keys(etcd: EtcdCluster, spec: PatroniSpec) -> PatroniKeys:
     timers = spec.timers
 
     def client(process: Process) -> Dcs:
@@ -67,7 +69,9 @@ def _etcd_keys(etcd: EtcdCluster, spec: PatroniSpec) -> PatroniKeys:
     return PatroniKeys(etcd.keys, servers, client, "etcd members")
 
 
-def _kubernetes_keys(ground: Infrastructure, api: EtcdCluster, spec: PatroniSpec) -> PatroniKeys:
+def _build_kubernetes_keys(
+    ground: Infrastructure, api: EtcdCluster, spec: PatroniSpec
+) -> PatroniKeys:
     timers, renewals = spec.timers, Renewals(ground.kernel, "patroni/renewals")
 
     def client(process: Process) -> Dcs:
@@ -87,7 +91,7 @@ def _kubernetes_keys(ground: Infrastructure, api: EtcdCluster, spec: PatroniSpec
     return PatroniKeys(api.keys, servers, client, "Kubernetes API servers")
 
 
-def _consul_keys(consul: ConsulCluster, spec: PatroniSpec) -> PatroniKeys:
+def _build_consul_keys(consul: ConsulCluster, spec: PatroniSpec) -> PatroniKeys:
     timers, keys = spec.timers, SessionKeys(consul)
 
     def client(process: Process) -> Dcs:

@@ -9,7 +9,7 @@ from sengu.models.base.log_lines import LogContext, LogLine, ProgramLog
 from sengu.models.postgresql.log_lines import POSTGRESQL_LOG
 
 
-def _values(words: Mapping[str, str], scene: LogContext) -> Mapping[str, str]:
+def _extract_fields(words: Mapping[str, str], scene: LogContext) -> Mapping[str, str]:
     member = words.get("member", "")
     return {
         "url": f"http://{scene.address_of(member)}:8008",
@@ -26,7 +26,7 @@ PATRONI_LOG: Final = ProgramLog(
     known_by=("Lock owner: ", "no action. ", "session lock", "leader lock", "ing self", "DCS"),
     child=POSTGRESQL_LOG,
     begins="{at:%Y-%m-%d %H:%M:%S},{ms} {level}: ",
-    values=_values,
+    values=_extract_fields,
     lines=(
         # In failsafe mode, the primary polls the members in every loop.
         LogLine("asks-failsafe", "Got response from {member} {url}/failsafe: "),

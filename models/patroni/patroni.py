@@ -25,7 +25,7 @@ from sengu.models.patroni.rest_api import RestApi
 from sengu.models.patroni.rewind import Rewind
 from sengu.models.patroni.server_control import ServerControl
 from sengu.models.patroni.spec import PatroniSpec, TagsSpec
-from sengu.models.patroni.synchronous_mode import SynchronousMode, synchronous_mode_of
+from sengu.models.patroni.synchronous_mode import SynchronousMode, create_synchronous_mode
 from sengu.models.patroni.versions import WAITS_FOR_LEADER
 from sengu.models.patroni.watchdog import Watchdog
 from sengu.models.postgresql.server import PostgresqlServer
@@ -105,7 +105,7 @@ class Patroni(Entity):
         self.server, self.dcs, self.network, self.members = server, dcs, network, members
         self.control = ServerControl(kernel, f"{path}/server", server, self.record, spec.version)
         self.rewind = Rewind(spec.postgresql, self.control, self._reaches_server)
-        self.synchronous, self.failsafe = synchronous_mode_of(self), Failsafe(self)
+        self.synchronous, self.failsafe = create_synchronous_mode(self), Failsafe(self)
         self.watchdog = Watchdog(f"{path}/watchdog", process.host, spec, self.record)
         self.ha, self.api, self.requests = Ha(self), RestApi(self), Requests(self)
         self.executor = AsyncExecutor(f"{path}/executor", process, self.wake_up)
@@ -114,7 +114,13 @@ class Patroni(Entity):
         self.checkpoint_rank = kernel.claim_rank(f"{path}/checkpoint")
         grid = Regular(kernel.now, spec.timers.loop_wait_ns)
         self.ticker = Ticker(kernel, f"{path}/cycle", grid, self._needs_cycle, self._tick)
-        Watch(kernel, f"{path}/renews", lambda: self.renews, self._set_renewing, initial=False)
+        Watch(
+            kernel,
+            f"{path}/renews",
+            lambda: self.renews_implicitly,
+            self._set_renewing,
+            initial=False,
+        )
         no_leader: tuple[object, object] = ("", None)
         Watch(
             kernel,
@@ -162,7 +168,7 @@ class Patroni(Entity):
             return bool(cluster.leader)
         leader = self.members.get(cluster.leader)
         follows = leader is not None and self.server.primary is leader.server
-        barred = self.tags.barred and self.server.primary is None
+        barred = self.tags.is_barred and self.server.primary is None
         waits = leader is None and (self.paused or barred)
         return (follows or waits) and self.server.in_recovery and self.control.role == "replica"
 
@@ -174,7 +180,7 @@ class Patroni(Entity):
             and item is not None
             and item.session == self.dcs.session
             and self.rewind.status == "checkpoint"
-            and self.synchronous.settled(cluster)
+            and self.synchronous.is_settled(cluster)
         )
 
     def as_member(self) -> Member:
@@ -184,7 +190,7 @@ class Patroni(Entity):
         return Member(self.control.phase, self.control.role, checkpoint, nosync)
 
     @computed
-    def renews(self) -> bool:
+    def renews_implicitly(self) -> bool:
         """Whether its cycles are skipped, with their renewals applied implicitly."""
         return not self.busy and self.is_idle
 
@@ -233,7 +239,7 @@ class Patroni(Entity):
         yield Wait(self.kernel.now + takes_ns)
         yield from self.dcs.connect()
         self.control.adopt()
-        self.synchronous.restarted()
+        self.synchronous.on_restart()
         yield self.control.work(_ADOPT_SERVER_NS)
         self.serves = True
         self.next_run_ns = self.kernel.now
@@ -274,7 +280,7 @@ class Patroni(Entity):
     def _next_status_ns(self) -> int | None:
         """Return when the next status update of an idle leader arrives, or None."""
         leader = self.members.get(self.known.leader)
-        if leader is None or leader is self or not leader.renews or leader.grid is None:
+        if leader is None or leader is self or not leader.renews_implicitly or leader.grid is None:
             return None
         return (
             leader.grid.first_tick_after(self.kernel.now - _STATUS_ARRIVES_NS) + _STATUS_ARRIVES_NS

@@ -15,7 +15,7 @@ from sengu.models.base.stores.stages import Stage
 from sengu.models.base.stores.store import Clusters
 from sengu.models.base.system import Lane
 from sengu.models.patroni.commands import PATRONI_COMMANDS
-from sengu.models.patroni.keys import PatroniKeys, patroni_keys
+from sengu.models.patroni.keys import PatroniKeys, build_patroni_keys
 from sengu.models.patroni.patroni import Patroni
 from sengu.models.patroni.spec import PatroniSpec, TagsSpec
 from sengu.models.patroni.system import PATRONICTL
@@ -41,7 +41,7 @@ class PatroniCluster(ManagerOf[PostgresqlStore]):
         """Start the processes in the steady state, with their cycles aligned to the leader's."""
         super().__init__(ground, store)
         self.spec = spec = ground.design.patroni[store.name]
-        self.dcs_cluster = dcs_cluster = patroni_keys(ground, clusters, spec)
+        self.dcs_cluster = dcs_cluster = build_patroni_keys(ground, clusters, spec)
         self.patronis = {}
         for host, server in store.on_hosts.items():
             process = ground.table.make("patroni", host, spec.restart)
@@ -67,7 +67,7 @@ class PatroniCluster(ManagerOf[PostgresqlStore]):
         if self.by_hand:
             return True
         is_eligible = self.of(replica).process.running and self.may_promote(replica)
-        return is_eligible and self.dcs_cluster.survives(without)
+        return is_eligible and self.dcs_cluster.survives_loss_of(without)
 
     @property
     def stage(self) -> Stage:
@@ -131,7 +131,7 @@ class PatroniCluster(ManagerOf[PostgresqlStore]):
     @property
     def lanes(self) -> tuple[Lane, ...]:
         """One timeline lane for each Patroni."""
-        return tuple(_lane_of(patroni) for patroni in self.patronis.values())
+        return tuple(_build_lane(patroni) for patroni in self.patronis.values())
 
     # For clients -------------------------------------------------------------------------------
 
@@ -166,7 +166,7 @@ class PatroniCluster(ManagerOf[PostgresqlStore]):
     @property
     def is_promoting(self) -> bool:
         """Whether a switchover is in progress."""
-        return any(patroni.requests.under_way for patroni in self.patronis.values())
+        return any(patroni.requests.is_switchover_pending for patroni in self.patronis.values())
 
     @property
     def reports_all_healthy(self) -> bool:
@@ -185,11 +185,11 @@ class PatroniCluster(ManagerOf[PostgresqlStore]):
 
     def may_promote(self, server: Server) -> bool:
         """Return whether the member's tags allow its promotion."""
-        return not self.of(server).tags.barred
+        return not self.of(server).tags.is_barred
 
     def accepts(self, replica: Server) -> bool:
         """Return whether a switchover to ``replica`` would be accepted."""
-        return self.of(replica).requests.accepted
+        return self.of(replica).requests.accepts_switchover
 
     def request_switchover(self, replica: Server) -> bool:
         """Run ``patronictl switchover``; return False if there is no leader."""
@@ -254,7 +254,7 @@ def start_patroni(
         yield PatroniCluster(ground, stores[name], clusters)
 
 
-def _lane_of(patroni: Patroni) -> Lane:
+def _build_lane(patroni: Patroni) -> Lane:
     """Return the timeline lane of a Patroni, which shows its role or its activity."""
 
     def state() -> str:

@@ -67,7 +67,7 @@ class Rewind(Entity):
         return self.is_needed or self.status == "success"
 
     @property
-    def executed(self) -> bool:
+    def was_executed(self) -> bool:
         """Whether a rewind has been attempted."""
         return self.status in ("success", "failed")
 

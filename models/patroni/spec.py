@@ -96,7 +96,7 @@ class TagsSpec(StrictModel):
         return {name: "true" for name, is_on in on.items() if is_on} | priority
 
     @property
-    def barred(self) -> bool:
+    def is_barred(self) -> bool:
         """Whether the member is excluded from the leader race."""
         return self.nofailover or self.failover_priority == 0
 

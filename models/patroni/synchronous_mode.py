@@ -80,10 +80,12 @@ class SynchronousMode:
         Source: ``SyncHandler.current_state`` of Patroni 3.0.2 and 4.1.4.
         """
         tags = {name: member.tags for name, member in self.patroni.members.items()}
-        ranked = sorted(eligible, key=lambda name: (tags[name].barred, name not in present, name))
+        ranked = sorted(
+            eligible, key=lambda name: (tags[name].is_barred, name not in present, name)
+        )
         return tuple(sorted(ranked[: self.patroni.spec.synchronous_node_count]))
 
-    def settled(self, cluster: Cluster) -> bool:
+    def is_settled(self, cluster: Cluster) -> bool:
         """Return whether the leader's next cycle would leave the synchronous standbys unchanged."""
         patroni = self.patroni
         if not patroni.spec.synchronous_mode:
@@ -101,7 +103,7 @@ class SynchronousMode:
     def process(self, cluster: Cluster) -> Work[None]:
         """Switch to better synchronous standbys, if there are any."""
         patroni = self.patroni
-        if not patroni.spec.synchronous_mode or self.settled(cluster):
+        if not patroni.spec.synchronous_mode or self.is_settled(cluster):
             return
         picked, revision = self.pick(cluster), cluster.sync_revision
         common = self._sync_key_for(tuple(name for name in cluster.sync.standbys if name in picked))
@@ -144,7 +146,7 @@ class SynchronousMode:
             while patroni.name in patroni.known.sync.standbys and patroni.kernel.now < until_ns:
                 yield Wait(patroni.kernel.now + _TAKES_EFFECT_NS)
 
-    def restarted(self) -> None:
+    def on_restart(self) -> None:
         """Rewrite the configuration of a running server, as Patroni does on startup."""
         if not CHECKS_STANDBY_NAMES.applies_to(self.patroni.spec.version):
             self.patroni.server.set_synchronous_standby_names(())
@@ -158,7 +160,7 @@ class SynchronousMode:
 # added as a voter before commits wait for it, and removed in the opposite order.
 
 
-def synchronous_mode_of(patroni: Patroni) -> SynchronousMode:
+def create_synchronous_mode(patroni: Patroni) -> SynchronousMode:
     """Return the handler for a Patroni's ``synchronous_mode``."""
     by_quorum = patroni.spec.synchronous_mode == "quorum"
     return QuorumCommit(patroni) if by_quorum else SynchronousMode(patroni)
@@ -177,7 +179,7 @@ class QuorumCommit(SynchronousMode):
         """Return all promotable standbys, and others only if there are too few."""
         names = sorted(eligible)
         can_become_master = tuple(
-            name for name in names if not self.patroni.members[name].tags.barred
+            name for name in names if not self.patroni.members[name].tags.is_barred
         )
         enough = len(can_become_master) >= self.patroni.spec.synchronous_node_count
         return can_become_master if enough else super()._select_standbys(names, present)
@@ -196,7 +198,7 @@ class QuorumCommit(SynchronousMode):
 
     def process(self, cluster: Cluster) -> Work[None]:
         """Update the voters and the standbys that commits wait for."""
-        if self.settled(cluster):
+        if self.is_settled(cluster):
             return
         current, picked, revision = cluster.sync, self.pick(cluster), cluster.sync_revision
         retained = self._sync_key_for(tuple(name for name in current.standbys if name in picked))

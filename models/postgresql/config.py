@@ -83,7 +83,7 @@ def _locate(inventory: Inventory) -> None:
     upstreams = [primary_conninfo(config)["host"].partition(",")[0] for config in standbys]
     primary = Server(host_aliases([max(upstreams, key=upstreams.count)]), lines[:1], first=True)
     replicas = (
-        Server(host_aliases((), _host_of(inventory, file)), [line], first=False)
+        Server(host_aliases((), _get_host(inventory, file)), [line], first=False)
         for file, line in zip(standbys, lines, strict=True)
     )
     servers = Roster(inventory, [primary, *replicas])
@@ -92,7 +92,7 @@ def _locate(inventory: Inventory) -> None:
             servers.add(backends)
     first, *others = servers.members("db")
     delayed = {
-        inventory.machine(host_aliases((), _host_of(inventory, config)))
+        inventory.machine(host_aliases((), _get_host(inventory, config)))
         for config in files
         if _is_delayed(config)
     }
@@ -122,7 +122,7 @@ def _add(draft: Draft) -> None:
         )
 
 
-def _host_of(inventory: Inventory, config: Config) -> tuple[str, ...]:
+def _get_host(inventory: Inventory, config: Config) -> tuple[str, ...]:
     return inventory.deployment.host_in(config.name.replace("/var/lib/", "/etc/"))
 
 

@@ -349,7 +349,7 @@ class PostgresqlServer(ReplicatedData):
     def _discard(self, old_head: Head) -> None:
         """Count and trace the writes in ``old_head`` that no server has any more."""
         servers = (self, *(sender.standby for sender in self.senders))
-        if lost := self.lose(old_head, [server.recoverable_head() for server in servers]):
+        if lost := self.count_losses(old_head, [server.recoverable_head() for server in servers]):
             self.record("writes-lost", count=round(lost))
 
     # The data ----------------------------------------------------------------------------------
@@ -379,7 +379,7 @@ class PostgresqlServer(ReplicatedData):
         self.snapshot_position()
         self.head = self.head._replace(checkpoints=self.head.checkpoints + 1)
 
-    def lose(self, old_head: Head, survivors: list[Head]) -> float:
+    def count_losses(self, old_head: Head, survivors: list[Head]) -> float:
         """Count the writes in ``old_head`` that no survivor has; less than 0.5 counts as none."""
         is_loss = self.branches.missing(old_head, survivors) >= 0.5
         return self.branches.discard(old_head, survivors) if is_loss else 0.0

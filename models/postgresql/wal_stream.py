@@ -35,9 +35,9 @@ class WalStream(Entity):
     def __init__(self, kernel: Kernel, receiver: WalReceiver) -> None:
         super().__init__(kernel, f"{receiver.path}/stream")
         self.receiver = receiver
-        changes = Sender(self._is_cut, self._next_change_ns, lambda _: None)
+        changes = Sender(self._is_partitioned, self._next_change_ns, lambda _: None)
         self.changes = TcpDirection(kernel, f"{self.path}/changes", self._route, changes)
-        replies = Sender(self._is_cut, self._next_reply_ns, lambda _: None)
+        replies = Sender(self._is_partitioned, self._next_reply_ns, lambda _: None)
         self.replies = TcpDirection(kernel, f"{self.path}/replies", self._route, replies)
 
     def renew(self) -> None:
@@ -51,7 +51,7 @@ class WalStream(Entity):
             return None
         return server.network.route(server.process.host.name, primary.process.host.name)
 
-    def _is_cut(self) -> bool:
+    def _is_partitioned(self) -> bool:
         """Return whether there is a connection, and its packets are being lost."""
         server, route = self.receiver.server, self._route()
         if self.receiver.primary_incarnation == 0 or server.primary is None or route is None:
@@ -59,7 +59,7 @@ class WalStream(Entity):
         local, remote = server.process.host, server.primary.process.host
         return not (route.open and local.running and remote.running)
 
-    def _uniform(self, purpose: str) -> float:
+    def _draw_uniform(self, purpose: str) -> float:
         return self.kernel.stream(self.path, purpose).uniform_at(self.kernel.now)
 
     def _next_change_ns(self) -> int:
@@ -72,16 +72,16 @@ class WalStream(Entity):
             return now
         offered_per_s = primary.offered_per_s()
         if offered_per_s > 0:
-            return now + from_seconds(self._uniform("write") / offered_per_s)
+            return now + from_seconds(self._draw_uniform("write") / offered_per_s)
         if (
-            self._uniform("in-flight")
+            self._draw_uniform("in-flight")
             < primary.accepted_since_per_s(now) * self._commit_round_trip_s()
         ):
             return now
         if primary.accepted_since_per_s(now - _SNAPSHOT_NS):
-            return now + round(self._uniform("snapshot") * _SNAPSHOT_NS)
+            return now + round(self._draw_uniform("snapshot") * _SNAPSHOT_NS)
         answered_ago_ns = (
-            self._uniform("reply") * self.receiver.server.spec.wal_receiver_status_interval
+            self._draw_uniform("reply") * self.receiver.server.spec.wal_receiver_status_interval
         )
         return now + primary.spec.wal_sender_timeout // 2 - round(answered_ago_ns)
 
@@ -97,4 +97,4 @@ class WalStream(Entity):
         interval_ns = server.spec.wal_receiver_status_interval
         if server.primary is not None and server.primary.accepted_since_per_s(now):
             return now + interval_ns
-        return now + round(self._uniform("status") * interval_ns)
+        return now + round(self._draw_uniform("status") * interval_ns)

@@ -60,7 +60,7 @@ def _read_sql(text: str, name: str) -> Directive:
     return Directive((), mark, (*read_statements(lines_at(text, mark, numbered=True)),))
 
 
-def configs_of(deployment: Deployment) -> list[Config]:
+def find_configs(deployment: Deployment) -> list[Config]:
     """Return the files of ProxySQL, then the SQL that changes their settings."""
     return [*deployment.of(PROXYSQL_FILES), *deployment.of(ADMIN_SQL)]
 
@@ -94,7 +94,7 @@ def _aliases(server: Directive) -> HostAliases:
 
 
 def _server_lists(deployment: Deployment, store: str) -> Iterator[list[Server]]:
-    for config in configs_of(deployment) if store == "mysql" else ():
+    for config in find_configs(deployment) if store == "mysql" else ():
         yield [Server(_aliases(row), [row], row.text("port")) for row in _writers(config)]
 
 
@@ -107,7 +107,7 @@ def _listen_addresses(deployment: Deployment) -> Iterator[Address]:
 
 def _locate(inventory: Inventory) -> None:
     """Add the declared hosts or those in the files' paths, else the members of its cluster."""
-    configs = configs_of(inventory.deployment)
+    configs = find_configs(inventory.deployment)
     if not configs or not inventory.groups_of(*HOSTGROUPS):
         return
     rows = (row for config in configs for row in config.root.each("proxysql_servers"))
@@ -121,7 +121,7 @@ def _locate(inventory: Inventory) -> None:
 
 def _add(draft: Draft) -> None:
     """Add ProxySQL in front of the store whose writer it follows."""
-    if not (configs := configs_of(draft.deployment)):
+    if not (configs := find_configs(draft.deployment)):
         return
     block, label = next(filter(draft.blocks.get, HOSTGROUPS), ""), draft.label(configs[0].name)
     if not block:
@@ -157,7 +157,7 @@ def _weights(draft: Draft, config: Config) -> dict[str, Any]:
     return {"weights": weights} if weights and "galera" in draft.blocks else {}
 
 
-def _edits(deployment: Deployment, path: Sequence[str], value: str) -> Iterator[Edit]:
+def _iter_edits(deployment: Deployment, path: Sequence[str], value: str) -> Iterator[Edit]:
     """Yield an edit of a variable in ``mysql_variables``, or a new line in that section."""
     name, written = path[-1].replace("-", "_"), format_like(value, "", "ms")
     wanted = f"{name}={written}"
@@ -166,16 +166,16 @@ def _edits(deployment: Deployment, path: Sequence[str], value: str) -> Iterator[
         if line := next((variable for variable in variables if variable.words[0] == name), None):
             yield Edit(line.mark, replace_value(line.words, written), wanted)
         elif variables:
-            yield Edit(variables[-1].mark, _line_before(wanted), wanted)
+            yield Edit(variables[-1].mark, _make_insertion(wanted), wanted)
         else:
             yield Edit(config.root.mark, manual_edit, f"{wanted}, among mysql_variables")
 
 
-def _line_before(wanted: str) -> LineEdit:
+def _make_insertion(wanted: str) -> LineEdit:
     return lambda line: None if "{" in line else insert_line_before(wanted)(line)
 
 
-def _commands(values: Values, deployment: Deployment | None) -> Iterator[str]:
+def _iter_commands(values: Values, deployment: Deployment | None) -> Iterator[str]:
     """Yield admin commands, as ProxySQL reads its file only at the first start (``FAQ.md``)."""
     for path, value in values.items():
         if path[0] == "proxysql":
@@ -202,8 +202,8 @@ PROXYSQL_FILES: Final = ConfiguredProgram(
     before=_server_lists,
     listens=_listen_addresses,
     tuned=tuple(INTERVALS.values()),
-    edits=_edits,
-    commands=_commands,
+    edits=_iter_edits,
+    commands=_iter_commands,
     known_options=KnownOptions("proxysql"),
 )
 

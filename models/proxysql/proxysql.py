@@ -64,7 +64,7 @@ def _is_writer(server: Server) -> bool:
     if isinstance(server, GaleraNode):
         return server.synced and not server.desynced
     if isinstance(server, GroupMember):
-        return server.leads and server.sees_majority
+        return server.is_writable_primary and server.sees_majority
     return not server.read_only
 
 

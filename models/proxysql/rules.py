@@ -9,7 +9,7 @@ from sengu.models.base.files.findings import Breach, rule
 from sengu.models.mysql.config import mysql_servers
 from sengu.models.mysql.drafting import is_server_specific, read_only_lines
 from sengu.models.mysql.topology import topology_lines
-from sengu.models.proxysql.config import HOSTGROUPS, configs_of
+from sengu.models.proxysql.config import HOSTGROUPS, find_configs
 
 if TYPE_CHECKING:
     from sengu.models.assembly.configs.deployment import Deployment
@@ -27,7 +27,7 @@ def replica_is_a_writer(deployment: Deployment) -> Iterator[Breach]:
     is_scripted = any(line.last("read-only") for line in topology_lines(deployment, "set"))
     if is_scripted or not deployment.inventory.groups_of("mysql"):
         return
-    roots = (config.root for config in configs_of(deployment))
+    roots = (config.root for config in find_configs(deployment))
     if any(line.inside for root in roots for line in root.each(HOSTGROUPS["mysql"])):
         servers = filter(is_server_specific, mysql_servers(deployment))
         writable = [server.mark for server in servers if not read_only_lines(server)]
@@ -45,7 +45,7 @@ def replica_is_a_writer(deployment: Deployment) -> Iterator[Breach]:
 )
 def monitor_disabled(deployment: Deployment) -> Iterator[Breach]:
     """Find hostgroups that depend on the monitor while ``monitor_enabled`` or ``active`` is off."""
-    for config in configs_of(deployment):
+    for config in find_configs(deployment):
         root = config.root
         groups = [row for table in HOSTGROUPS.values() for row in root.each(table) if row.inside]
         switches = [row.last("active") for row in groups]

@@ -133,7 +133,7 @@ def master_line(root: Directive) -> Directive | None:
     return root.last("replicaof") or root.last("slaveof")
 
 
-def block_of(draft: Draft, group: Group) -> dict[str, Any]:
+def build_block(draft: Draft, group: Group) -> dict[str, Any]:
     """Return the block of a master and its replicas."""
     files = draft.deployment.of(REDIS_FILES)
     options = server_options(draft, [file for file in files if not any(_multi_master_lines(file))])
@@ -163,7 +163,7 @@ def server_options(
     for config in configs:
         lines = [*_strip_comments(config.root.inside)]
         single = (line for line in lines if line.words[0] != "save")
-        values = {**draft.options(table, single), **_save_option(draft, lines), **values}
+        values = {**draft.options(table, single), **_merge_save_lines(draft, lines), **values}
     return values
 
 
@@ -174,7 +174,7 @@ def _strip_comments(lines: Iterable[Directive]) -> Iterator[Directive]:
         yield line if end is None else replace(line, words=line.words[:end])
 
 
-def _save_option(draft: Draft, lines: Sequence[Directive]) -> dict[str, Sourced]:
+def _merge_save_lines(draft: Draft, lines: Sequence[Directive]) -> dict[str, Sourced]:
     """Merge all ``save`` lines; an empty one clears the rules before it."""
     saves = [line for line in lines if line.words[0] == "save"]
     rules: list[str] = []
@@ -243,7 +243,7 @@ def _flag_directives(spans: Iterable[Span]) -> tuple[Directive, ...]:
     return tuple(line for line in lines if line.words != ("sentinel",))
 
 
-def _in_container(container: Container) -> Iterator[Directive]:
+def _read_container(container: Container) -> Iterator[Directive]:
     """Yield the settings of Bitnami's ``redis`` and ``redis-cluster`` images.
 
     Source: their READMEs and ``redis-env.sh``. ``REDIS_RDB_POLICY`` and ``REDIS_DISABLE_COMMANDS``
@@ -277,7 +277,7 @@ REDIS_FILES: Final = ConfiguredProgram(
     ),
     ("include",),
     images="redis|valkey|keydb",
-    in_container=_in_container,
+    in_container=_read_container,
     started_as=("redis-server", "valkey-server", "keydb-server"),
     log=r"\d+:[MSC] \d|redis(?:-server)?\[",
     known_options=KnownOptions("redis"),

@@ -107,7 +107,7 @@ class Instance(Entity):
             self.server.replicaof(self.group[address].server)
 
 
-def instances_of(links: Mapping[str, Replication]) -> dict[str, Instance]:
+def create_instances(links: Mapping[str, Replication]) -> dict[str, Instance]:
     """Create the instances of a group from their replication links, keyed by address."""
     group: dict[str, Instance] = {}
     group.update((address, Instance(link, group)) for address, link in links.items())

@@ -11,7 +11,7 @@ from typing import Final
 from sengu.models.base.log_lines import LogContext, LogLine, ProgramLog
 
 
-def _values(words: Mapping[str, str], scene: LogContext) -> Mapping[str, str]:
+def _extract_fields(words: Mapping[str, str], scene: LogContext) -> Mapping[str, str]:
     master = f"{scene.address_of(words.get('master', scene.leader))}:6379"
     return {"master": master, "id": f"{scene.member_id(scene.leader)}{'0' * 24}:5312"}
 
@@ -27,7 +27,7 @@ REDIS_LOG: Final = ProgramLog(
     level="*",
     begins="{pid}:{role} {at:%d %b %Y %H:%M:%S}.{ms} {level} ",
     file="redis/redis-server.log",
-    values=_values,
+    values=_extract_fields,
     lines=(
         LogLine(
             "master", "MASTER MODE enabled", "promoted", at="promoted",

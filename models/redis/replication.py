@@ -67,13 +67,13 @@ class Replication(Entity):
             "data", Sender(self._is_data_blocked, self._next_data_ns, lambda _: None, writes)
         )
         self.acks = self._create_direction(
-            "acks", Sender(self._are_acks_blocked, self._next_ack_ns, self._dropped_at_ns)
+            "acks", Sender(self._are_acks_blocked, self._next_ack_ns, self._drop_time_ns)
         )
         Watch(kernel, f"{self.path}/broken", lambda: self.broken, self._on_broken, initial=False)
         Watch(
             kernel, f"{self.path}/flows", lambda: self.flows, self._on_flow_changed, initial=False
         )
-        server.socket.fill_while(lambda: self._connected and self.data.carries)
+        server.socket.fill_while(lambda: self._is_connected and self.data.carries)
         server.role_listeners = (*server.role_listeners, self._on_role_changed)
         Watch(
             kernel,
@@ -134,10 +134,10 @@ class Replication(Entity):
 
     @property
     def _is_streaming(self) -> bool:
-        return self.server.process.running and self._connected
+        return self.server.process.running and self._is_connected
 
     @property
-    def _connected(self) -> bool:
+    def _is_connected(self) -> bool:
         """Whether the master runs, and the stream between the two hosts is intact."""
         master, route = self.server.master, self._route
         if self.phase != "streaming" or master is None or route is None:
@@ -178,7 +178,7 @@ class Replication(Entity):
             and master is not None
             and not master.loading
             and not self.server.loading
-            and (master.role == "master" or self._link_of(master)._is_linked)
+            and (master.role == "master" or self._get_link(master)._is_linked)
         )
 
     @property
@@ -214,7 +214,7 @@ class Replication(Entity):
             return
         self.phase = "syncing"
         self.server.record("full-resync-started", master=master.address)
-        done_ns = self._transfer_ends_ns(master) + self._load_ns + SYNC_HANDSHAKE_NS
+        done_ns = self._transfer_end_ns(master) + self._load_ns + SYNC_HANDSHAKE_NS
         self.syncing.set(done_ns, self._on_sync_done)
 
     def _can_resync_partially(self, master: RedisServer) -> bool:
@@ -238,7 +238,7 @@ class Replication(Entity):
     def _load_ns(self) -> int:
         return round(self.server.spec.dataset.load_time * self.server.process.host.slow_factor)
 
-    def _transfer_ends_ns(self, master: RedisServer) -> int:
+    def _transfer_end_ns(self, master: RedisServer) -> int:
         """Return the time, in ns, at which the master finishes sending its data set.
 
         Disk-based resyncs are not shared in the model, although a real master reuses a dump for
@@ -262,7 +262,7 @@ class Replication(Entity):
         ahead_ns = round(fraction * NS_PER_S)
         asked_s = (now + ahead_ns) // NS_PER_S
         elapsed_ns = (asked_s - delay_ns // -NS_PER_S) * NS_PER_S - ahead_ns
-        return self._link_of(master).cron.grid.first_tick_after(elapsed_ns - 1)
+        return self._get_link(master).cron.grid.first_tick_after(elapsed_ns - 1)
 
     def _on_sync_done(self) -> None:
         master = self.server.master
@@ -396,10 +396,10 @@ class Replication(Entity):
     def _next_ack_ns(self) -> int:
         return self.cron.grid.first_tick_after(self.kernel.now)
 
-    def _dropped_at_ns(self, cut_ns: int) -> int | None:
+    def _drop_time_ns(self, cut_ns: int) -> int | None:
         """Return when the master drops a silent replica, which then reconnects."""
         master = self.server.master
         return None if master is None else cut_ns + master.spec.repl_timeout
 
-    def _link_of(self, server: RedisServer) -> Replication:
+    def _get_link(self, server: RedisServer) -> Replication:
         return next(link for link in self.links if link.server is server)

@@ -274,8 +274,8 @@ class RedisServer(ReplicatedData):
         """Draw the age of the data on disk after a crash, in seconds."""
         if self.spec.appendonly:
             unsynced_s = _UNSYNCED_S[self.spec.appendfsync]
-            return unsynced_s * self._uniform("aof") if self.process.host.down else 0.0
-        return self._snapshot_interval_s(rate_per_s) * self._uniform("rdb")
+            return unsynced_s * self._draw_uniform("aof") if self.process.host.down else 0.0
+        return self._snapshot_interval_s(rate_per_s) * self._draw_uniform("rdb")
 
     def _snapshot_interval_s(self, rate_per_s: float) -> float:
         """Return the time between dumps. A rule needs both its seconds and its changes."""
@@ -286,7 +286,7 @@ class RedisServer(ReplicatedData):
         source = self if self.role == "master" else self.master
         return source.write_rate_per_s if source is not None else 0.0
 
-    def _uniform(self, purpose: str) -> float:
+    def _draw_uniform(self, purpose: str) -> float:
         return self.kernel.stream(self.path, purpose).uniform()
 
     # Lifecycle -------------------------------------------------------------------------------

@@ -16,7 +16,12 @@ from sengu.models.base.files.options import Options
 from sengu.models.base.files.programs import ConfiguredProgram
 from sengu.models.base.files.sourced import Sourced, Values
 from sengu.models.redis.config import REDIS_FILES, report_left_out, server_options
-from sengu.models.redis_cluster.creation import created, creation_by_image, creation_in, node_files
+from sengu.models.redis_cluster.creation import (
+    find_created_nodes,
+    node_files,
+    parse_bitnami_creation,
+    parse_create_command,
+)
 
 if TYPE_CHECKING:
     from sengu.models.assembly.configs.config import Config
@@ -61,7 +66,7 @@ def node_host(node: Directive) -> str:
     return node.words[1].partition("@")[0].rpartition(":")[0]
 
 
-def shards_of(config: Config) -> tuple[ShardLines, ...]:
+def parse_shards(config: Config) -> tuple[ShardLines, ...]:
     """Return the shards in an output of CLUSTER NODES or in a ``nodes.conf``."""
     nodes = [line for line in config.root.inside if "@" in "".join(line.words[1:2])]
     masters = [node for node in nodes if len(node.words) > _FIRST_SLOTS and node.words[3] == "-"]
@@ -96,7 +101,9 @@ def _node_lists(deployment: Deployment) -> Iterator[Config]:
 def _planned_cluster(deployment: Deployment) -> list[Config]:
     """Return the cluster of the longest create command, or else of all nodes in the files."""
     lines = [line for file in deployment.of(CLUSTER_NODES) for line in file.root.each("create")]
-    root = created(deployment, max(lines, key=lambda line: len(line.words), default=None))
+    root = find_created_nodes(
+        deployment, max(lines, key=lambda line: len(line.words), default=None)
+    )
     files = (*deployment.of(CLUSTER_NODES), *node_files(deployment))
     return (
         [replace(files[0], program=CLUSTER_NODES, name=root.mark.source, root=root)] if root else []
@@ -106,7 +113,7 @@ def _planned_cluster(deployment: Deployment) -> list[Config]:
 def clusters(deployment: Deployment) -> Iterator[tuple[ShardLines, ...]]:
     """Yield the shards of each cluster whose nodes all have a real host."""
     for config in _node_lists(deployment):
-        shards = shards_of(config)
+        shards = parse_shards(config)
         if shards and not any(is_generic_host(host) for shard in shards for host in shard.hosts):
             yield shards
 
@@ -115,7 +122,7 @@ def _locate(inventory: Inventory) -> None:
     """Add each cluster whose nodes are known; only its masters vote."""
     files = inventory.deployment.of(CLUSTER_NODES)
     for number, config in enumerate(_node_lists(inventory.deployment), 1):
-        shards = shards_of(config)
+        shards = parse_shards(config)
         if not shards:
             raise config.root.mark.error(
                 "no master here has slots, so the cluster has not been created yet"
@@ -149,7 +156,7 @@ def _add(draft: Draft) -> None:
     """Add each cluster, with the options of the first server's file."""
     groups = draft.groups_of("redis-cluster")
     for group, config in zip(groups, _node_lists(draft.deployment), strict=True):
-        shards = shards_of(config)
+        shards = parse_shards(config)
         hosts = [[*map(draft.host, shard.hosts)] for shard in shards]
         origin = draft.origin(*(node for shard in shards for node in shard.nodes))
         draft.blocks.setdefault("redis-cluster", {})[group.name] = {
@@ -167,7 +174,7 @@ def _options(draft: Draft) -> dict[str, Sourced]:
     return server_options(draft, files, SERVER)
 
 
-def _edits(deployment: Deployment, path: Sequence[str], value: str) -> Iterator[Edit]:
+def _iter_edits(deployment: Deployment, path: Sequence[str], value: str) -> Iterator[Edit]:
     key, written = path[-1], format_like(value, "", "ms")
     for config in deployment.of(REDIS_FILES):
         enabled, line = config.root.last("cluster-enabled"), config.root.last(key)
@@ -194,15 +201,15 @@ def _to_configs(writer: DesignFileBuilder, store: str) -> Iterator[Config]:
     yield writer.unit("redis-server", spec, path)
 
 
-def _commands(values: Values, deployment: Deployment | None) -> Iterator[str]:
+def _iter_commands(values: Values, deployment: Deployment | None) -> Iterator[str]:
     """Yield a command that sets the value on all nodes."""
     for path, value in values.items():
         if path[0] == "redis-cluster":
             config_set = f"CONFIG SET {path[-1]} {format_like(value, '', 'ms')}"
-            yield f"redis-cli --cluster call {_any_node(deployment)} {config_set}"
+            yield f"redis-cli --cluster call {_any_node_address(deployment)} {config_set}"
 
 
-def _any_node(deployment: Deployment | None) -> str:
+def _any_node_address(deployment: Deployment | None) -> str:
     """Return the address of a node, from which ``redis-cli --cluster call`` finds the others."""
     shards = next(clusters(deployment), ()) if deployment else ()
     return shards[0].master.words[1].partition("@")[0] if shards else "NODE:6379"
@@ -214,12 +221,12 @@ CLUSTER_NODES: Final = ConfiguredProgram(
     re.compile(r"^[ \t]*([0-9a-f]{40})[ \t]+\S*:\d+@\d+", re.MULTILINE),
     versions=("redis", "valkey"),
     block="redis-cluster",
-    from_command=creation_by_image,
-    in_script=creation_in,
+    from_command=parse_bitnami_creation,
+    in_script=parse_create_command,
     locate=_locate,
     add=_add,
     tuned=("cluster-node-timeout",),
-    edits=_edits,
+    edits=_iter_edits,
     written=_to_configs,
-    commands=_commands,
+    commands=_iter_commands,
 )

@@ -27,7 +27,7 @@ _SLOTS: Final = 16384
 _MIN_MASTERS: Final = 3
 
 
-def creation_in(command: Command) -> Iterator[Directive]:
+def parse_create_command(command: Command) -> Iterator[Directive]:
     """Yield ``create REPLICAS ADDRESS...`` for ``redis-cli --cluster create`` or redis-trib."""
     words = [span.text for span in command.spans]
     if "create" in words and ("--cluster" in words or any("redis-trib" in word for word in words)):
@@ -36,7 +36,7 @@ def creation_in(command: Command) -> Iterator[Directive]:
         yield Directive(("create", replicas, *addresses), command.mark)
 
 
-def creation_by_image(container: Container) -> Iterator[Directive]:
+def parse_bitnami_creation(container: Container) -> Iterator[Directive]:
     """Yield the same for the container of Bitnami's ``redis-cluster`` that creates the cluster."""
     creator, nodes = map(container.variables.get, ("REDIS_CLUSTER_CREATOR", "REDIS_NODES"))
     if nodes and creator and is_enabled(creator):
@@ -72,7 +72,7 @@ def node_files(deployment: Deployment) -> list[Config]:
     ]
 
 
-def created(deployment: Deployment, command: Directive | None) -> Directive | None:
+def find_created_nodes(deployment: Deployment, command: Directive | None) -> Directive | None:
     """Return the nodes that a ``create`` line joins; None if there are fewer than three.
 
     Without such a line, all nodes in the files join. With six or more, half are replicas, as in the

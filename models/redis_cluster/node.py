@@ -130,7 +130,7 @@ class Node(Entity):
     spec: Final[RedisClusterSpec]
     won_rank: Final[int]
     draws: Final[Stream]
-    opinion: Literal["ok", "a node may fail", "a node fails"] = state("ok")
+    lane_state: Literal["ok", "a node may fail", "a node fails"] = state("ok")
     is_candidate: bool = state(False)
     shard_index: int = hidden(0)
     orphan_seen_ns: int = hidden(-1)
@@ -201,7 +201,7 @@ class Node(Entity):
         """The quorum: more than half of the masters with slots, including dead ones."""
         return len(self.owners) // 2 + 1
 
-    def flag_of(self, node: Node) -> Flag:
+    def get_flag(self, node: Node) -> Flag:
         """Return its flag for a node."""
         return "ok" if node is self else self.views[node].flag
 
@@ -237,7 +237,7 @@ class Node(Entity):
             return agreed and view.flag == "ok"
         if view.flag == "pfail":
             reports = sum(
-                master.node.flag_of(view.node) != "ok" for master in self._reachable_masters
+                master.node.get_flag(view.node) != "ok" for master in self._reachable_masters
             )
             # Reports are counted only when one arrives from another master.
             return not reports or reports + self.server.is_master < self.majority
@@ -251,7 +251,7 @@ class Node(Entity):
     @property
     def _could_win(self) -> bool:
         owner = self.owners[self.shard_index].node
-        voters = sum(master.node.flag_of(owner) == "fail" for master in self._reachable_masters)
+        voters = sum(master.node.get_flag(owner) == "fail" for master in self._reachable_masters)
         return voters >= self.majority
 
     def randomise_pongs(self, now: int) -> None:
@@ -408,7 +408,7 @@ class Node(Entity):
 
     def coverage_and_quorum(self) -> tuple[bool, bool]:
         """Return whether the required slots are covered, and whether most masters are reachable."""
-        flags = [self.flag_of(owner.node) for owner in self.owners]
+        flags = [self.get_flag(owner.node) for owner in self.owners]
         covered = "fail" not in flags or not self.spec.cluster_require_full_coverage
         return covered, flags.count("ok") >= self.majority
 
@@ -416,7 +416,7 @@ class Node(Entity):
         """Set the cluster state to ok or fail (``clusterUpdateState``)."""
         server = self.server
         flags = {view.flag for view in self.others}
-        self.opinion = (
+        self.lane_state = (
             "a node fails" if "fail" in flags else "a node may fail" if "pfail" in flags else "ok"
         )
         if server.is_master and not server.covered and now - self.started_ns < _WRITABLE_DELAY_NS:
@@ -444,15 +444,15 @@ class Node(Entity):
         replica with the lowest ID migrates.
         """
         master = self.owners[self.shard_index].node
-        if self.server.is_master or not self.server.covered or self.flag_of(master) == "fail":
+        if self.server.is_master or not self.server.covered or self.get_flag(master) == "fail":
             return None
-        shards = [self._replicas_of(shard_index) for shard_index in range(len(self.owners))]
-        fails = [self.flag_of(owner.node) == "fail" for owner in self.owners]
+        shards = [self._live_replicas(shard_index) for shard_index in range(len(self.owners))]
+        fails = [self.get_flag(owner.node) == "fail" for owner in self.owners]
         max_replicas = max(
             len(replicas) for replicas, lost in zip(shards, fails, strict=True) if not lost
         )
         siblings = shards[self.shard_index]
-        healthy = sum(self.flag_of(replica) == "ok" for replica in siblings)
+        healthy = sum(self.get_flag(replica) == "ok" for replica in siblings)
         if (
             len(siblings) < max(max_replicas, _MIN_REPLICAS_TO_MIGRATE)
             or healthy <= self.spec.cluster_migration_barrier
@@ -485,12 +485,12 @@ class Node(Entity):
         master = self.owners[shard_index].node.server
         return any(view.node.server.master is master for view in self.others)
 
-    def _replicas_of(self, shard_index: int) -> list[Node]:
+    def _live_replicas(self, shard_index: int) -> list[Node]:
         """Return the replicas of a shard that have not failed."""
         owner = self.owners[shard_index].node
         nodes = (self, *(view.node for view in self.others))
         replicas = (node for node in nodes if node.shard_index == shard_index and node is not owner)
-        return [node for node in replicas if self.flag_of(node) != "fail"]
+        return [node for node in replicas if self.get_flag(node) != "fail"]
 
     # Elections ---------------------------------------------------------------------------------
 
@@ -516,7 +516,7 @@ class Node(Entity):
         owner = self.owners[self.shard_index].node
         if self.server.is_master or self.spec.cluster_replica_no_failover:
             return False
-        return self.flag_of(owner) == "fail" and self._is_fresh
+        return self.get_flag(owner) == "fail" and self._is_fresh
 
     @property
     def _is_fresh(self) -> bool:
@@ -640,7 +640,7 @@ class Node(Entity):
         owner = self.owners[request.candidate.shard_index]
         if not self.has_slots or request.epoch < self.epoch or self.voted_epoch == self.epoch:
             return False
-        if not request.forced and self.flag_of(owner.node) != "fail":
+        if not request.forced and self.get_flag(owner.node) != "fail":
             return False
         if now - self.voted_ns.get(owner.node, _LONG_AGO_NS) < 2 * self.spec.cluster_node_timeout:
             return False

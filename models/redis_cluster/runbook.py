@@ -29,7 +29,7 @@ class ShardRunbook(RedisRunbook):
         """Return the master if it shares a host, and the original master can take over."""
         master, first = self.nodes.elected.node.server, self.store.first_master
         can_fail_back = first is not master and self.store.links[first.address].flows
-        return (master.address,) if can_fail_back and self.nodes.shares_its_host else ()
+        return (master.address,) if can_fail_back and self.nodes.master_shares_host else ()
 
     def reconfigure(self) -> None:
         """Fail back to the original master."""

@@ -43,7 +43,7 @@ class ShardManager(ManagerOf[Shard]):
         )
 
     @property
-    def shares_its_host(self) -> bool:
+    def master_shares_host(self) -> bool:
         """Whether the master shares its host with another master of the cluster."""
         host = self.elected.node.server.process.host
         masters = (node.server for node in self.bus.nodes if node.server.is_master)
@@ -70,7 +70,7 @@ class ShardManager(ManagerOf[Shard]):
         masters = sum(node.server.is_master for node in nodes)
         if masters <= len(self.bus.spec.shards) // 2:
             return "repair"
-        opinions = {node.opinion for node in nodes}
+        opinions = {node.lane_state for node in nodes}
         if "a node fails" in opinions:
             return "elect"
         if "a node may fail" in opinions:
@@ -99,7 +99,7 @@ class ShardManager(ManagerOf[Shard]):
     def retained_state(self) -> Mapping[str, object]:
         """Each node's view of the others, and the owner of the slots."""
         return {
-            node.server.process.path: (node.is_responsive, node.server.covered, node.opinion)
+            node.server.process.path: (node.is_responsive, node.server.covered, node.lane_state)
             for node in self.nodes.values()
         }
 
@@ -107,7 +107,7 @@ class ShardManager(ManagerOf[Shard]):
     def lanes(self) -> tuple[Lane, ...]:
         """A lane for each node's view of the others."""
         nodes = (node for node in self.bus.nodes if node.shard == self.store.name)
-        return tuple(_lane_of(node) for node in nodes)
+        return tuple(_build_lane(node) for node in nodes)
 
     # For clients -------------------------------------------------------------------------------
 
@@ -166,14 +166,14 @@ def start_clusters(
         yield from (ShardManager(ground, store, bus) for store in shards.values())
 
 
-def _lane_of(node: Node) -> Lane:
+def _build_lane(node: Node) -> Lane:
     """Return the timeline lane of a node, which shows its view of the others."""
 
-    def opinion() -> str:
+    def lane_state() -> str:
         if not node.is_responsive:
             return "down"
         if node.is_candidate:
             return "election"
-        return node.opinion if node.server.covered else "cluster down"
+        return node.lane_state if node.server.covered else "cluster down"
 
-    return Lane(f"bus of {node.name}", "cluster-bus", opinion, node.shard)
+    return Lane(f"bus of {node.name}", "cluster-bus", lane_state, node.shard)

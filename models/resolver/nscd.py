@@ -40,7 +40,7 @@ class Nscd(Entity):
         Watch(kernel, f"{self.path}/flush", lambda: lines(name), self._flush, initial=lines(name))
 
     def _is_missing(self) -> bool:
-        return self.resolver.uncached(self.name).status == "not-found"
+        return self.resolver.resolve_uncached(self.name).status == "not-found"
 
     def _cache_miss(self, missing: bool) -> None:
         if missing and not self.is_negative:

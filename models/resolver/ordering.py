@@ -34,7 +34,7 @@ def sort_by_prefix_length(addresses: Sequence[str], prefixes: Sequence[int]) -> 
 
 
 @lru_cache(maxsize=4096)
-def shares_of_rotated(prefixes: tuple[int, ...]) -> tuple[float, ...]:
+def rotation_shares(prefixes: tuple[int, ...]) -> tuple[float, ...]:
     """Return how often each address is first if the list rotates by one with each query.
 
     ``prefixes`` follows the unrotated order. If all are equal, each address gets 1/k.
@@ -48,7 +48,7 @@ def shares_of_rotated(prefixes: tuple[int, ...]) -> tuple[float, ...]:
 
 
 @lru_cache(maxsize=4096)
-def shares_of_shuffled(prefixes: tuple[int, ...], limit: int) -> tuple[float, ...]:
+def shuffle_shares(prefixes: tuple[int, ...], limit: int) -> tuple[float, ...]:
     """Return how often each address is first if an answer has ``limit`` random addresses.
 
     A ``limit`` of 0 means all of them. After sorting, the first address has the longest prefix in
@@ -57,12 +57,12 @@ def shares_of_shuffled(prefixes: tuple[int, ...], limit: int) -> tuple[float, ..
     count = len(prefixes)
     drawn = min(limit, count) if limit else count
 
-    def p_none_of(excluded: int) -> float:
+    def p_none_chosen(excluded: int) -> float:
         return comb(count - excluded, drawn) / comb(count, drawn)
 
     def share(prefix: int) -> float:
         better = sum(other > prefix for other in prefixes)
         equal = sum(other == prefix for other in prefixes)
-        return (p_none_of(better) - p_none_of(better + equal)) / equal
+        return (p_none_chosen(better) - p_none_chosen(better + equal)) / equal
 
     return tuple(share(prefix) for prefix in prefixes)

@@ -68,10 +68,10 @@ class GoName(CachedName):
     @property
     def answer(self) -> NameAnswer:
         """All cached lines of the hosts file, or else the name server's answer, unsorted."""
-        return self.resolver.merged(self.name, self.file, sorts=False)
+        return self.resolver.merge_answers(self.name, self.file, sorts=False)
 
     def _current_lines(self) -> tuple[str, ...]:
-        return self.resolver.lines_of(self.name)
+        return self.resolver.addresses_on_all_lines(self.name)
 
     def _is_stale(self) -> bool:
         return self.process.running and self._current_lines() != self.file

@@ -17,8 +17,8 @@ from sengu.models.base.hosts.host import Host
 from sengu.models.base.hosts.hosts_file import HostsFile
 from sengu.models.resolver.ordering import (
     common_prefix,
-    shares_of_rotated,
-    shares_of_shuffled,
+    rotation_shares,
+    shuffle_shares,
     sort_by_prefix_length,
 )
 from sengu.models.resolver.spec import ResolverSpec
@@ -107,13 +107,13 @@ class SystemResolver(Entity):
     def answer(self, name: str) -> NameAnswer:
         """Return the current result of a lookup. It has no side effects, so guards may call it."""
         cache = self.nscd.get(name)
-        return NOT_FOUND if cache is not None and cache.is_negative else self.uncached(name)
+        return NOT_FOUND if cache is not None and cache.is_negative else self.resolve_uncached(name)
 
-    def uncached(self, name: str) -> NameAnswer:
+    def resolve_uncached(self, name: str) -> NameAnswer:
         """Return the result of a lookup that bypasses nscd."""
-        return self.merged(name, self._addresses_in_file(name), sorts=self._should_sort)
+        return self.merge_answers(name, self._addresses_in_file(name), sorts=self._should_sort)
 
-    def merged(self, name: str, from_file: tuple[str, ...], *, sorts: bool) -> NameAnswer:
+    def merge_answers(self, name: str, from_file: tuple[str, ...], *, sorts: bool) -> NameAnswer:
         """Return ``from_file`` unless it is empty, and otherwise the name server's answer.
 
         If ``sorts``, the addresses are sorted by rule 9.
@@ -128,9 +128,9 @@ class SystemResolver(Entity):
         if reply.status == "noerror":
             prefixes = self._prefixes(reply.addresses) if sorts else (0,) * len(reply.addresses)
             if reply.order == "rotated":
-                shares = shares_of_rotated(prefixes)
+                shares = rotation_shares(prefixes)
             else:
-                shares = shares_of_shuffled(prefixes, reply.limit)
+                shares = shuffle_shares(prefixes, reply.limit)
             return NameAnswer("found", reply.addresses, shares)
         if reply.status in ("empty", "nxdomain"):
             return NOT_FOUND
@@ -143,12 +143,12 @@ class SystemResolver(Entity):
     def _should_sort(self) -> bool:
         return self.spec.call == "getaddrinfo"
 
-    def lines_of(self, name: str) -> tuple[str, ...]:
+    def addresses_on_all_lines(self, name: str) -> tuple[str, ...]:
         """Return the addresses on all lines of the hosts file; none if nsswitch.conf skips it."""
         return () if self.spec.hosts == "dns" else self.hosts.addresses(name)
 
     def _addresses_in_file(self, name: str) -> tuple[str, ...]:
-        lines = self.lines_of(name)
+        lines = self.addresses_on_all_lines(name)
         return lines if self.spec.multi else lines[:1]
 
     def _prefixes(self, addresses: tuple[str, ...]) -> tuple[int, ...]:

@@ -44,7 +44,7 @@ class MovedAddress(Entity):
         self.has_address = holds
 
 
-def lane_of(address: MovedAddress, name: str) -> Lane:
+def build_lane(address: MovedAddress, name: str) -> Lane:
     """Return the timeline lane of an address on one host."""
     return Lane(
         f"{name} on {address.host}",
@@ -67,7 +67,7 @@ def start_addresses(ground: Infrastructure, context: BuildContext) -> Addresses:
         return VirtualAddress(ground, name, holders)
 
     blocks = sorted(ground.design.address.items())
-    return Addresses((start(name, spec.hosts) for name, spec in blocks), lane_of)
+    return Addresses((start(name, spec.hosts) for name, spec in blocks), build_lane)
 
 
 def _kernel_process(ground: Infrastructure, name: str, host: str) -> Process:

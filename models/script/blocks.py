@@ -11,7 +11,7 @@ from pydantic import AfterValidator, Field
 from sengu.models.base.spec.base import FieldError, Name, StrictModel, SupervisorDelay
 from sengu.models.base.spec.blocks import Place, listed
 from sengu.models.base.system import PlacedProgram
-from sengu.models.script.code import code_for, option_for
+from sengu.models.script.code import find_code, option_for
 from sengu.models.script.spec import ScriptSpec
 from sengu.models.script.system import SCRIPT
 
@@ -58,17 +58,17 @@ class AddressSpec(StrictModel):
                 raise FieldError(location, f"'{host}' is named twice")
 
 
-def _with_code(scripts: dict[str, ScriptOnHostsSpec]) -> dict[str, ScriptOnHostsSpec]:
+def _attach_code(scripts: dict[str, ScriptOnHostsSpec]) -> dict[str, ScriptOnHostsSpec]:
     """Attach the supplied code to each script that does not have a code hash yet."""
     return {
         name: script
         if script.code is not None
-        else script.model_copy(update={"code": code_for(name)})
+        else script.model_copy(update={"code": find_code(name)})
         for name, script in scripts.items()
     }
 
 
-Scripts = Annotated[dict[Name, ScriptOnHostsSpec], AfterValidator(_with_code)]
+Scripts = Annotated[dict[Name, ScriptOnHostsSpec], AfterValidator(_attach_code)]
 
 
 def option_for_scripts(designs: Iterable[DesignSpec]) -> str:

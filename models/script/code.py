@@ -137,7 +137,7 @@ def function_of(script: str) -> str:
     return script.replace("-", "_").replace(".", "_")
 
 
-def code_for(script: str) -> Code | None:
+def find_code(script: str) -> Code | None:
     """Return the available code that defines a script's function, or None."""
     function = function_of(script)
     match = next((code for code in _AVAILABLE.get() if function in code.functions), None)
@@ -146,7 +146,7 @@ def code_for(script: str) -> Code | None:
     return match
 
 
-def code_of(digest: str) -> Code:
+def get_code_by_hash(digest: str) -> Code:
     """Return the code with this hash. Its text is None if it was not supplied."""
     _USED.add(digest)
     return _KNOWN.get(digest, Code(digest))
@@ -178,7 +178,7 @@ def unused_code_warnings(codes: Sequence[Code]) -> Iterator[str]:
 def missing_code_error(script: str, code: Code | None) -> str:
     """Return an error message, with a remedy, for a script whose code is unavailable."""
     function, available = function_of(script), _AVAILABLE.get()
-    other = code_for(script)
+    other = find_code(script)
     if code is not None and other is not None:
         return f"ran with different code from that in {other.file}: {code.digest[:19]}..."
     if available:

@@ -14,7 +14,7 @@ from typing import Any
 from sengu.sim.streams import StreamRandom, random_module
 
 
-def builtins_with(stream: StreamRandom) -> ModuleType:
+def make_builtins(stream: StreamRandom) -> ModuleType:
     """Return a ``builtins`` module in which ``import random`` uses ``stream``."""
     real_import = builtins.__import__
     module, script_builtins = random_module(stream), ModuleType("builtins")

@@ -17,7 +17,7 @@ from sengu.models.base.hosts.process import Process
 from sengu.models.script.code import CodeError
 from sengu.models.script.cpu_limit import run_with_cpu_limit
 from sengu.models.script.environment import ScriptEnvironment
-from sengu.models.script.python import builtins_with
+from sengu.models.script.python import make_builtins
 from sengu.models.script.request import Request, outcome_of
 from sengu.models.script.rounds import Rounds
 from sengu.models.script.spec import ScriptSpec
@@ -84,7 +84,7 @@ class Script(Entity):
 
     def _begin(self, environment: ScriptEnvironment) -> None:
         assert self.spec.code is not None
-        function = self.spec.code.load(self.function, builtins_with(environment.random))
+        function = self.spec.code.load(self.function, make_builtins(environment.random))
         options = {name.replace("-", "_"): value for name, value in self.spec.options.items()}
         _check_options(function, options)
         main: Any = function(environment, **options)

@@ -8,14 +8,14 @@ from pydantic import Field, PlainSerializer, PlainValidator, WithJsonSchema
 
 from sengu.models.base.spec.base import Name, StrictModel
 from sengu.models.base.spec.quantities import format_value
-from sengu.models.script.code import PREFIX, Code, code_of
+from sengu.models.script.code import PREFIX, Code, get_code_by_hash
 
 
 def _read_code(value: object) -> Code | None:
     if value is None or isinstance(value, Code):
         return value
     if isinstance(value, str) and value.startswith(PREFIX):
-        return code_of(value)
+        return get_code_by_hash(value)
     raise ValueError(
         "a design contains no code, only its hash, such as sha256:9f86...; "
         f"got {format_value(value)}. Pass the file on the command line: --script FILE.py"

@@ -26,7 +26,7 @@ from sengu.models.redis.config import (
     ADDRESSES,
     REDIS_FILES,
     address_from_words,
-    block_of,
+    build_block,
     collect_servers,
     command_line_options,
     locate_servers,
@@ -100,7 +100,7 @@ def monitored_masters(inventory: Inventory) -> list[MonitoredMaster]:
         lines_by_master: dict[str, list[Directive]] = {}
         for line in config.root.each("sentinel"):
             lines_by_master.setdefault("".join(line.words[2:3]), []).append(line)
-        for monitor in map(_with_port, config.root.each("sentinel", "monitor")):
+        for monitor in map(_insert_default_port, config.root.each("sentinel", "monitor")):
             if len(monitor.words) < 6:
                 message = "sentinel monitor needs a name, an address, a port and a quorum"
                 inventory.errors.append(monitor.mark.error(message))
@@ -116,7 +116,7 @@ def monitored_masters(inventory: Inventory) -> list[MonitoredMaster]:
     return [*masters.values()] or [*_assumed_master(inventory)]
 
 
-def _with_port(monitor: Directive) -> Directive:
+def _insert_default_port(monitor: Directive) -> Directive:
     """Insert the default port if one placeholder stands for both the address and the port."""
     words = monitor.words
     if len(words) == 5 and is_placeholder(words[3]):
@@ -216,7 +216,7 @@ def _add(draft: Draft) -> None:
             draft.left_out.setdefault(watch.monitor.mark.source, []).append(note)
             continue
         used |= {*group.hosts}
-        draft.blocks.setdefault("redis", {})[group.name] = block_of(draft, group)
+        draft.blocks.setdefault("redis", {})[group.name] = build_block(draft, group)
         if watch and _add_sentinels(draft, watch):
             draft.stores[group.name] = {"resolver": "sentinel"}
         else:
@@ -336,7 +336,7 @@ def _listen_addresses(deployment: Deployment) -> Iterator[Address]:
                 yield from address_from_words(line.words[3:5])
 
 
-def _groups(deployment: Deployment) -> Iterator[dict[str, Address]]:
+def _iter_groups(deployment: Deployment) -> Iterator[dict[str, Address]]:
     """Yield the servers of each master in each file."""
     for config in deployment.of(SENTINEL_FILES):
         groups: dict[str, dict[str, Address]] = {}
@@ -395,7 +395,7 @@ SENTINEL_FILES: Final = ConfiguredProgram(
     add=_add,
     store="redis",
     listens=_listen_addresses,
-    groups=_groups,
+    groups=_iter_groups,
     tuned=TUNED,
     edits=edits,
     written=_to_configs,

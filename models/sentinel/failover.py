@@ -118,7 +118,7 @@ class Failover(Entity):
     # Stepping --------------------------------------------------------------------------------
 
     @property
-    def step_due(self) -> bool:
+    def is_step_due(self) -> bool:
         """Whether the state machine would advance at the next tick."""
         match self.stage:
             case "none":

@@ -43,7 +43,11 @@ class HelloChannel(Entity):
         self.rank = kernel.claim_rank(f"{path}/message")
         self._start_period(kernel.now)
         self.publish = Ticker(
-            kernel, f"{path}/publish", self._grid(sentinel.ticks), self._has_update, self._publish
+            kernel,
+            f"{path}/publish",
+            self._build_grid(sentinel.ticks),
+            self._has_update,
+            self._publish,
         )
 
     def _reaches(self, listener: Sentinel) -> bool:
@@ -77,19 +81,19 @@ class HelloChannel(Entity):
 
     # Scheduling --------------------------------------------------------------------------------
 
-    def last_published(self) -> int:
+    def last_published_ns(self) -> int:
         """Return the arrival time of the last hello, in ns. A silent link delivers no hellos."""
         return (
-            self._published_until(self.kernel.now)
+            self._last_publish_until(self.kernel.now)
             if self.link.answered
-            else self._published_before_silence()
+            else self._last_publish_before_silence()
         )
 
-    def _published_before_silence(self) -> int:
+    def _last_publish_before_silence(self) -> int:
         silenced = self.link.silenced
-        return self.published_ns if silenced is None else self._published_until(silenced[1])
+        return self.published_ns if silenced is None else self._last_publish_until(silenced[1])
 
-    def _published_until(self, until_ns: int) -> int:
+    def _last_publish_until(self, until_ns: int) -> int:
         tick = self.publish.grid.last_tick_at_or_before(until_ns)
         # A timer that has restarted since then has no tick that early.
         if tick is None or tick > until_ns:
@@ -99,7 +103,7 @@ class HelloChannel(Entity):
     def catch_up(self) -> None:
         """Publish now if a hello became due while the link was silent."""
         tick = self.publish.grid.last_tick_at_or_before(self.kernel.now)
-        if tick is not None and tick > self._published_before_silence():
+        if tick is not None and tick > self._last_publish_before_silence():
             if self._has_update():
                 self._publish()
             self.restart_schedule(self.kernel.now)
@@ -107,13 +111,13 @@ class HelloChannel(Entity):
     def restart_schedule(self, published_ns: int) -> None:
         """Restart the periodic schedule, with the next hello one period after ``published_ns``."""
         self._start_period(published_ns)
-        self.publish.regrid(self._grid(self.sentinel.ticks))
+        self.publish.regrid(self._build_grid(self.sentinel.ticks))
 
     def publish_soon(self) -> None:
         """Publish at the next tick, because the master's address has changed."""
-        self.published_ns = self.last_published()
+        self.published_ns = self.last_published_ns()
         self.phase_ns = self.kernel.now
-        self.publish.regrid(self._grid(self.sentinel.ticks))
+        self.publish.regrid(self._build_grid(self.sentinel.ticks))
 
     def _start_period(self, published_ns: int) -> None:
         self.published_ns = published_ns
@@ -127,12 +131,12 @@ class HelloChannel(Entity):
 
     def regrid(self, ticks: Ticks) -> None:
         """Switch to the ticks of the Sentinel's restarted timer."""
-        self.published_ns = self.last_published()
-        self.publish.regrid(self._grid(ticks))
+        self.published_ns = self.last_published_ns()
+        self.publish.regrid(self._build_grid(ticks))
 
     def retire(self) -> None:
         """Stop publishing permanently."""
         self.publish.retire()
 
-    def _grid(self, ticks: Ticks) -> Grid:
+    def _build_grid(self, ticks: Ticks) -> Grid:
         return every(HELLO_NS, self.phase_ns, ticks)

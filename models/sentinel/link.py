@@ -189,7 +189,7 @@ class Link(Entity):
         self.silenced = None
         self._stop_repeating_info()
         self._mark_ping_pending()
-        self._reconnect_from_now()
+        self._restart_reconnect_timer()
 
     def settle(self) -> None:
         """Initialise the steady state: connected, with no pending PING."""
@@ -261,7 +261,7 @@ class Link(Entity):
         if not self.tcp.carries:
             self._stop_repeating_info()
             self.connected = False
-            self._reconnect_from_now()
+            self._restart_reconnect_timer()
 
     def _stop_repeating_info(self) -> None:
         self.info_since_ns = -1
@@ -289,7 +289,7 @@ class Link(Entity):
             if self.peer.listening:
                 self._connect()
             else:
-                self._reconnect_from_now()
+                self._restart_reconnect_timer()
 
     def _mark_ping_pending(self) -> None:
         self.pending_ns = self.kernel.now
@@ -318,7 +318,7 @@ class Link(Entity):
             # Reconnect at the next tick. In reality, one Sentinel in a few dozen made an attempt
             # less than a second ago, and waits for the rest of that second.
             self.connected = False
-            self._reconnect_from_now()
+            self._restart_reconnect_timer()
 
     def _schedule_next_ping(self) -> None:
         """Schedule the next PING one period after the reply that has just arrived."""
@@ -336,7 +336,7 @@ class Link(Entity):
         if not self.every_tick:
             self.reconnect_drift_ns = self._draw_drift_ns("reconnect-drift")
 
-    def _reconnect_from_now(self) -> None:
+    def _restart_reconnect_timer(self) -> None:
         self._reset_reconnect_phase()
         if not self.every_tick:
             self.reconnect.regrid(self._reconnect_grid(self._current_ticks()))

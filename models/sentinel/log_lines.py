@@ -8,7 +8,7 @@ from typing import Final
 from sengu.models.base.log_lines import LogContext, LogLine, ProgramLog
 
 
-def _values(words: Mapping[str, str], scene: LogContext) -> Mapping[str, str]:
+def _extract_fields(words: Mapping[str, str], scene: LogContext) -> Mapping[str, str]:
     """Return the fields of a line. ``name`` is its subject; ``old`` and ``new`` are masters."""
     subject = words.get("name", scene.leader)
     return {
@@ -37,7 +37,7 @@ SENTINEL_LOG: Final = ProgramLog(
     known_by=(":X ", "sentinel"),
     begins="{pid}:X {at:%d %b %Y %H:%M:%S}.{ms} # ",
     file="redis/redis-sentinel.log",
-    values=_values,
+    values=_extract_fields,
     lines=(
         # +sdown is the view of one Sentinel; +odown means that a quorum agrees.
         LogLine(

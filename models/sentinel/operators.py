@@ -62,7 +62,7 @@ class SentinelMover(Entity):
         Watch(kernel, f"{self.path}/sees", self._overloaded_host, self._schedule_move, initial="")
         Watch(kernel, f"{self.path}/may-reset", self._may_reset, self._reset, initial=False)
 
-    def _running(self) -> list[Sentinel]:
+    def _running_sentinels(self) -> list[Sentinel]:
         return [sentinel for sentinel in self.group.members if sentinel.process.running]
 
     def _overloaded_host(self) -> str:
@@ -70,7 +70,7 @@ class SentinelMover(Entity):
 
         A Sentinel that is down still counts, since it returns with its host.
         """
-        running = self._running()
+        running = self._running_sentinels()
         masters = {sentinel.answer for sentinel in running}
         if len(masters) != 1:
             return ""
@@ -98,7 +98,7 @@ class SentinelMover(Entity):
 
     def _relocate(self, host: str, target: str) -> None:
         leaving = next(
-            sentinel for sentinel in self._running() if sentinel.process.host.name == host
+            sentinel for sentinel in self._running_sentinels() if sentinel.process.host.name == host
         )
         master = leaving.answer
         self.group.remove(leaving)
@@ -125,7 +125,7 @@ class SentinelMover(Entity):
     def _reset(self, may_reset: bool) -> None:
         if may_reset:
             self.reset_wanted = False
-            for sentinel in self._running():
+            for sentinel in self._running_sentinels():
                 sentinel.reset()
 
 

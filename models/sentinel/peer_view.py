@@ -55,7 +55,11 @@ class PeerView(Entity):
         self.ask_rank = kernel.claim_rank(f"{path}/ask-message")
         self.stale = Alarm(kernel, f"{path}/stale")
         self.ask = Ticker(
-            kernel, f"{path}/ask", self._grid(sentinel.ticks), self._ask_due, self.send_ask
+            kernel,
+            f"{path}/ask",
+            self._build_grid(sentinel.ticks),
+            self._is_request_due,
+            self.send_ask,
         )
         self.polling_changes = Watch(
             kernel,
@@ -87,14 +91,14 @@ class PeerView(Entity):
         return self.meets_sdown_condition != self.sdown
 
     @property
-    def expired(self) -> bool:
+    def has_expired(self) -> bool:
         """Whether the recorded reply has expired and must be dropped."""
         return self.stale.due and (self.says_down or self.vote != "")
 
     def _on_link_up(self) -> None:
         """Deliver the hellos that were queued while the link was silent."""
         if not self.link.tcp.fresh:
-            self.sentinel.channel_of(self).catch_up()
+            self.sentinel.get_channel(self).catch_up()
 
     # Polling ---------------------------------------------------------------------------------
 
@@ -111,22 +115,22 @@ class PeerView(Entity):
             return True
         return self.sentinel.failing_over and self.vote_epoch < self.sentinel.current_epoch
 
-    def _ask_due(self) -> bool:
+    def _is_request_due(self) -> bool:
         return not self.awaiting_reply and self._would_reply_change()
 
     @property
-    def unanswered(self) -> bool:
+    def is_unanswered(self) -> bool:
         """Whether a request is unanswered while polling, and so is repeated at each tick."""
         return self.awaiting_reply and self._is_polling
 
-    def repeat_ask(self) -> None:
+    def repeat_request(self) -> None:
         """Repeat an unanswered request, unless it was sent at this tick."""
-        if self.unanswered and self.sent_ns < self.kernel.now:
+        if self.is_unanswered and self.sent_ns < self.kernel.now:
             self.send_ask()
 
     def ask_now(self) -> None:
         """Query the peer at this tick, and then one second after each reply."""
-        self._restart_ask_period()
+        self._restart_request_period()
         # A silent connection has been closed by now, and the new one is not established.
         if self.link.connected and self.link.tcp.carries:
             self.send_ask()
@@ -156,16 +160,16 @@ class PeerView(Entity):
     def _on_reply(self, is_down: bool, leader: str, leader_epoch: int) -> None:
         self.answer_ns = self.kernel.now
         self.awaiting_reply = False
-        self._restart_ask_period()
+        self._restart_request_period()
         self.says_down = is_down
         if leader:
             self.vote, self.vote_epoch = leader, leader_epoch
         if not self._is_polling:
             self.stale.arm(self.kernel.now + ANSWER_VALID_NS)
 
-    def _restart_ask_period(self) -> None:
+    def _restart_request_period(self) -> None:
         self.ask_phase_ns = self.kernel.now + ASK_NS
-        self.ask.regrid(self._grid(self.sentinel.ticks))
+        self.ask.regrid(self._build_grid(self.sentinel.ticks))
 
     def _on_polling_changed(self, is_polling: bool) -> None:
         """Keep the reply valid while polling, and expire it 5 s after the last request."""
@@ -185,7 +189,7 @@ class PeerView(Entity):
 
     # Lifecycle -------------------------------------------------------------------------------
 
-    def _grid(self, ticks: Ticks) -> Grid:
+    def _build_grid(self, ticks: Ticks) -> Grid:
         return every(ASK_NS + self._answer_lag_ns(), self.ask_phase_ns, ticks)
 
     def _answer_lag_ns(self) -> int:
@@ -197,7 +201,7 @@ class PeerView(Entity):
     def regrid(self, ticks: Ticks) -> None:
         """Switch to the ticks of the Sentinel's restarted timer."""
         self.link.regrid(ticks)
-        self.ask.regrid(self._grid(ticks))
+        self.ask.regrid(self._build_grid(ticks))
 
     def retire(self) -> None:
         """Drop the record, after SENTINEL RESET or the removal of its owner."""
@@ -209,6 +213,6 @@ class PeerView(Entity):
     def renew(self) -> None:
         """Reset the record: disconnected, and without a reply."""
         self.link.renew()
-        self.sentinel.channel_of(self).restart_schedule(self.kernel.now)
+        self.sentinel.get_channel(self).restart_schedule(self.kernel.now)
         self.sdown = self.awaiting_reply = False
         self.forget_answer()

@@ -95,7 +95,11 @@ class RedisView(Entity):
         limit_ns = sentinel.spec.master_reboot_down_after_period
         self.reboot = Reboot(kernel, f"{path}/reboot", instance, limit_ns)
         self.info = Ticker(
-            kernel, f"{path}/info", self._grid(sentinel.ticks), self._has_update, self.ask_info
+            kernel,
+            f"{path}/info",
+            self._build_grid(sentinel.ticks),
+            self._has_update,
+            self.ask_info,
         )
         self.period_changes = Watch(
             kernel,
@@ -162,7 +166,7 @@ class RedisView(Entity):
         return self.down_since_ns < 0 or self.kernel.now - self.down_since_ns > wait_ns
 
     @property
-    def subscribed(self) -> bool:
+    def is_subscribed(self) -> bool:
         """Whether the Sentinel receives the messages published on this server."""
         return self.link.connected and self.link.own.running and self.subscription.carries
 
@@ -182,7 +186,7 @@ class RedisView(Entity):
 
     # INFO ------------------------------------------------------------------------------------
 
-    def _grid(self, ticks: Ticks) -> Grid:
+    def _build_grid(self, ticks: Ticks) -> Grid:
         return every(FAST_INFO_NS if self.polls_fast else INFO_NS, self.info_phase_ns, ticks)
 
     def _has_update(self) -> bool:
@@ -249,7 +253,7 @@ class RedisView(Entity):
 
     def inherit_schedules(self, info_ns: int | None, last_published_ns: int) -> None:
         """Continue the INFO and hello schedules of the record that this one replaces."""
-        self.sentinel.channel_of(self).restart_schedule(last_published_ns)
+        self.sentinel.get_channel(self).restart_schedule(last_published_ns)
         if info_ns is not None:
             self.has_info = True
             self.info_ns = info_ns
@@ -277,7 +281,7 @@ class RedisView(Entity):
             period_ns = FAST_INFO_NS if self.polls_fast else INFO_NS
             self.reschedule_info(self.kernel.now + period_ns + TURNAROUND_NS)
         if not self.link.tcp.fresh:
-            self.sentinel.channel_of(self).catch_up()
+            self.sentinel.get_channel(self).catch_up()
 
     @property
     def _is_info_overdue(self) -> bool:
@@ -294,12 +298,12 @@ class RedisView(Entity):
     def reschedule_info(self, phase_ns: int) -> None:
         """Schedule INFO at the absolute time ``phase_ns``, and periodically after that."""
         self.info_phase_ns = phase_ns
-        self.info.regrid(self._grid(self.sentinel.ticks))
+        self.info.regrid(self._build_grid(self.sentinel.ticks))
 
     def regrid(self, ticks: Ticks) -> None:
         """Switch to the ticks of the Sentinel's restarted timer."""
         self.link.regrid(ticks)
-        self.info.regrid(self._grid(ticks))
+        self.info.regrid(self._build_grid(ticks))
 
     # Handling of INFO replies ------------------------------------------------------------------
 
@@ -383,7 +387,7 @@ class RedisView(Entity):
     def renew(self) -> None:
         """Clear all recorded information about the server, as after a master switch."""
         self.link.renew()
-        self.sentinel.channel_of(self).restart_schedule(self.kernel.now)
+        self.sentinel.get_channel(self).restart_schedule(self.kernel.now)
         self.wrong_role.disarm()
         self.seen = None
         self.has_info = False

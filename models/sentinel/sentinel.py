@@ -92,7 +92,12 @@ class Sentinel(Entity):
         self.master_view = known_instances.add_redis(self, group.instances[master])
         self.client_view = ClientView(self)
         self.timer = Ticker(
-            kernel, f"{self.path}/timer", self.ticks, self._tick_due, self._tick, acts_always=True
+            kernel,
+            f"{self.path}/timer",
+            self.ticks,
+            self._is_tick_due,
+            self._tick,
+            acts_always=True,
         )
         process.program = self
 
@@ -139,7 +144,7 @@ class Sentinel(Entity):
 
     # The timer -------------------------------------------------------------------------------
 
-    def _tick_due(self) -> bool:
+    def _is_tick_due(self) -> bool:
         due = self.tilt_timeout.due if self.tilt else self._work_due
         return due and self.process.running
 
@@ -149,11 +154,11 @@ class Sentinel(Entity):
             if view.sdown_would_change:
                 return True
         for peer in self.peers:
-            if peer.sdown_would_change or peer.expired or peer.unanswered:
+            if peer.sdown_would_change or peer.has_expired or peer.is_unanswered:
                 return True
         if self.meets_odown_condition != self.odown:
             return True
-        return self.failover.start_due or self.failover.step_due
+        return self.failover.start_due or self.failover.is_step_due
 
     def _tick(self) -> None:
         """Run one tick of ``sentinelTimer``: first the master, then replicas, then peers."""
@@ -177,7 +182,7 @@ class Sentinel(Entity):
             if should_ask:
                 peer.ask_now()
             else:
-                peer.repeat_ask()
+                peer.repeat_request()
         records: tuple[RedisView | PeerView, ...] = (*self.views, *self.peers)
         for record in records:
             self._check_sdown(record)
@@ -200,7 +205,7 @@ class Sentinel(Entity):
 
     def _expire_answers(self) -> None:
         for peer in self.peers:
-            if peer.expired:
+            if peer.has_expired:
                 peer.forget_answer()
 
     # INFO, hello, switching ---------------------------------------------------------------------
@@ -257,7 +262,7 @@ class Sentinel(Entity):
         """Return whether it is subscribed to the hello channel of the server at ``address``."""
         for view in self.views:
             if view.address == address:
-                return view.subscribed
+                return view.is_subscribed
         return False
 
     def process_hello(self, name: str, epoch: int, master: str, config_epoch: int) -> None:
@@ -274,7 +279,7 @@ class Sentinel(Entity):
                 self.switch_master(master)
                 self.group.reconfig_script(self.process.host.name, master)
 
-    def channel_of(self, view: RedisView | PeerView) -> HelloChannel:
+    def get_channel(self, view: RedisView | PeerView) -> HelloChannel:
         """Return its hello channel to this instance."""
         return next(channel for channel in self.channels if channel.target == view.address)
 
@@ -292,7 +297,7 @@ class Sentinel(Entity):
         about the old master remain valid for their 5 s.
         """
         old, info_ns = self.master, self.master_view.last_answer_ns()
-        last_published_ns = self.channel_of(self.master_view).last_published()
+        last_published_ns = self.get_channel(self.master_view).last_published_ns()
         view = next((view for view in self.views if view.address == address), None)
         if view is None:
             view = known_instances.add_redis(self, self.group.instances[address])
@@ -375,7 +380,7 @@ class Sentinel(Entity):
         ``last_pub_time``.
         """
         info_ns = self.master_view.last_answer_ns()
-        last_published_ns = self.channel_of(self.master_view).last_published()
+        last_published_ns = self.get_channel(self.master_view).last_published_ns()
         self.record("+reset-master")
         self.failover.clear(allow_retry=True)
         self.odown = False

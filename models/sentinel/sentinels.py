@@ -14,7 +14,7 @@ from sengu.models.base.stores.failover import ManagerOf, describe_shortfall
 from sengu.models.base.stores.stages import Stage
 from sengu.models.base.stores.store import Clusters
 from sengu.models.base.system import Lane
-from sengu.models.redis.instance import instances_of
+from sengu.models.redis.instance import create_instances
 from sengu.models.redis.store import RedisStore
 from sengu.models.sentinel.commands import SENTINEL_COMMANDS
 from sengu.models.sentinel.group import SentinelGroup
@@ -45,7 +45,7 @@ class Sentinels(ManagerOf[RedisStore]):
         self.spec = spec = ground.design.sentinel[store.name]
         self.network = ground.network
         master = store.first_master.address
-        instances = instances_of(store.links)
+        instances = create_instances(store.links)
         scripts = _reconfig_scripts(ground, store, clusters)
         self.group = SentinelGroup(self.kernel, store.name, instances, master, *scripts)
         for program in sorted(spec.processes):
@@ -143,7 +143,7 @@ class Sentinels(ManagerOf[RedisStore]):
     @property
     def lanes(self) -> tuple[Lane, ...]:
         """The timeline lanes of the Sentinels in service."""
-        return tuple(_lane_of(sentinel) for sentinel in self.group.members)
+        return tuple(_build_lane(sentinel) for sentinel in self.group.members)
 
     # For clients -------------------------------------------------------------------------------
 
@@ -264,7 +264,7 @@ def _reconfig_scripts(
     yield script
 
 
-def _lane_of(sentinel: Sentinel) -> Lane:
+def _build_lane(sentinel: Sentinel) -> Lane:
     """Return a Sentinel's timeline lane, which shows its view of the master."""
 
     def lane_state() -> str:

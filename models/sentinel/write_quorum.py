@@ -33,14 +33,14 @@ class Topology(NamedTuple):
     def stranded_replicas(self) -> int:
         """The number of replicas that stay with the master if its isolated site is failed over."""
         site = self.servers[0] if self.servers else ""
-        return self.servers.count(site) - 1 if site and self._fails_over_without(site) else 0
+        return self.servers.count(site) - 1 if site and self._can_fail_over_without(site) else 0
 
     @property
     def safe_value(self) -> int:
         """The lowest ``min-replicas-to-write`` that stops writes on a replaced master."""
         return self.stranded_replicas + 1
 
-    def _fails_over_without(self, site: str) -> bool:
+    def _can_fail_over_without(self, site: str) -> bool:
         has_votes = len(self.sentinels) - self.sentinels.count(site) >= self.votes
         return has_votes and self.servers.count(site) < len(self.servers)
 
@@ -49,7 +49,7 @@ class Topology(NamedTuple):
         return [
             site
             for site, count in Counter(filter(None, self.servers)).items()
-            if (site != self.servers[0] or self._fails_over_without(site))
+            if (site != self.servers[0] or self._can_fail_over_without(site))
             and self.replicas - count < value
         ]
 

@@ -37,7 +37,7 @@ def start_vip_manager(ground: Infrastructure, context: BuildContext) -> Addresse
     # Let the etcd members learn their leader before they are queried.
     ground.kernel.settle()
     return Addresses(
-        (start(*entry) for entry in sorted(ground.design.vip_manager.items())), _lane_of
+        (start(*entry) for entry in sorted(ground.design.vip_manager.items())), _build_lane
     )
 
 
@@ -99,7 +99,7 @@ def _build_checker(
     return ConsulChecker(spec, read)
 
 
-def _lane_of(daemon: VipManager, group: str) -> Lane:
+def _build_lane(daemon: VipManager, group: str) -> Lane:
     """Return the timeline lane of one host, which shows whether it alone has the address."""
 
     def state() -> str:

@@ -87,7 +87,7 @@ def _leader_key(draft: Draft, roots: list[Directive], store: str) -> Sourced:
     return Sourced(wanted, draft.origin(*lines) if lines else ASSUMED)
 
 
-def _in_container(container: Container) -> Iterator[Directive]:
+def _read_container(container: Container) -> Iterator[Directive]:
     """Yield the options from variables such as ``VIP_TRIGGER_KEY``."""
     names = [name for name in container.variables if name.startswith("VIP_")]
     lines = (container.setting(name, name[4:].lower().replace("_", "-")) for name in names)
@@ -100,7 +100,7 @@ VIP_MANAGER_FILES: Final = ConfiguredProgram(
     key_pattern("trigger-key|trigger-value|dcs-type|dcs-endpoints|manager-type|hosting-type"),
     in_yaml=True,
     images="vip.?manager",
-    in_container=_in_container,
+    in_container=_read_container,
     started_as=("vip-manager",),
     log=r"vip-manager\[",
     versions=("vip-manager",),

@@ -118,7 +118,7 @@ class VipManagerSpec(StrictModel):
                 raise FieldError(host_place, f"'{host}' already has a vip-manager")
         tags = design.patroni[cluster].tags
         for host in design.postgresql[cluster].hosts:
-            is_promotable = host not in tags or not tags[host].barred
+            is_promotable = host not in tags or not tags[host].is_barred
             if is_promotable and not any(
                 host in spec.hosts for spec in design.vip_manager.values()
             ):

@@ -78,7 +78,7 @@ def test_every_acknowledged_write_survives_or_is_lost(
     )
     world = MySqlWorld(3, spec, boot_s=7.0)
     lost_before, ledger = 0.0, world.acked_writes
-    reverted = ledger.reverted_to = Mock(wraps=ledger.reverted_to)
+    reverted = ledger.revert_to = Mock(wraps=ledger.revert_to)
     for name, target, seconds in steps:
         reverts_before = reverted.call_count
         act(world, name, target)

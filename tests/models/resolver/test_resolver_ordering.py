@@ -10,8 +10,8 @@ import pytest
 
 from sengu.models.resolver.ordering import (
     common_prefix,
-    shares_of_rotated,
-    shares_of_shuffled,
+    rotation_shares,
+    shuffle_shares,
     sort_by_prefix_length,
 )
 from tests.support.names_worlds import NamesWorld
@@ -77,7 +77,7 @@ def test_shares_of_a_rotated_list_are_exact(prefixes: tuple[int, ...]) -> None:
         places = [(offset + place) % count for place in range(count)]
         turned = sort_by_prefix_length([names[p] for p in places], [prefixes[p] for p in places])
         firsts[turned[0]] += 1
-    assert shares_of_rotated(prefixes) == tuple(firsts[name] / count for name in names)
+    assert rotation_shares(prefixes) == tuple(firsts[name] / count for name in names)
 
 
 @pytest.mark.parametrize("limit", [0, 1, 2, 3])
@@ -91,7 +91,7 @@ def test_shares_of_a_shuffled_list_are_exact(prefixes: tuple[int, ...], limit: i
         came = order[: limit or len(order)]
         firsts[max(came, key=lambda place: (prefixes[place], -came.index(place)))] += 1
     expected = [firsts[place] / len(orders) for place in places]
-    assert shares_of_shuffled(prefixes, limit) == pytest.approx(expected)
+    assert shuffle_shares(prefixes, limit) == pytest.approx(expected)
 
 
 def test_consul_answers_with_some_of_many() -> None:

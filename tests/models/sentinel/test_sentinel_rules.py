@@ -99,7 +99,7 @@ def test_an_answered_peer_is_not_asked_at_every_tick() -> None:
     cluster.run(10)
     peer = next(peer for peer in cluster.s2.peers if peer.address == "s3@c")
     assert cluster.s2.master_sdown
-    assert not peer.unanswered
+    assert not peer.is_unanswered
 
 
 # Promotion and reconfiguration --------------------------------------------------------------------
@@ -124,7 +124,7 @@ def test_a_failover_does_not_end_while_the_promoted_replica_is_down(is_down: boo
     sentinel.failover.stage, sentinel.failover.chosen = "reconf-slaves", promoted
     view_of(sentinel, "redis@c").reconf = "done"
     promoted.sdown = is_down
-    assert sentinel.failover.step_due != is_down
+    assert sentinel.failover.is_step_due != is_down
 
 
 @pytest.mark.parametrize(("down_ago_s", "may_convert"), [(7, False), (9, True)])
