@@ -102,7 +102,7 @@ def test_a_primary_that_is_deleted_waits_for_its_clients(stop_delay: str, waits_
 
 
 def test_the_quorum_check_promotes_no_replica_that_may_lack_a_commit() -> None:
-    """With the primary and one replica lost, the last one would take over without it."""
+    """With the primary and one replica lost, the last would be promoted without all commits."""
     lost = [f"down node-{node} at 60s for 10min" for node in "ab"]
     synchronous = "cloudnative-pg.orders.synchronous={number: 1, data-durability: preferred%s}"
     assert seconds("down_s", lost, synchronous % "") < 2 * MIN
@@ -127,7 +127,7 @@ def test_the_quorum_check_counts_only_the_replicas_that_commits_wait_for() -> No
 
 @pytest.mark.parametrize(("least", "waits_for"), [(0, 0), (1, 1)])
 def test_max_sync_replicas_falls_to_the_minimum(least: int, waits_for: int) -> None:
-    """With one of two replicas away, replication would be taken as synchronous when it is not."""
+    """With one of two replicas down, asynchronous replication would count as synchronous."""
     synchronous = f"{{number: 2, data-durability: preferred, min-sync-replicas: {least}}}"
     _, design = load_design("cloudnative-pg", [f"cloudnative-pg.orders.synchronous={synchronous}"])
     script = parse_script(design, ("down node-b at 60s for 1h",))
@@ -135,8 +135,8 @@ def test_max_sync_replicas_falls_to_the_minimum(least: int, waits_for: int) -> N
     assert trial.world.stores["orders"].first_master.synchronous_number == waits_for
 
 
-def test_the_full_disk_of_a_replica_holds_a_failover_back() -> None:
-    """The operator would be expected to act while it waits for a larger volume."""
+def test_a_replica_with_a_full_disk_blocks_failover() -> None:
+    """The operator would fail over although it is waiting for a larger volume."""
     faults = ["disk-full postgresql@node-b at 60s for 10min", "down node-a at 2min for 1h"]
     assert seconds("down_s", faults) > 9 * MIN
 
@@ -152,7 +152,7 @@ def test_a_target_on_a_lost_node_is_dropped_only_after_its_eviction() -> None:
 
 
 def test_a_released_lease_is_taken_at_the_next_retry() -> None:
-    """A long retryPeriodSeconds would seem to cost a switchover nothing."""
+    """A long retryPeriodSeconds would not delay a switchover."""
     slow = ["cloudnative-pg.orders.lease-retry-period=15s"]
     trials = sengu.inject("cloudnative-pg", "switchover orders at 60s", trials=8, settings=slow)
     assert 8 < trials.milestones["down_s"].max() < 19

@@ -30,7 +30,7 @@ class CallResult:
         return self.ended[0][1]
 
 
-def _at(world: NamesWorld, seconds: float, call: Callable[[], object]) -> None:
+def _schedule_at(world: NamesWorld, seconds: float, call: Callable[[], object]) -> None:
     rank = world.kernel.claim_rank(f"test/{seconds}")
     world.kernel.call_at(world.kernel.now + from_seconds(seconds), rank, call)
 
@@ -83,7 +83,7 @@ def test_keys_are_put_and_deleted() -> None:
 
 def test_the_name_of_an_agent_is_refused() -> None:
     """If this fails, an external node can shadow an agent's node, which is not modelled."""
-    with pytest.raises(ValueError, match="node of an agent"):
+    with pytest.raises(ValueError, match="is an agent's node"):
         NamesWorld().consul.catalogue.register_node("a", "b")
     assert ConsulSpec(servers=("a",)).external_nodes == {}
 
@@ -91,7 +91,7 @@ def test_the_name_of_an_agent_is_refused() -> None:
 # Calls that fail -----------------------------------------------------------------------------
 
 
-def test_no_leader_is_500_in_2015_at_once() -> None:
+def test_old_versions_return_500_at_once_without_a_leader() -> None:
     """If this fails, a hook waits for a leader, unlike in v0.5.2."""
     world = NamesWorld("abcd")
     for host in "ab":
@@ -105,7 +105,7 @@ def test_no_leader_is_500_in_2015_at_once() -> None:
     assert dict(world.consul.catalogue.external)["foo-db-master"] == "db01"
 
 
-def test_no_leader_is_held_for_7_s_by_new_versions() -> None:
+def test_new_versions_wait_7_s_for_a_leader() -> None:
     """If this fails, new agents do not hold a call during an election."""
     world = NamesWorld("abcd", era="new")
     for host in "ab":
@@ -128,7 +128,7 @@ def test_a_refused_connection_has_no_status() -> None:
 
 
 @pytest.mark.parametrize(("era", "shortest_s"), [("2015", 924.6), ("new", 10.0)])
-def test_a_call_into_a_silent_server_hangs_until_its_connection_ends(
+def test_a_call_to_a_silent_server_hangs_until_its_connection_closes(
     era: Era, shortest_s: float
 ) -> None:
     """If this fails, a hook fails fast although it really blocks the failover.
@@ -163,7 +163,7 @@ def test_a_call_completes_if_the_server_returns_in_time() -> None:
     def heal() -> None:
         path.dropping -= 1
 
-    _at(world, 0.5, heal)
+    _schedule_at(world, 0.5, heal)
     world.run(5.0)
     assert script.outcome == 200
     assert 0.5 < script.ended[0][0] < 1.0
@@ -249,7 +249,7 @@ def test_a_script_returns_the_exit_code_of_its_last_command() -> None:
         agent.enabled = True
         agent.start()
         steps.append(key)
-        _at(world, 1.0, lambda: put(key, value, done))
+        _schedule_at(world, 1.0, lambda: put(key, value, done))
 
     api_with_start = type("Api", (), {})()
     api_with_start.deregister_node = api.deregister_node

@@ -71,7 +71,7 @@ def test_isolated_leader_steps_down_within_its_lease(multiplier: int) -> None:
         world.isolate(leader.host, -1)
 
 
-def test_isolated_minority_neither_leads_nor_serves_2015() -> None:
+def test_isolated_minority_neither_leads_nor_serves_in_old_versions() -> None:
     """If this fails, the minority side of a partition answers without a leader."""
     world = ConsulWorld("abcde", 3, redis="de")
     world.run(100.0)
@@ -82,7 +82,7 @@ def test_isolated_minority_neither_leads_nor_serves_2015() -> None:
     assert world.cluster.dns.answer("foo-redis.service.consul", "b").addresses == ("d",)
 
 
-def test_isolated_minority_serves_its_frozen_view_new() -> None:
+def test_isolated_minority_serves_stale_data_in_new_versions() -> None:
     """If this fails, the minority loses its stale view, or sees changes across the partition."""
     world = ConsulWorld("abcde", 3, era="new", redis="de")
     world.run(100.0)
@@ -98,7 +98,7 @@ def test_isolated_minority_serves_its_frozen_view_new() -> None:
     assert answer("foo-redis.service.consul", "a").addresses == ("e",)
 
 
-def test_two_of_three_lost_is_leaderless_until_one_returns() -> None:
+def test_losing_two_of_three_servers_leaves_no_leader_until_one_returns() -> None:
     """If this fails, the quorum is counted wrongly."""
     world = ConsulWorld("abc", 3)
     world.hosts["a"].power_off()

@@ -43,7 +43,7 @@ def test_a_failover_takes_the_stated_time() -> None:
         assert down_s(endpoint, more=timeouts) == pytest.approx(stated_s, abs=3.0)
 
 
-def test_a_master_that_comes_back_first_stays() -> None:
+def test_a_master_that_recovers_in_time_is_not_replaced() -> None:
     """A crash that is over in seconds would cost a failover."""
     assert down_s({"failover": "60s"}, "kill postgresql@a at 60s") < 15.0
 
@@ -65,14 +65,14 @@ def test_cached_names_route_to_the_old_server() -> None:
     """A DNS TTL or a JVM's cache would not prolong the outage."""
     quick = {"read-timeout": "1s", "connect-timeout": "1s"}
 
-    def more_s(ttl: str, runtime: str = "libc") -> float:
+    def extra_downtime_s(ttl: str, runtime: str = "libc") -> float:
         endpoint = {"failover": "20s", "ttl": ttl}
         return down_s(endpoint, more={**quick, "runtime": runtime}) - 20.0
 
-    assert more_s("0s") < 3.0
-    assert 3.0 < more_s("5min") < 302.0
-    assert 3.0 < more_s("0s", "jvm") < 33.0
-    assert more_s("0s", "nginx") > 1000.0
+    assert extra_downtime_s("0s") < 3.0
+    assert 3.0 < extra_downtime_s("5min") < 302.0
+    assert 3.0 < extra_downtime_s("0s", "jvm") < 33.0
+    assert extra_downtime_s("0s", "nginx") > 1000.0
 
 
 def test_a_java_client_stays_with_the_old_writer() -> None:
@@ -86,7 +86,7 @@ def test_a_java_client_stays_with_the_old_writer() -> None:
     assert down_s(closed, HUNG, client="hikaricp", more=pool) < 90.0
 
 
-def test_routing_decides_the_fate_of_old_connections() -> None:
+def test_routing_determines_whether_old_connections_close() -> None:
     """A Service would close connections to a dead server, or a moved address would not."""
     by_service, by_address = (
         down_s({"failover": "20s", "leads-by": way}) for way in ("service", "address")

@@ -8,7 +8,7 @@ from sengu.models.base.stores.dcs import find
 from tests.support.etcd_worlds import TTL_S, EtcdWorld
 
 
-def _ended_s(world: EtcdWorld, since_ns: int) -> float:
+def _lease_end_s(world: EtcdWorld, since_ns: int) -> float:
     """Return when the lease of the leader key expired, in seconds after ``since_ns``."""
     (ended,) = (r for r in world.events("lease-expired") if dict(r.fields)["keys"] == "leader")
     return (ended.time_ns - since_ns) / 1e9
@@ -24,7 +24,7 @@ def test_new_leader_restarts_every_lease(seed: int) -> None:
     world.isolate("a")
     world.run(60.0)
     # One to two election timeouts, one more on top of the ttl, and the check every 0.5 s.
-    assert TTL_S + 2.0 <= _ended_s(world, since_ns) <= TTL_S + 4.0
+    assert TTL_S + 2.0 <= _lease_end_s(world, since_ns) <= TTL_S + 4.0
 
 
 @pytest.mark.parametrize("seed", range(5))
@@ -38,7 +38,7 @@ def test_a_lease_ends_a_ttl_after_its_renewal(seed: int) -> None:
     world.run(7.0)
     world.isolate("a")
     world.run(60.0)
-    assert TTL_S <= _ended_s(world, since_ns) <= TTL_S + 0.6
+    assert TTL_S <= _lease_end_s(world, since_ns) <= TTL_S + 0.6
     assert find(world["b"].items, "leader") is None
 
 

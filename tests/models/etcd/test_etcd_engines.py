@@ -20,7 +20,7 @@ RUN_S = 1500.0
 KINDS = ("etcd-kill", "etcd-hang", "power", "pause", "isolate", "isolate", "cut", "client-kill")
 
 
-def _fault(world: EtcdWorld, draw: Stream, at_s: float) -> None:
+def _schedule_fault(world: EtcdWorld, draw: Stream, at_s: float) -> None:
     """Script one fault, and its end."""
     name, kind = draw.choice("abc"), draw.choice(KINDS)
     length_s = draw.choice((0.3, 2.0, 15.0, 60.0)) * (0.5 + draw.uniform())
@@ -46,7 +46,7 @@ def _fault(world: EtcdWorld, draw: Stream, at_s: float) -> None:
     kernel.call_at(from_seconds(at_s + length_s), rank, end)
 
 
-def _work(world: EtcdWorld, name: str) -> Work[None]:
+def _renew_leader_key(world: EtcdWorld, name: str) -> Work[None]:
     """Acquire and renew the leader key in a loop, as Patroni does."""
     client = world[name]
     yield from client.connect()
@@ -62,17 +62,17 @@ def _work(world: EtcdWorld, name: str) -> Work[None]:
         yield Wait(began_ns + from_seconds(10))
 
 
-def storm(seed: int, engine: Engine, version: str) -> tuple[list[Record], object]:
+def trace_random_faults(seed: int, engine: Engine, version: str) -> tuple[list[Record], object]:
     """Return the trace of half an hour of random faults, and the final keys."""
     spec = EtcdSpec(members=tuple("abc"), pre_vote=seed % 2 == 0)
     world = EtcdWorld(engine=engine, seed=seed, spec=spec, version=version)
     for name, caller in world.callers.items():
-        caller.work = lambda name=name: _work(world, name)  # type: ignore[misc]
+        caller.work = lambda name=name: _renew_leader_key(world, name)  # type: ignore[misc]
         caller.process.kill()
         caller.process.start()
     draw = Streams(seed, 0).stream("faults")
     for _ in range(FAULTS_PER_RUN):
-        _fault(world, draw, 10.0 + RUN_S * draw.uniform())
+        _schedule_fault(world, draw, 10.0 + RUN_S * draw.uniform())
     world.run(RUN_S + 200.0)
     return world.trace.records, world.cluster.keys.items
 
@@ -81,9 +81,9 @@ def storm(seed: int, engine: Engine, version: str) -> tuple[list[Record], object
 def test_engines_agree(seed: int) -> None:
     """A guard of the etcd model would read state that is not observable."""
     version: str = "3.0" if seed % 3 else "4.1"
-    fast = storm(seed, "fast", version)
-    assert storm(seed, "naive", version) == fast
-    assert storm(seed, "audit", version) == fast
+    fast = trace_random_faults(seed, "fast", version)
+    assert trace_random_faults(seed, "naive", version) == fast
+    assert trace_random_faults(seed, "audit", version) == fast
     assert len(fast[0]) > FAULTS_PER_RUN
 
 

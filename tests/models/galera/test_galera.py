@@ -70,7 +70,7 @@ def test_shorter_timeout_shortens_the_outage() -> None:
 
 
 def test_clean_stop_is_free_but_the_rejoin_blocks_writes() -> None:
-    """A rolling restart would look like an outage, or like no cost at all."""
+    """A rolling restart would cause a long outage, or no pause at all."""
     assert "down" not in run_faults("shutdown c at 5s for 10min").class_seconds()
     assert 0.5 < run_faults("down mysql@c at 5s for 30s").class_seconds()["down"] < 3.0
 
@@ -101,7 +101,7 @@ def test_ignore_sb_causes_a_split_brain() -> None:
     assert trial.class_seconds()["split-brain"] > 50
 
 
-def test_all_nodes_that_crashed_come_back_by_themselves() -> None:
+def test_cluster_recovers_automatically_after_all_nodes_crash() -> None:
     """A power loss would always need an operator, or never."""
     crash = "restart mysql@{} at 5s after 5s"
     assert writers(run_faults("; ".join(map(crash.format, "abc")))) == "abc"
@@ -187,7 +187,7 @@ def test_a_quick_restart_stalls_writes_longer(delay: str, least_s: float, most_s
     assert writers(trial) == "abc"
 
 
-def test_of_two_nodes_that_start_together_one_merges_later() -> None:
+def test_one_of_two_nodes_that_start_together_merges_later() -> None:
     """Both nodes would rejoin at once, without a second pause."""
     starts = "down mysql@a at 5s for 10s; down mysql@b at 7s for 8.3s"
     trial = run_faults(starts, **{"start-time": "1s"})

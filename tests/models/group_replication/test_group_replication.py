@@ -50,7 +50,7 @@ def masters(trial: Trial) -> list[str]:
 
 @pytest.mark.parametrize(("timeout", "least_s"), [("0s", 6), ("5s", 21), ("15s", 21), ("16s", 36)])
 def test_the_expel_timeout_has_steps_of_15_s(timeout: str, least_s: float) -> None:
-    """A timeout would be recommended that changes nothing, or a useful one be missed."""
+    """An ineffective timeout would be recommended, or a useful one would be missed."""
     trial = run_faults("kill mysql@a at 5s", **{"group-replication-member-expel-timeout": timeout})
     assert least_s < trial.class_seconds()["down"] < least_s + 2.5
 
@@ -65,7 +65,7 @@ def test_an_election_counts_as_a_failover(fault: str, failovers: int) -> None:
     assert (counter.true, counter.false) == (failovers, 0)
 
 
-def test_a_host_that_was_down_for_long_is_a_member_again() -> None:
+def test_a_host_rejoins_after_a_long_outage() -> None:
     """Every host reboot would leave a server that accepts writes outside the group."""
     trial = run_faults("down b at 5s for 4min", 500)
     states = [member.member_state for member in trial.world.stores["db"].servers.values()]  # type: ignore[attr-defined]
@@ -73,14 +73,14 @@ def test_a_host_that_was_down_for_long_is_a_member_again() -> None:
     assert masters(trial) == ["mysql@a"]
 
 
-def test_the_heaviest_member_is_the_next_primary() -> None:
+def test_the_member_with_the_highest_weight_is_elected() -> None:
     """Configured member weights would be ignored."""
     for successor in "bc":
         trial = run_faults("kill mysql@a at 5s", 40, **{"member-weights": {successor: 80}})
         assert masters(trial) == [f"mysql@{successor}"]
 
 
-def test_two_crashed_members_do_not_come_back_by_themselves() -> None:
+def test_two_crashed_members_do_not_rejoin_automatically() -> None:
     """A lost majority would look like a short outage."""
     both = "kill mysql@b at 5s; kill mysql@c at 5s"
     alone = run_faults(both, 60)
@@ -90,7 +90,7 @@ def test_two_crashed_members_do_not_come_back_by_themselves() -> None:
     assert helped.world.managers["db"].protected
 
 
-def test_without_a_group_each_server_takes_writes() -> None:
+def test_each_server_accepts_writes_without_a_group() -> None:
     """The worst outcome of a power loss would be hidden."""
     cut = "; ".join(f"restart mysql@{host} at 5s after 1s" for host in "abc")
     assert len(masters(run_faults(cut, 80))) == 3
@@ -108,8 +108,8 @@ def test_isolated_member_rejoins() -> None:
     assert trial.writes_lost == 0
 
 
-def test_a_member_without_tries_stays_out() -> None:
-    """An option that needs an operator would look harmless."""
+def test_a_member_without_autorejoin_stays_expelled() -> None:
+    """Disabling auto-rejoin would look harmless, although an operator must then intervene."""
     never = {"group-replication-autorejoin-tries": 0}
     trial = run_faults("isolate a at 5s for 60s", 300, **never)
     assert len(trial.world.stores["db"].group.agreed.members) == 2
@@ -130,13 +130,13 @@ def test_engines_agree(script: str) -> None:
     assert fast.world.trace.records == naive.world.trace.records
 
 
-def test_a_cut_between_two_members_expels_one_of_them_once() -> None:
+def test_a_broken_link_expels_one_member_once() -> None:
     """A member would rejoin through the third one and be expelled again, every minute."""
     trial = run_faults("cut a-b at 5s for 1h", 900)
     assert sum(record.event == "expelled" for record in trial.world.trace.records) == 1
 
 
-def test_a_member_may_be_silent_for_long_before_it_is_suspected_anew() -> None:
+def test_a_long_silent_member_can_be_suspected_again() -> None:
     """Overlapping faults would cause a traceback."""
     faults = (
         *("cut b-c at 31.36s for 2s", "cut b-c at 7.25s for 8s", "cut a-c at 34.71s for 20s"),

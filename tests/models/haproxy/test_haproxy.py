@@ -18,7 +18,7 @@ ROLE = {"check": "tcp-check", "expect": "role:master"}
 PAGE = {"check": "httpchk", "uri": "/master"}
 
 
-def test_intervals_follow_the_health() -> None:
+def test_check_interval_depends_on_server_health() -> None:
     """If this fails, fastinter or downinter applies in the wrong state."""
     section = {"inter": "10s", "fastinter": "1s", "downinter": "4s"}
     world = HaproxyWorld({**PAGE, **section})
@@ -100,7 +100,7 @@ def test_a_slow_section_does_not_delay_the_others() -> None:
 
 
 @pytest.mark.parametrize("back_s", [60.2, 60.4, 60.6, 60.8])
-def test_a_dead_haproxy_waits_for_no_answer(back_s: float) -> None:
+def test_a_killed_haproxy_abandons_its_pending_check(back_s: float) -> None:
     """If this fails, a restarted HAProxy finishes its predecessor's check in the past."""
     world = HaproxyWorld({**ROLE, "inter": "500ms"}, options={"timeout-check": "1s"})
     port = world.ports["a"]
@@ -125,7 +125,7 @@ def test_one_backup_serves_while_all_others_are_down() -> None:
     assert [line.address for line in world.section.used] == ["web@b"]
 
 
-def test_a_server_that_comes_back_starts_slowly() -> None:
+def test_slowstart_ramps_up_a_recovered_server() -> None:
     """If this fails, slowstart changes nothing, or never ends."""
     world = HaproxyWorld({"slowstart": "20s"}, servers="ab")
     world.hosts["a"].power_off()
@@ -203,7 +203,7 @@ applications:
         ("kill haproxy@web at 10s", 3.0, 3.1),
     ],
 )
-def test_requests_fail_until_haproxy_has_taken_an_instance_out(
+def test_requests_fail_until_haproxy_marks_an_instance_down(
     fault: str, least_s: float, most_s: float
 ) -> None:
     """If this fails, calls through an HAProxy do not depend on it, or on its checks."""
@@ -213,7 +213,7 @@ def test_requests_fail_until_haproxy_has_taken_an_instance_out(
     assert least_s <= trial.class_seconds()["down"] <= most_s
 
 
-def test_a_check_suits_its_servers() -> None:
+def test_a_check_must_be_supported_by_its_servers() -> None:
     """If this fails, a design is accepted in which HAProxy could never mark a server up."""
     section = "haproxy.lb.listen.cart-master"
     assert design_of("keepalived-pair", (f"{section}.check=redis-check", f"{section}.expect=null"))

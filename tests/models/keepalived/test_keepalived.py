@@ -24,7 +24,7 @@ def run_faults(
     return run_trial(TrialConfig(design, script, from_seconds(until_s), 0, replication))
 
 
-def entered(trial: Trial, role: str) -> list[tuple[float, str]]:
+def list_state_entries(trial: Trial, role: str) -> list[tuple[float, str]]:
     """Return the seconds since the fault and the process for each entry into a state."""
     return [
         (to_seconds(record.time_ns - trial.fault_ns), record.entity)
@@ -39,7 +39,7 @@ def holders(trial: Trial) -> list[str]:
 
 
 @cache
-def cuts() -> tuple[Trial, ...]:
+def run_partition_trials() -> tuple[Trial, ...]:
     """Return trials in which the two hosts are partitioned for a while."""
     return tuple(
         run_faults("cut lb1-lb2 at 10s for 20s", replication=number) for number in range(16)
@@ -48,24 +48,24 @@ def cuts() -> tuple[Trial, ...]:
 
 def test_the_address_moves_after_three_advertisements() -> None:
     """If this fails, the takeover is slower or faster than with the real program."""
-    for trial in cuts():
-        ((taken_s, process),) = entered(trial, "MASTER")
+    for trial in run_partition_trials():
+        ((taken_s, process),) = list_state_entries(trial, "MASTER")
         assert process == "keepalived@lb2"
         assert 2.6 < taken_s < 3.62
 
 
 def test_one_of_two_masters_steps_down() -> None:
     """If this fails, two hosts keep the address after their link has healed."""
-    for trial in cuts():
-        ((released_s, process),) = entered(trial, "BACKUP")
+    for trial in run_partition_trials():
+        ((released_s, process),) = list_state_entries(trial, "BACKUP")
         assert process == "keepalived@lb2"
         assert 20.0 <= released_s < 21.0
         assert holders(trial) == ["lb1"]
 
 
-def test_clients_may_lose_the_address_when_the_path_is_back() -> None:
+def test_a_healed_partition_can_leave_stale_arp_entries() -> None:
     """If this fails, a healed link never causes stale ARP entries, or always does."""
-    down_s = [trial.class_seconds().get("down", 0.0) for trial in cuts()]
+    down_s = [trial.class_seconds().get("down", 0.0) for trial in run_partition_trials()]
     long_outages = [seconds for seconds in down_s if seconds > 20.0]
     assert 2 <= len(long_outages) <= 10
     assert max(long_outages) < 60.0
@@ -80,10 +80,10 @@ def test_a_killed_keepalived_leaves_the_address_behind() -> None:
     assert holders(later) == ["lb1"]
 
 
-def test_a_stopped_keepalived_gives_the_address_up_at_once() -> None:
+def test_a_stopped_keepalived_releases_the_address_at_once() -> None:
     """If this fails, planned work on a proxy costs as much as a crash."""
     trial = run_faults("down keepalived@lb1 at 10s for 30s", until_s=30.0)
-    ((taken_s, process),) = entered(trial, "MASTER")
+    ((taken_s, process),) = list_state_entries(trial, "MASTER")
     assert process == "keepalived@lb2"
     assert 0.6 < taken_s < 0.62
     assert holders(trial) == ["lb2"]
@@ -105,7 +105,7 @@ def test_a_failed_script_moves_the_address(weight: int, least_s: float, most_s: 
         "haproxy.lb.restart=40s",
     )
     trial = run_faults("kill haproxy@lb1 at 10s", until_s=30.0, sets=sets)
-    ((taken_s, process),) = entered(trial, "MASTER")
+    ((taken_s, process),) = list_state_entries(trial, "MASTER")
     assert process == "keepalived@lb2"
     assert least_s < taken_s < most_s
 
@@ -130,7 +130,7 @@ def test_a_host_that_has_recovered_waits_like_any_backup() -> None:
         "haproxy.lb.restart=20s",
     )
     trial = run_faults("kill haproxy@lb1 at 10s", until_s=60.0, sets=sets)
-    assert [process for _, process in entered(trial, "MASTER")] == ["keepalived@lb2"]
+    assert [process for _, process in list_state_entries(trial, "MASTER")] == ["keepalived@lb2"]
     assert holders(trial) == ["lb2"]
 
 
@@ -142,7 +142,10 @@ def test_an_unaware_master_gets_the_address_back() -> None:
     """
     faults = ("cut lb2-lb1 at 10s one-way", "down haproxy@lb1 at 20s for 60s")
     trial = run_faults(*faults, until_s=200.0)
-    ((taken_s, _),), ((released_s, process),) = entered(trial, "MASTER"), entered(trial, "BACKUP")
+    ((taken_s, _),), ((released_s, process),) = (
+        list_state_entries(trial, "MASTER"),
+        list_state_entries(trial, "BACKUP"),
+    )
     assert 12.0 < taken_s < 15.0
     assert process == "keepalived@lb2" and 70.0 < released_s < 72.1
     assert holders(trial) == ["lb1"]
@@ -162,11 +165,11 @@ def test_state_master_does_not_speed_up_a_takeover() -> None:
             for start in starts
             if start.entity == "keepalived@lb1" and start.time_ns > trial.fault_ns
         )
-        ((taken_s, _),) = entered(trial, "MASTER")
+        ((taken_s, _),) = list_state_entries(trial, "MASTER")
         assert 3.5 < taken_s - started_s < 3.8
 
 
-def test_advertisements_come_at_whole_seconds() -> None:
+def test_advert_interval_is_rounded_to_whole_seconds() -> None:
     """If this fails, VRRP version 2 fails over in under 2.6 s. keepalived rounds 100ms to 1 s."""
     with pytest.warns(UserWarning, match="whole seconds"):
         trial = run_faults(
@@ -174,11 +177,11 @@ def test_advertisements_come_at_whole_seconds() -> None:
             until_s=20.0,
             sets=("keepalived.shop-address.advert-int=100ms",),
         )
-    ((taken_s, _),) = entered(trial, "MASTER")
+    ((taken_s, _),) = list_state_entries(trial, "MASTER")
     assert taken_s > 2.6
 
 
-def test_an_incident_that_leaves_the_address_elsewhere_leaves_another_state() -> None:
+def test_a_moved_address_changes_the_retained_state() -> None:
     """If this fails, single incidents are weighted as if the address always returned."""
     states = {
         read_rest_state(run_faults("down lb1 at 10s for 1min", until_s=400.0, sets=sets).world)
@@ -198,7 +201,7 @@ def test_a_hung_script_fails_at_its_timeout() -> None:
             "haproxy.lb.hosts=[db1, db2]",
         )
         trial = run_faults("hang redis@db1 at 10s for 1min", until_s=40.0, sets=sets)
-        taken_s.append(entered(trial, "MASTER")[0][0])
+        taken_s.append(list_state_entries(trial, "MASTER")[0][0])
     assert 8.9 < taken_s[1] - taken_s[0] < 10.1
 
 
@@ -229,5 +232,5 @@ def test_only_a_paused_machine_leaves_stale_arp_entries(
 def test_a_paused_backup_machine_claims_the_address(target: str, takeovers: int) -> None:
     """If this fails, a paused backup hears the master, or keeps the address afterwards."""
     trial = run_faults(f"hang {target} at 10s for 5s", until_s=30.0)
-    assert len(entered(trial, "MASTER")) == takeovers
+    assert len(list_state_entries(trial, "MASTER")) == takeovers
     assert holders(trial) == ["lb1"]

@@ -38,7 +38,7 @@ def test_a_clean_stop_needs_no_recovery() -> None:
     assert world.events("crash-recovery-started") == []
 
 
-def test_a_recovery_cut_short_begins_again() -> None:
+def test_an_interrupted_recovery_restarts() -> None:
     """A second crash would end a recovery early."""
     world = MySqlWorld(2, supervisor_s=1.0)
     world.run(10.0)
@@ -51,7 +51,7 @@ def test_a_recovery_cut_short_begins_again() -> None:
     assert world.is_open("db01")
 
 
-def test_a_recovery_stopped_on_purpose_begins_again() -> None:
+def test_a_manually_stopped_recovery_restarts() -> None:
     """Stopping a server during its recovery would count as a clean shutdown."""
     world = MySqlWorld(2, supervisor_s=1.0)
     world.run(10.0)

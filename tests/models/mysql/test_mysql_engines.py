@@ -19,7 +19,7 @@ ACTS = ("promote", "attach", "rebuild", "fetch", "clients", "sql-error", "kill-c
 KINDS = (*FAULTS, *ACTS)
 
 
-def a_storm_spec(seed: int) -> MySqlSpec:
+def make_random_spec(seed: int) -> MySqlSpec:
     """Return a spec with random lags; the seed selects the version and semi-sync."""
     semi = seed % 2 == 0
     return a_spec(
@@ -35,7 +35,7 @@ def a_storm_spec(seed: int) -> MySqlSpec:
     )
 
 
-def _fault(world: MySqlWorld, draw: Stream, at_s: float) -> None:
+def _schedule_fault(world: MySqlWorld, draw: Stream, at_s: float) -> None:
     """Schedule a random fault or command, and its end."""
     name = draw.choice(sorted(world.servers))
     length_s = draw.choice((0.3, 2.0, 15.0, 60.0, 300.0)) * (0.5 + draw.uniform())
@@ -90,12 +90,12 @@ def _fault(world: MySqlWorld, draw: Stream, at_s: float) -> None:
         kernel.call_at(from_seconds(at_s + length_s), rank, ends[kind])
 
 
-def storm(seed: int, engine: Engine, count: int) -> tuple[list[Record], float]:
+def trace_random_faults(seed: int, engine: Engine, count: int) -> tuple[list[Record], float]:
     """Return the trace and the lost writes of fifty minutes with a fault every fifty seconds."""
-    world = MySqlWorld(count, a_storm_spec(seed), engine=engine, seed=seed, boot_s=15.0)
+    world = MySqlWorld(count, make_random_spec(seed), engine=engine, seed=seed, boot_s=15.0)
     draw = Streams(seed, 0).stream("faults")
     for _ in range(FAULTS_PER_RUN):
-        _fault(world, draw, RUN_S * draw.uniform())
+        _schedule_fault(world, draw, RUN_S * draw.uniform())
     world.run(RUN_S + 1000.0)
     world.group.close()
     return world.trace.records, world.acked_writes.lost
@@ -105,9 +105,9 @@ def storm(seed: int, engine: Engine, count: int) -> tuple[list[Record], float]:
 @pytest.mark.parametrize("seed", range(12))
 def test_engines_agree(seed: int, count: int) -> None:
     """A guard of the MySQL model would read unobservable state."""
-    fast = storm(seed, "fast", count)
-    assert storm(seed, "naive", count) == fast
-    assert storm(seed, "audit", count) == fast
+    fast = trace_random_faults(seed, "fast", count)
+    assert trace_random_faults(seed, "naive", count) == fast
+    assert trace_random_faults(seed, "audit", count) == fast
     assert len(fast[0]) > FAULTS_PER_RUN
 
 
@@ -120,7 +120,7 @@ def test_an_idle_world_has_no_events() -> None:
     assert world.kernel.events == before
 
 
-def test_lasting_damage_costs_nothing() -> None:
+def test_a_permanent_failure_generates_no_events() -> None:
     """The MySQL model would keep ticking for as long as a server stays broken."""
     world = MySqlWorld(3)
     world.do(world["db01"].process.stop, lambda: world.isolate("db03"))

@@ -34,7 +34,7 @@ def design(files: dict[str, str]) -> DesignSpec:
     return sengu.parse_design(draft_yaml(Deployment(read(files)))).spec
 
 
-def set_up_by_the_shell() -> dict[str, str]:
+def make_shell_group_files() -> dict[str, str]:
     """Return a group as MySQL Shell sets it up: empty my.cnf, and no member in its own seeds."""
     files = {}
     for number, host in enumerate(HOSTS):
@@ -53,9 +53,9 @@ def set_up_by_the_shell() -> dict[str, str]:
 
 def test_persisted_options_belong_to_their_host() -> None:
     """An InnoDB Cluster would be read as three standalone servers, six, or a group of two."""
-    group = design(set_up_by_the_shell()).group_replication["mysql"]
+    group = design(make_shell_group_files()).group_replication["mysql"]
     assert (group.members, group.member_weights["three"]) == (HOSTS, 52)
-    assert not check_configs(read(set_up_by_the_shell()))
+    assert not check_configs(read(make_shell_group_files()))
 
 
 @pytest.mark.parametrize(
@@ -71,7 +71,7 @@ def test_persisted_options_belong_to_their_host() -> None:
 )
 def test_a_member_list_identifies_the_primary(printed: str) -> None:
     """A runbook would begin with the primary."""
-    group = design({**set_up_by_the_shell(), "members.txt": printed}).group_replication["mysql"]
+    group = design({**make_shell_group_files(), "members.txt": printed}).group_replication["mysql"]
     assert (group.members[0], len(group.members)) == ("two", 3)
 
 
@@ -122,7 +122,7 @@ def test_connector_j_fails_writes_over_only_if_configured(url: str, fails_over: 
 def test_the_first_host_that_answers_may_be_read_only() -> None:
     """Connector/J would appear to search for the primary of a group."""
     url = "jdbc:mysql://one,two,three/db?failOverReadOnly=false&connectTimeout=1000&socketTimeout=1000"
-    spec = design({**set_up_by_the_shell(), "app.env": f"URL={url}"})
+    spec = design({**make_shell_group_files(), "app.env": f"URL={url}"})
     trial = run_trial(
         TrialConfig(spec, parse_script(spec, ("down one at 10s",)), from_seconds(200))
     )
@@ -135,7 +135,7 @@ def test_a_url_with_the_port_of_router_goes_through_it() -> None:
         "mysqlrouter.conf": ROUTER,
         "app.env": "URL=jdbc:mysql://one:6446/db?socketTimeout=7000",
     }
-    use = design({**set_up_by_the_shell(), **files}).applications["app"].stores["mysql"]
+    use = design({**make_shell_group_files(), **files}).applications["app"].stores["mysql"]
     assert (use.resolver, use.read_timeout) == ("router", from_seconds(7))
 
 
@@ -160,11 +160,11 @@ def test_an_arbitrator_may_list_the_nodes_with_commas() -> None:
 def test_the_application_runs_next_to_its_routers() -> None:
     """All clients would use the first Router, a single point of failure."""
     routers = {f"{host}/etc/mysqlrouter.conf": ROUTER for host in ("web-a", "web-b")}
-    instances = design({**set_up_by_the_shell(), **routers}).applications["app"].instances
+    instances = design({**make_shell_group_files(), **routers}).applications["app"].instances
     assert sorted(instances.values()) == ["web-a", "web-b"]
 
 
-def test_an_upgrade_of_a_group_asks_for_no_hand_over() -> None:
+def test_a_group_upgrade_needs_no_switchover() -> None:
     """A runbook would contain a command that a real group rejects."""
     short = {"hosts": [*HOSTS, "x"], "group-replication": {"db": [*HOSTS]}, "applications": ["x"]}
     assert "set_as_primary" not in str(sengu.plan(sengu.design(short), upgrade="mysql", trials=2))
@@ -172,7 +172,7 @@ def test_an_upgrade_of_a_group_asks_for_no_hand_over() -> None:
 
 def test_tune_does_not_edit_persisted_options() -> None:
     """A my.cnf line would be added to mysqld-auto.cnf, and MySQL would not start."""
-    files = set_up_by_the_shell()
+    files = make_shell_group_files()
     path = ("group-replication", "mysql", "group-replication-member-expel-timeout")
     edits = edits_of(Deployment(read(files)), path, "0s")
     assert len(edits) == len(HOSTS)
@@ -239,7 +239,7 @@ def test_manual_failover_is_offered_orchestrator() -> None:
     assert sum(one.mysql["mysql"].commits_per_sync for one in changed) == 1
 
 
-def rules_broken(files: dict[str, str]) -> set[str]:
+def find_violated_rules(files: dict[str, str]) -> set[str]:
     return {finding.rule.name for finding in check_configs(read(files))}
 
 
@@ -262,8 +262,8 @@ UNIT = "[Service]\nExecStart=/usr/bin/proxysql %s -c /etc/proxysql.cnf\nRestart=
     [
         (
             "balances-over-replicas",
-            set_up_by_the_shell() | jdbc("mariadb:load-balance://one,two/db"),
-            set_up_by_the_shell() | jdbc("mysql:loadbalance://one:6446,two:6446/db"),
+            make_shell_group_files() | jdbc("mariadb:load-balance://one,two/db"),
+            make_shell_group_files() | jdbc("mysql:loadbalance://one:6446,two:6446/db"),
         ),
         (
             "replica-cannot-be-a-source",
@@ -278,8 +278,8 @@ def test_a_rule_follows_the_source_of_its_program(
     rule: str, wrong: dict[str, str], right: dict[str, str]
 ) -> None:
     """A harmful setting would pass, or a stock file would get a warning."""
-    assert rule in rules_broken(wrong)
-    assert rule not in rules_broken(right)
+    assert rule in find_violated_rules(wrong)
+    assert rule not in find_violated_rules(right)
 
 
 @pytest.mark.parametrize("url", ["mysql:loadbalance://one,two,three/db", FAILS_OVER])
@@ -308,7 +308,7 @@ def test_proxysql_restarts_itself(flags: str, restarts: bool) -> None:
 def test_the_connect_timeout_of_a_route_is_not_that_of_the_metadata_cache() -> None:
     """Router would appear to skip a silent member sooner than it does."""
     text = f"{ROUTER}connect_timeout = 1\n[DEFAULT]\nconnect_timeout = 4\n"
-    router = design(set_up_by_the_shell() | {"mysqlrouter.conf": text}).mysql_router["mysql"]
+    router = design(make_shell_group_files() | {"mysqlrouter.conf": text}).mysql_router["mysql"]
     assert router.connect_timeout == from_seconds(4)
 
 
@@ -322,7 +322,7 @@ def test_galera_does_not_start_with_a_slow_inactive_check() -> None:
 def test_the_parameters_of_a_route_are_reported() -> None:
     """A Router that closes its connections would silently be simulated as one that does not."""
     uri = "metadata-cache://c/?role=PRIMARY&disconnect_on_metadata_unavailable=yes"
-    files = set_up_by_the_shell() | {"mysqlrouter.conf": f"{ROUTER}destinations = {uri}\n"}
+    files = make_shell_group_files() | {"mysqlrouter.conf": f"{ROUTER}destinations = {uri}\n"}
     assert "mysqlrouter.conf: disconnect_on_metadata_unavailable" in list_not_simulated(
         Deployment(read(files))
     )
@@ -333,12 +333,12 @@ def test_the_advice_on_a_failover_url_fits_galera() -> None:
     findings = check_configs(read(GALERA | jdbc("mysql://one,two,three/db")))
     (advice,) = (found.breach.instead for found in findings if found.rule.name == "takes-any-host")
     followed = jdbc(f"mysql://one,two,three/db?{advice.removesuffix(' in the URL')}")
-    assert not rules_broken(GALERA | followed) & {"takes-any-host", "retries-first-host"}
+    assert not find_violated_rules(GALERA | followed) & {"takes-any-host", "retries-first-host"}
 
 
 def test_a_member_that_always_bootstraps_is_reported_with_every_answer() -> None:
     """`inject` would show it rejoining, without a warning that the real one does not."""
-    files = set_up_by_the_shell() | {
+    files = make_shell_group_files() | {
         "one/etc/my.cnf": "[mysqld]\ngroup_replication_bootstrap_group = ON\n"
     }
     assert "bootstrap" in " ".join(list_not_simulated(Deployment(read(files))))

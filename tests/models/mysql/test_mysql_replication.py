@@ -22,7 +22,7 @@ def test_an_asynchronous_crash_loses_rate_times_lag() -> None:
     assert [dict(record.fields)["count"] for record in world.events("writes-lost")] == [10]
 
 
-def test_the_freshest_slave_counts() -> None:
+def test_catching_up_from_the_freshest_replica_saves_its_writes() -> None:
     """Catching up from another replica would not save the writes that only it has."""
     slow = a_spec(io_thread_lag=Fixed(2.0))
     world = MySqlWorld(3, specs={"db02": slow})
@@ -51,7 +51,7 @@ def test_promotion_before_the_relay_log_is_applied_loses_it() -> None:
     assert world.acked_writes.lost == pytest.approx(RATE_PER_S * lost_s)
 
 
-def test_what_was_fetched_and_not_applied_is_lost() -> None:
+def test_fetched_but_unapplied_transactions_are_lost() -> None:
     """A catch-up that times out would lose nothing."""
     slow = a_spec(io_thread_lag=Fixed(2.0))
     world = MySqlWorld(3, specs={"db02": slow})
@@ -78,7 +78,7 @@ def test_a_stopped_sql_thread_is_not_waited_for() -> None:
     assert received - executed == pytest.approx(RATE_PER_S * (10.0 + SQL_LAG_S), rel=0.01)
 
 
-def noticed_after_s(version: Version, fault: str) -> float | None:
+def detection_time_s(version: Version, fault: str) -> float | None:
     """Return how long a replica takes to notice a fault, or None if over two hours."""
     world = MySqlWorld(2, a_spec(version=version), supervisor_s=None)
     world.run(10.0)
@@ -116,7 +116,7 @@ def test_a_slave_notices_silence_by_its_timeout_only(
     version: Version, fault: str, after_s: float
 ) -> None:
     """A replica would detect a dead master at the wrong time for its version."""
-    assert noticed_after_s(version, fault) == pytest.approx(after_s)
+    assert detection_time_s(version, fault) == pytest.approx(after_s)
 
 
 def test_a_rebooted_master_is_silent_too() -> None:
@@ -134,7 +134,7 @@ def test_a_rebooted_master_is_silent_too() -> None:
     assert world.group.in_sync(world["db02"])
 
 
-def test_tcp_resumes_after_a_short_cut() -> None:
+def test_tcp_resumes_after_a_short_partition() -> None:
     """A short partition would force a reconnect, or replication would resume too early."""
     world = MySqlWorld(2)
     world.run(10.0)
@@ -162,7 +162,7 @@ def test_tcp_tries_again_every_two_minutes(cut_s: float, back_s: float) -> None:
     assert world.group.in_sync(world["db02"])
 
 
-def test_tcp_gives_up_after_a_long_cut() -> None:
+def test_tcp_gives_up_after_a_long_partition() -> None:
     """A connection would outlive the limit of tcp_retries2."""
     world = MySqlWorld(2, a_spec(version="5.6"))
     world.run(10.0)

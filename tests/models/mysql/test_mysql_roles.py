@@ -10,7 +10,7 @@ from sengu.models.mysql.store import MySqlGroup
 from tests.support.mysql_worlds import IO_LAG_S, RATE_PER_S, SQL_LAG_S, MySqlWorld, a_spec
 
 
-def failed_over(world: MySqlWorld, *, new: str = "db02") -> MySqlWorld:
+def run_failover(world: MySqlWorld, *, new: str = "db02") -> MySqlWorld:
     """Crash db01 after 100 s, promote another server 5 s later, and move the clients to it."""
     world.run(100.0)
     world.do(world["db01"].process.kill)
@@ -23,7 +23,7 @@ def failed_over(world: MySqlWorld, *, new: str = "db02") -> MySqlWorld:
 
 def test_promotion_keeps_clients_connected() -> None:
     """RESET SLAVE ALL would not promote, or would drop clients as Redis does."""
-    world = failed_over(MySqlWorld(3))
+    world = run_failover(MySqlWorld(3))
     new = world["db02"]
     assert (new.role, new.is_master, new.master, new.disconnections) == ("master", True, None, 0)
     assert new.accepts_writes
@@ -39,7 +39,7 @@ def test_a_latent_fault_appears_at_promotion() -> None:
     world = MySqlWorld(2)
     replica = world["db02"].process
     replica.latent_faults = 1
-    failed_over(world)
+    run_failover(world)
     assert replica.latent_noticed
     assert not world.accepts("db02")
 
@@ -49,14 +49,14 @@ def test_role_listeners_are_called_at_each_change() -> None:
     world = MySqlWorld(2)
     roles: list[str] = []
     world["db02"].role_listeners = (lambda: roles.append(world["db02"].role),)
-    failed_over(world)
+    run_failover(world)
     world["db02"].change_master(world["db01"])
     assert roles == ["master", "slave"]
 
 
 def test_the_old_master_returns_writable_and_unattached() -> None:
     """A returning master would be fenced, although nothing fences it."""
-    world = failed_over(MySqlWorld(2))
+    world = run_failover(MySqlWorld(2))
     world.run(60.0)
     old = world["db01"]
     assert old.is_master
@@ -77,7 +77,7 @@ def test_read_only_survives_only_in_the_configuration() -> None:
     world = MySqlWorld(2, specs={"db02": a_spec(read_only=True)}, supervisor_s=1.0)
     world["db01"].set_read_only(True)
     assert not world.accepts("db01")
-    failed_over(world)
+    run_failover(world)
     assert not world.accepts("db02")
     world["db02"].set_read_only(False)
     assert world.accepts("db02")
@@ -137,7 +137,7 @@ def test_errant_writes_spread_by_catching_up() -> None:
 
 def test_a_rebuild_discards_extra_transactions() -> None:
     """A rebuild would keep errant or diverged transactions."""
-    world = failed_over(MySqlWorld(2))
+    world = run_failover(MySqlWorld(2))
     world.run(60.0)
     world.write("db01", 10.0)
     world.run(30.0)
@@ -161,7 +161,7 @@ def test_a_rebuild_discards_extra_transactions() -> None:
     assert balance.at_risk_writes == pytest.approx(5.0 * RATE_PER_S)
 
 
-def test_rebuilding_the_authoritative_server_brings_nothing_back() -> None:
+def test_rebuilding_the_authoritative_server_restores_no_lost_writes() -> None:
     """Lost writes would reappear when another server becomes authoritative."""
     world = MySqlWorld(2)
     world.run(10.0)
@@ -178,7 +178,7 @@ def test_rebuilding_the_authoritative_server_brings_nothing_back() -> None:
 
 def test_a_master_that_lacks_a_slaves_transactions_is_followed_silently() -> None:
     """5.6 and 5.7 would notice that a replica is ahead of its new master."""
-    world = failed_over(MySqlWorld(2))
+    world = run_failover(MySqlWorld(2))
     world.run(60.0)
     old, new = world["db01"], world["db02"]
     world.do(lambda: old.change_master(new), old.start_slave)
@@ -186,7 +186,7 @@ def test_a_master_that_lacks_a_slaves_transactions_is_followed_silently() -> Non
     assert old.errant_sources((new,)) == 1
 
 
-def test_a_server_that_cannot_be_reached_is_never_caught_up_with() -> None:
+def test_catching_up_with_an_unreachable_server_never_ends() -> None:
     """A tool would believe that it has caught up with a dead server."""
     world = MySqlWorld(3)
     world.run(10.0)
@@ -227,7 +227,7 @@ def test_killed_connections_are_counted() -> None:
 
 def test_operators_can_choose_the_authoritative_server() -> None:
     """Writes to an old master that operators returned to would keep counting as lost."""
-    world = failed_over(MySqlWorld(2))
+    world = run_failover(MySqlWorld(2))
     world.run(60.0)
     world.write("db02", 0.0)
     world.write("db01", RATE_PER_S)

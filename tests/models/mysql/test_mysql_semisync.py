@@ -11,7 +11,7 @@ POINTS = ("AFTER_COMMIT", "AFTER_SYNC")
 
 
 @pytest.mark.parametrize("point", POINTS)
-def test_a_crash_loses_nothing_acknowledged(point: str) -> None:
+def test_a_crash_loses_no_acknowledged_writes(point: str) -> None:
     """Semi-sync would lose writes that a replica had acknowledged."""
     spec = semi_sync(version="5.7", rpl_semi_sync_master_wait_point=point)
     world = MySqlWorld(2, spec)
@@ -88,7 +88,7 @@ def test_after_the_timeout_a_crash_loses_all_that_was_not_sent() -> None:
     assert world.acked_writes.lost == pytest.approx(RATE_PER_S * 20.0)
 
 
-def test_it_is_on_again_when_a_slave_has_caught_up() -> None:
+def test_semi_sync_resumes_when_a_replica_has_caught_up() -> None:
     """One timeout would turn semi-sync off permanently."""
     world = MySqlWorld(2, semi_sync())
     world.run(50.0)
@@ -141,7 +141,7 @@ def test_without_gtids_a_promoted_server_blocks_its_first_writes() -> None:
     assert world["db02"].accepts_writes
 
 
-def test_of_two_slaves_one_has_everything() -> None:
+def test_one_of_two_replicas_has_every_write() -> None:
     """Semi-sync with two replicas would lose writes, or would keep both in sync."""
     fast, slow = semi_sync(io_thread_lag=Fixed(0.1)), semi_sync(io_thread_lag=Fixed(3.0))
     world = MySqlWorld(3, specs={"db01": fast, "db02": slow, "db03": fast})

@@ -26,7 +26,7 @@ def routes(fault: str, *settings: str) -> list[tuple[float, str]]:
     ]
 
 
-def test_it_does_not_go_back_to_an_old_primary() -> None:
+def test_router_does_not_return_to_an_old_primary() -> None:
     """A returning host that still sees its old group would seem to cause a second outage."""
     servers = [server for _, server in routes("isolate a at 10s for 1min") if server]
     assert len(servers) == 1
@@ -53,15 +53,15 @@ def world_after(faults: tuple[str, ...], until_s: float, *settings: str) -> Worl
     return run_trial(TrialConfig(design, parse_script(design, faults), from_seconds(until_s))).world
 
 
-def test_a_slow_refresh_reads_the_group_as_it_is_at_its_end() -> None:
-    """A refresh would start only after the group has changed, and a failover take 16 s."""
+def test_a_slow_refresh_sees_the_latest_group_state() -> None:
+    """A refresh would start only after the group has changed, so a failover would take 16 s."""
     ((at_s, server),) = routes("isolate a at 10s", "group-replication.db.member-expel-timeout=0s")
     assert server == "mysql@b"
     assert 10 < at_s < 12
 
 
 def test_connections_stay_open_while_no_member_has_a_majority() -> None:
-    """Clients would get an error at once, where they wait for their own timeout."""
+    """Clients would get an error at once instead of waiting for their own timeout."""
     long_timeout = "applications.app.stores.db.read-timeout=10min"
     world = world_after(("down b at 10s", "down c at 10s"), 100, long_timeout)
     (pool,) = world.applications["app"][0].pools
@@ -70,7 +70,7 @@ def test_connections_stay_open_while_no_member_has_a_majority() -> None:
 
 
 def test_a_new_client_waits_for_a_new_primary_only_after_a_refusal() -> None:
-    """A silent primary would cost it 15 s, and not the 5 s of connect_timeout."""
+    """An unresponsive primary would delay a client by 15 s, not by connect_timeout's 5 s."""
     (pool,) = world_after(("down c at 1s",), 2).applications["app"][0].pools
     (relay,) = pool.resolution.relays
     assert (relay.refusal_ns, relay.unreachable_ns) == (from_seconds(10), from_seconds(5))

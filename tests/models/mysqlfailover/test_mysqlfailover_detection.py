@@ -99,7 +99,9 @@ def test_a_hung_mysqld_whose_host_loses_power_blocks_forever() -> None:
 
 
 @pytest.mark.parametrize(("far", "retries", "connect_s"), [(0, 6, 3), (1, 5, 63), (1, 6, 127)])
-def test_a_dead_host_takes_seven_connects(far: int, retries: int, connect_s: int) -> None:
+def test_detecting_a_dead_host_takes_seven_connection_attempts(
+    far: int, retries: int, connect_s: int
+) -> None:
     """The connect timeouts would differ from those of Linux."""
     world = FailoverWorld(settled=SLEEP, site_of=FAR if far else None, tcp_syn_retries=retries)
     world.tool.master_link.arp_stale_ns = None
@@ -148,7 +150,7 @@ def test_a_host_that_dies_under_an_open_connection_takes_924_s() -> None:
     assert world.time_of(FAILED_OVER) == pytest.approx(expected_s, abs=0.01)
 
 
-def test_an_open_connection_resumes_after_a_cut() -> None:
+def test_an_open_connection_resumes_after_a_partition() -> None:
     """A partition that begins during the ping would cause a failover although TCP survives it."""
     world = FailoverWorld(settled=PING)
     world.cut("admin01", "db01")
@@ -223,7 +225,7 @@ def test_a_name_that_is_not_found_fails_over_from_a_healthy_master(
 
 
 @pytest.mark.parametrize(("recovers_s", "fails_over"), [(20.0, False), (40.0, True)])
-def test_crash_recovery_races_with_the_verdict(recovers_s: float, fails_over: bool) -> None:
+def test_crash_recovery_races_with_failure_detection(recovers_s: float, fails_over: bool) -> None:
     """A mysqld that recovers in time would be replaced, or a slow one would not."""
     world = FailoverWorld(settled=SLEEP)
     server = world.servers["db01"]

@@ -62,7 +62,9 @@ def _effect(world: FailoverWorld, kind: str, draw: Stream) -> tuple[Callable[[],
     return effects[kind]
 
 
-def storm(seed: int, engine: Engine, *, daemon: bool, slaves: int = 2) -> list[Record]:
+def trace_random_faults(
+    seed: int, engine: Engine, *, daemon: bool, slaves: int = 2
+) -> list[Record]:
     """Return the trace of forty minutes with one fault per minute.
 
     A sole replica is partitioned for most of that time, so the tool keeps probing it.
@@ -103,9 +105,9 @@ def storm(seed: int, engine: Engine, *, daemon: bool, slaves: int = 2) -> list[R
 @pytest.mark.parametrize("seed", slow_unless(lambda seed: seed < 5, range(15)))
 def test_engines_agree(seed: int, daemon: bool) -> None:
     """The fast engine would skip a tick that changes something."""
-    fast = storm(seed, "fast", daemon=daemon)
-    assert storm(seed, "naive", daemon=daemon) == fast
-    assert storm(seed, "audit", daemon=daemon) == fast
+    fast = trace_random_faults(seed, "fast", daemon=daemon)
+    assert trace_random_faults(seed, "naive", daemon=daemon) == fast
+    assert trace_random_faults(seed, "audit", daemon=daemon) == fast
     assert from_seconds(RUN_S) > fast[0].time_ns
     assert len(fast) > FAULTS_PER_RUN
 
@@ -114,9 +116,9 @@ def test_engines_agree(seed: int, daemon: bool) -> None:
 @pytest.mark.parametrize("seed", slow_unless(lambda seed: seed < 4, range(10)))
 def test_engines_agree_on_a_lost_slave(seed: int, daemon: bool) -> None:
     """The engines would disagree on the progress of probing a silent replica."""
-    fast = storm(seed, "fast", daemon=daemon, slaves=1)
-    assert storm(seed, "naive", daemon=daemon, slaves=1) == fast
-    assert storm(seed, "audit", daemon=daemon, slaves=1) == fast
+    fast = trace_random_faults(seed, "fast", daemon=daemon, slaves=1)
+    assert trace_random_faults(seed, "naive", daemon=daemon, slaves=1) == fast
+    assert trace_random_faults(seed, "audit", daemon=daemon, slaves=1) == fast
 
 
 @pytest.mark.parametrize("far", [False, True])
@@ -156,7 +158,7 @@ def test_skipping_probes_does_not_change_when_a_slave_is_found(
     assert [found_at_s(heal_s) for heal_s in heal_times_s] == skipping
 
 
-def test_a_year_without_its_slave_costs_nothing() -> None:
+def test_probes_of_a_lost_replica_are_skipped() -> None:
     """Every probe of a lost replica would be simulated, one per 22 s."""
     world = FailoverWorld(slaves=1)
     world.at(60.0, lambda: world.isolate("db02"), "lost")
@@ -165,7 +167,7 @@ def test_a_year_without_its_slave_costs_nothing() -> None:
     assert world.tool.phase == "calm"
 
 
-def test_a_quiet_year_costs_nothing() -> None:
+def test_healthy_cycles_are_skipped() -> None:
     """All 1.7 million healthy cycles of a year would be simulated."""
     world = FailoverWorld()
     world.run(366 * 86_400.0)

@@ -29,7 +29,7 @@ def scripts(**specs: tuple[float, int]) -> Callable[[Kernel], Mapping[str, Hook]
     }
 
 
-def failed_over(run_s: float = 200.0, **options: object) -> FailoverWorld:
+def run_failover(run_s: float = 200.0, **options: object) -> FailoverWorld:
     """Return a world after the master has died and the tool has reacted."""
     world = FailoverWorld(settled=BEGIN, **options)  # type: ignore[arg-type]
     world.servers["db01"].process.kill()
@@ -42,9 +42,9 @@ def new_master(world: FailoverWorld) -> str:
     return world.tool.master.process.host.name
 
 
-def test_the_steps_come_in_the_order_of_the_program() -> None:
+def test_failover_steps_run_in_the_real_order() -> None:
     """A script would run at the wrong point of the failover."""
-    world = failed_over(
+    world = run_failover(
         hooks=scripts(exec_before=(1.0, 0), exec_after=(2.0, 0), exec_post_failover=(0.0, 0))
     )
     lines = [
@@ -62,7 +62,7 @@ def test_the_steps_come_in_the_order_of_the_program() -> None:
 
 def test_it_monitors_the_new_master() -> None:
     """The tool would monitor nothing after its first failover."""
-    world = failed_over()
+    world = run_failover()
     assert world.phase() == "calm"
     assert not world.tool.busy
     assert world.tool.slaves == (world.servers["db03"],)
@@ -71,16 +71,16 @@ def test_it_monitors_the_new_master() -> None:
     assert new_master(world) == "db03"
 
 
-def test_without_a_slave_left_it_ends() -> None:
+def test_the_tool_exits_if_no_replica_is_left() -> None:
     """A second failover with a single replica would pick a server that does not exist."""
-    world = failed_over(slaves=1)
+    world = run_failover(slaves=1)
     assert new_master(world) == "db02"
     world.servers["db02"].process.kill()
     world.run(60)
     assert world.reason() == "no-candidate-found"
 
 
-def test_the_first_in_the_list_is_taken_and_not_the_most_advanced() -> None:
+def test_the_first_listed_replica_is_promoted_not_the_most_advanced() -> None:
     """The tool would choose the most advanced replica, which the real one does not."""
     world = FailoverWorld(settled=BEGIN)
     world.servers["db03"].holds = ("db01",)
@@ -94,7 +94,7 @@ def test_the_first_in_the_list_is_taken_and_not_the_most_advanced() -> None:
 
 def test_candidates_come_before_slaves() -> None:
     """--candidates would not take precedence."""
-    assert new_master(failed_over(candidates=("db03",))) == "db03"
+    assert new_master(run_failover(candidates=("db03",))) == "db03"
 
 
 def test_a_dead_candidate_aborts_the_whole_failover() -> None:
@@ -108,8 +108,8 @@ def test_a_dead_candidate_aborts_the_whole_failover() -> None:
 
 
 def test_the_promoted_candidate_blocks_the_next_failover() -> None:
-    """The candidates would be forgotten after a failover, or not connected to."""
-    world = failed_over(candidates=("db02",))
+    """The tool would forget the candidates after a failover, or not connect to them."""
+    world = run_failover(candidates=("db02",))
     world.servers["db02"].process.kill()
     world.run(60)
     assert world.reason() == "candidate-unreachable"
@@ -169,7 +169,7 @@ def test_an_isolated_monitor_without_candidates_blocks_for_each_slave() -> None:
     assert world.time_of("exit") == pytest.approx(VERDICT_S + 21 + 2 * 924.6, abs=0.01)
 
 
-def test_a_monitor_with_a_slave_on_its_side_splits_the_brain() -> None:
+def test_a_monitor_partitioned_with_a_replica_causes_split_brain() -> None:
     """The tool would fence the old master, or check whether clients can reach it."""
     world = FailoverWorld(settled=BEGIN)
     world.cut("admin01", "db01")
@@ -179,7 +179,7 @@ def test_a_monitor_with_a_slave_on_its_side_splits_the_brain() -> None:
     assert world.servers["db01"].statements == ()
 
 
-def test_lag_is_waited_for() -> None:
+def test_promotion_waits_for_the_relay_log() -> None:
     """A replica would be promoted before its SQL thread has applied its relay log."""
     world = FailoverWorld(settled=BEGIN)
     world.servers["db02"].relay_s = 40.0
@@ -206,7 +206,7 @@ def test_a_catch_up_timeout_is_ignored() -> None:
 
 def test_host_alias_checks_stall_two_steps() -> None:
     """Broken reverse DNS would not delay the failover."""
-    world = failed_over(alias_check=Fixed(60.0))
+    world = run_failover(alias_check=Fixed(60.0))
     assert world.time_of("creating-replication-user") == pytest.approx(VERDICT_S + 60, abs=0.01)
     assert world.time_of("starting-slaves") == pytest.approx(VERDICT_S + 120.05, abs=0.01)
 
@@ -214,7 +214,7 @@ def test_host_alias_checks_stall_two_steps() -> None:
 @pytest.mark.parametrize("version", ["1.5.3", "1.6.5"])
 def test_a_script_over_the_threshold(version: str) -> None:
     """A failed script would not end 1.5.3, or would still end 1.6.5."""
-    world = failed_over(version=version, script_threshold=1, hooks=scripts(exec_before=(1.0, 1)))
+    world = run_failover(version=version, script_threshold=1, hooks=scripts(exec_before=(1.0, 1)))
     assert world.events("script-failed")
     if version == "1.5.3":
         assert world.reason() == "script-threshold"
@@ -225,13 +225,13 @@ def test_a_script_over_the_threshold(version: str) -> None:
 
 def test_a_failing_script_without_threshold_stops_nothing() -> None:
     """A non-zero exit code would abort the failover without --script-threshold."""
-    world = failed_over(hooks=scripts(exec_before=(1.0, 1)))
+    world = run_failover(hooks=scripts(exec_before=(1.0, 1)))
     assert world.events("failover-complete")
 
 
 def test_a_script_that_never_ends_blocks_the_failover() -> None:
     """Scripts would have a timeout."""
-    world = failed_over(86_400.0, hooks=scripts(exec_before=(1e6, 0)))
+    world = run_failover(86_400.0, hooks=scripts(exec_before=(1e6, 0)))
     assert world.phase() == "failing-over"
     assert not world.events("stopping-slaves")
 
@@ -259,7 +259,7 @@ def test_a_slave_that_cannot_reach_the_new_master_costs_ping_seconds() -> None:
 
 
 @pytest.mark.parametrize("problem", ["dead", "sql-thread"])
-def test_pedantic_ends_instead_of_promoting(problem: str) -> None:
+def test_pedantic_exits_instead_of_promoting(problem: str) -> None:
     """--pedantic would only warn."""
     world = FailoverWorld(settled=BEGIN, pedantic=True)
     if problem == "dead":
@@ -305,7 +305,7 @@ def test_a_single_slave_is_never_errant() -> None:
 
 def test_discovery_finds_a_slave_that_was_attached_later() -> None:
     """An old master that has become a replica would never be a candidate."""
-    world = failed_over(discover_slaves_login=True)
+    world = run_failover(discover_slaves_login=True)
     old = world.servers["db01"]
     old.process.start()
     old.master = world.servers["db02"]

@@ -24,16 +24,16 @@ def seconds_of_day(clock: str) -> int:
     return 3600 * hours + 60 * minutes + seconds
 
 
-def clock_of(record: Record, began: str) -> str:
+def format_wall_clock(record: Record, began: str) -> str:
     """Return a record's wall-clock time, for a run that started at ``began``."""
     at = seconds_of_day(began) + record.time_ns // 1_000_000_000
     return f"{at // 3600:02}:{at // 60 % 60:02}:{at % 60:02}"
 
 
-def logged(world: FailoverWorld, began: str, *events: str) -> list[tuple[str, str]]:
+def list_log_events(world: FailoverWorld, began: str, *events: str) -> list[tuple[str, str]]:
     """Return (wall-clock time, event) for each record of these events, in order."""
     records = [record for record in world.trace.records if record.event in events]
-    return [(clock_of(record, began), record.event) for record in records]
+    return [(format_wall_clock(record, began), record.event) for record in records]
 
 
 def test_vagrant_demo_of_2015() -> None:
@@ -42,19 +42,19 @@ def test_vagrant_demo_of_2015() -> None:
     world = FailoverWorld(settled=10.0)
     world.servers["db01"].process.kill()
     world.run(120)
-    suspicion, verdict = logged(world, "07:45:37", MAY_BE_DOWN, CONFIRMED)
+    suspicion, verdict = list_log_events(world, "07:45:37", MAY_BE_DOWN, CONFIRMED)
     assert suspicion == ("07:45:54", MAY_BE_DOWN)
     assert verdict == ("07:46:09", CONFIRMED)
 
 
 def test_korean_lab_of_2014() -> None:
-    """Detection would not take the remaining sleep plus 24 s, or a cycle not 18 s."""
+    """Detection would not take the remaining sleep plus 24 s, or a cycle would not be 18 s."""
     world = FailoverWorld(settled=16.0)
     period_s = world.tool.cycle_now().period_ns / 1e9
     assert period_s == pytest.approx(18.0, abs=0.3)
     world.servers["db01"].process.kill()
     world.run(60)
-    lines = logged(world, "08:29:56", "failover-starting", "failover-complete")
+    lines = list_log_events(world, "08:29:56", "failover-starting", "failover-complete")
     assert lines == [("08:30:22", "failover-starting"), ("08:30:22", "failover-complete")]
 
 
@@ -76,7 +76,7 @@ def test_chinese_lab_of_2019() -> None:
     began = "15:10:26"
     records = world.trace.records
     own_records = [record for record in records if record.entity == "mysqlfailover@admin01"]
-    times = {record.event: clock_of(record, began) for record in own_records}
+    times = {record.event: format_wall_clock(record, began) for record in own_records}
     assert times[MAY_BE_DOWN] == "15:10:50"
     assert times[CONFIRMED] == "15:11:05"
     promoted = seconds_of_day(times["starting-slaves"]) - seconds_of_day(times[CONFIRMED])

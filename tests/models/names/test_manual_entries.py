@@ -47,7 +47,7 @@ def test_the_second_line_is_tried_only_with_multi(multi: str, expected_s: float)
     assert downtime_s(trial) == expected_s
 
 
-def test_the_second_line_gets_all_requests_of_a_dead_first() -> None:
+def test_the_second_host_gets_all_requests_if_the_first_is_down() -> None:
     """If this fails, the overflow is spread over all lines, and no backend is overloaded."""
     text = CALLS.replace("[a, b", "[a, b, c").replace("[api]", "{api: {tries-next-address: yes}}")
     trial = run_faults(f"{text}hosts-file: {{multi: yes}}", "down a at 10s", until_s=20)

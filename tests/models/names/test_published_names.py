@@ -64,7 +64,7 @@ def make_name(*views: HostView) -> PublishedName:
         (("a02",), ("a01", "a02"), "right"),
     ],
 )
-def test_a_name_is_right_empty_wrong_or_double(
+def test_name_states_are_classified(
     hosts: tuple[str, ...], accepting: tuple[str, ...], expected: str
 ) -> None:
     """If this fails, a name that points to a dead or demoted master counts as right."""

@@ -91,7 +91,7 @@ def test_second_failover_waits_for_an_hour_or_an_operator() -> None:
     ],
 )
 def test_making_a_source_writable_counts_as_a_recovery(faults: str) -> None:
-    """RecoverNonWriteableMaster would seem free, and really blocks for an hour."""
+    """RecoverNonWriteableMaster would seem harmless, but it blocks failovers for an hour."""
     settings = (f"{ORCHESTRATOR}.recover-non-writeable-master=yes", "mysql.db.read-only=yes")
     assert writers(run_faults(faults, *settings, lasts_s=600)) == ""
     assert writers(
@@ -104,7 +104,7 @@ def test_making_a_source_writable_counts_as_a_recovery(faults: str) -> None:
 
 @pytest.mark.parametrize(("raft", "promoted"), [("yes", ""), ("no", "b")])
 def test_an_unfinished_failover_blocks_the_next_raft_leader(raft: str, promoted: str) -> None:
-    """The loss of the leader during a failover would cost seconds, where it costs an hour."""
+    """The loss of the leader during a failover would cost seconds instead of an hour."""
     settings = ("hosts=[y, b, c]", f"raft-enabled={raft}", "pre-failover-processes=30s")
     trial = run_faults(
         f"{DEAD}; down y at 35s for 1h", *(f"{ORCHESTRATOR}.{x}" for x in settings), lasts_s=600
@@ -133,7 +133,7 @@ def test_promotion_rules_choose_the_replica(setting: str, promoted: str) -> None
         assert len([*store.in_sync(store.accepting[0])]) == 1
 
 
-def test_it_may_keep_the_source_at_its_site() -> None:
+def test_cross_site_failover_can_be_forbidden() -> None:
     """A design that forbids a cross-site failover would survive the loss of a site."""
     near = f"{ORCHESTRATOR}.prevent-cross-data-center-master-failover=yes"
     assert writers(run_faults("down east at 10s for 1h")) == "c"
@@ -171,7 +171,7 @@ def test_its_leader_needs_a_majority(settings: list[str], promoted: str) -> None
 
 
 def test_delay_and_fail_options_are_mutually_exclusive() -> None:
-    """A configuration would be simulated that Orchestrator refuses to start with."""
+    """A configuration that Orchestrator rejects at startup would be simulated."""
     option = "master-promotion-if-sql-thread-not-up-to-date=yes"
     with pytest.raises(sengu.SpecError, match="does not start with both"):
         run_faults(DEAD, f"{ORCHESTRATOR}.delay-{option}", f"{ORCHESTRATOR}.fail-{option}")
@@ -198,7 +198,7 @@ def test_commit_waits_for_the_configured_number_of_replicas(count: int, stops: b
 
 @pytest.mark.parametrize(("version", "replicas"), [("8.0", 2), ("8.4", 1)])
 def test_a_replica_of_8_4_gives_up_after_ten_attempts(version: str, replicas: int) -> None:
-    """A long partition would heal by itself, where it really needs an operator."""
+    """Replication would resume after a long partition, although it needs an operator."""
     trial = run_faults("cut a-c at 10s for 20min", f"mysql.db.version='{version}'", lasts_s=1500)
     store = trial.world.stores["db"]
     assert len([*store.in_sync(store.first_master)]) == replicas
@@ -222,7 +222,7 @@ def test_tune_includes_the_replica_timeout() -> None:
     }
 
 
-def draft_of(versions: dict[str, str] | None = None, **own: Any) -> str:
+def draft_design(versions: dict[str, str] | None = None, **own: Any) -> str:
     files = {
         f"db{number}.cnf": f"[mysqld]\nreport_host = db{number}\nserver_id = {number}\n{more}"
         for number, more in enumerate(("read_only", "", "super_read_only = ON"), 1)
@@ -235,7 +235,7 @@ def draft_of(versions: dict[str, str] | None = None, **own: Any) -> str:
 
 def test_its_file_becomes_a_design() -> None:
     """The file's restrictions and omissions would be ignored in the simulation."""
-    text = draft_of(
+    text = draft_design(
         MySQLTopologyPassword="s3cret",
         RaftEnabled=True,
         RaftNodes=["db1:10008", "db2", "orc"],
@@ -259,9 +259,9 @@ def test_its_file_becomes_a_design() -> None:
 @pytest.mark.parametrize(
     ("runs", "version"), [("5.7.44", "5.7"), ("8.0.36", "8.0"), ("9.1", "8.4")]
 )
-def test_files_alone_are_promoted_by_hand_in_their_version(runs: str, version: str) -> None:
+def test_manual_promotion_uses_the_syntax_of_the_version(runs: str, version: str) -> None:
     """A runbook for MySQL 8.4 would use statements that it does not support."""
-    design = sengu.parse_design(draft_of({"mysql": runs})).spec
+    design = sengu.parse_design(draft_design({"mysql": runs})).spec
     assert design.mysql["mysql"].version == version
     assert design.operator is not None
     assert design.operator.promote_by_hand == ("mysql",)

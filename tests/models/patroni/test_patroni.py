@@ -74,7 +74,7 @@ def test_pause_prevents_failover() -> None:
 
 
 @pytest.mark.parametrize("tags", ["nofailover: yes", "failover-priority: 0"])
-def test_a_member_may_be_barred(tags: str) -> None:
+def test_a_nofailover_member_is_never_promoted(tags: str) -> None:
     """A replica tagged as not promotable would be promoted."""
     winners = {
         PatroniTrial(ISOLATE_PRIMARY, sets=(f"tags={{b: {{{tags}}}}}",), replication=n).new_primary
@@ -133,15 +133,15 @@ def test_an_old_primary_returns_only_if_it_may_be_rewound() -> None:
     """``use_pg_rewind`` would make no difference."""
     parted = ("cut a-b at 0s for 60s", "cut a-c at 0s for 60s")
 
-    def in_step(rewinds: str) -> bool:
+    def is_in_sync(rewinds: str) -> bool:
         result = PatroniTrial(*parted, sets=(f"postgresql.use-pg-rewind={rewinds}",), until_s=180)
         assert result.store.lost > 0
         (primary,) = result.store.accepting
         servers = result.store.servers
         return servers["postgresql@a"] in servers[primary.address].streaming
 
-    assert in_step("yes")
-    assert not in_step("no")
+    assert is_in_sync("yes")
+    assert not is_in_sync("no")
 
 
 def test_rest_api_reports_the_leader() -> None:
@@ -170,7 +170,7 @@ def test_rest_api_reports_the_leader() -> None:
 def test_timers_are_corrected_as_patroni_does(
     written: tuple[str, str, str], in_force: tuple[int, int, int]
 ) -> None:
-    """A run would use timers that a real Patroni 4.1 never has."""
+    """A run would use timer values that a real Patroni 4.1 would have corrected."""
     names = ("ttl", "loop-wait", "retry-timeout")
     sets = [f"patroni.pg.{name}={value}" for name, value in zip(names, written, strict=True)]
     with pytest.warns(UserWarning, match="loop-wait"):

@@ -26,7 +26,7 @@ def switch_over(trial: Trial) -> None:
     )
 
 
-def without_writes_s(result: PatroniTrial) -> float:
+def write_outage_s(result: PatroniTrial) -> float:
     return result.at("connected", "writer@k") - result.at("disconnected", "writer@k")
 
 
@@ -67,14 +67,14 @@ def test_a_switchover_does_not_wait_for_a_silent_replica() -> None:
     """A switchover would take up to a minute; the real one took 2.8 s."""
     result = PatroniTrial("isolate c at 0s", prepare=switch_over)
     assert result.writes_to == ["b"]
-    assert without_writes_s(result) == pytest.approx(2.8, abs=0.3)
+    assert write_outage_s(result) == pytest.approx(2.8, abs=0.3)
 
 
 def test_clean_stop_hands_over() -> None:
     """`systemctl restart patroni` would cost a ttl, or nothing; measured: 1.5 to 2.1 s."""
     result = PatroniTrial("down patroni@a at 0s for 5s")
     assert result.new_primary == result.writes_to[0] != "a"
-    assert 1.5 < without_writes_s(result) < 2.1
+    assert 1.5 < write_outage_s(result) < 2.1
     assert result.store.lost == 0
     assert len(result.store.servers[f"postgresql@{result.new_primary}"].streaming) == 2
 
@@ -107,7 +107,7 @@ def test_a_planned_reboot_hands_over() -> None:
     """A planned reboot would cost a ttl; measured: 1.5 to 2.1 s."""
     result = PatroniTrial("shutdown a at 0s for 1min", until_s=300)
     assert result.new_primary == result.writes_to[0] != "a"
-    assert 1.5 < without_writes_s(result) < 2.1
+    assert 1.5 < write_outage_s(result) < 2.1
     assert result.store.lost == 0
     assert len(result.store.servers[f"postgresql@{result.new_primary}"].streaming) == 2
 

@@ -26,7 +26,9 @@ from tests.support.patroni_trials import PatroniTrial
         ("4.1.0", True),
     ],
 )
-def test_a_change_belongs_to_a_series(version: str, demotes_in_cycle: bool) -> None:
+def test_a_backported_change_applies_to_its_release_series(
+    version: str, demotes_in_cycle: bool
+) -> None:
     """4.0.5 would have a fix that was backported to 3.3.7, or 3.3.7 would lack it."""
     assert versions.DEMOTES_IN_CYCLE.applies_to(version) is demotes_in_cycle
 

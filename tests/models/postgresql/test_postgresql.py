@@ -9,7 +9,7 @@ from tests.support.patroni_trials import PatroniTrial
 from tests.support.postgresql_worlds import RATE_PER_S, PostgresqlWorld, make_spec
 
 
-def test_standbys_hold_what_was_acknowledged() -> None:
+def test_standbys_have_all_acknowledged_writes() -> None:
     """A standby would lag for no reason, or refuse to follow."""
     world = PostgresqlWorld()
     world.run(100.0)
@@ -25,7 +25,9 @@ def test_standbys_hold_what_was_acknowledged() -> None:
     ("synchronous", "orderly", "lost"),
     [(False, False, 3 * RATE_PER_S), (True, False, 0), (False, True, 0)],
 )
-def test_a_standby_lacks_what_it_lags(synchronous: bool, orderly: bool, lost: float) -> None:
+def test_a_lagging_standby_lacks_the_latest_writes(
+    synchronous: bool, orderly: bool, lost: float
+) -> None:
     """Synchronous replication would seem worthless, or a switchover would lose writes."""
     world = PostgresqlWorld(spec=make_spec(write_lag=Fixed(3.0)))
     primary, standby = world["db01"], world["db02"]
@@ -86,7 +88,7 @@ def test_a_server_that_diverged_cannot_follow() -> None:
     assert len(world.events("diverged", "db01")) == 1
 
 
-def test_a_standby_that_starts_can_be_promoted() -> None:
+def test_a_starting_standby_can_be_promoted() -> None:
     """Patroni would treat as primary a server that stays a standby forever."""
     world = PostgresqlWorld()
     standby = world["db02"]

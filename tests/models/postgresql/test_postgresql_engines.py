@@ -30,7 +30,7 @@ COMMANDS = (
 )
 
 
-def _event(world: PostgresqlWorld, draw: Stream, at_s: float) -> None:
+def _schedule_event(world: PostgresqlWorld, draw: Stream, at_s: float) -> None:
     """Script one fault and its end, or one command."""
     names = sorted(world.servers)
     name = draw.choice(names)
@@ -79,7 +79,7 @@ def _event(world: PostgresqlWorld, draw: Stream, at_s: float) -> None:
         kernel.call_at(from_seconds(at_s + length_s), rank, ends[kind])
 
 
-def storm(seed: int, engine: Engine) -> tuple[list[Record], float]:
+def trace_random_faults(seed: int, engine: Engine) -> tuple[list[Record], float]:
     """Return the trace of half an hour of random faults and commands, and the writes lost."""
     spec = make_spec(
         synchronous_commit=("on", "off", "local")[seed % 3],
@@ -91,7 +91,7 @@ def storm(seed: int, engine: Engine) -> tuple[list[Record], float]:
     world = PostgresqlWorld(3, spec, engine=engine, seed=seed)
     draw = Streams(seed, 0).stream("events")
     for _ in range(EVENTS_PER_RUN):
-        _event(world, draw, RUN_S * draw.uniform())
+        _schedule_event(world, draw, RUN_S * draw.uniform())
     world.run(RUN_S + 200.0)
     return world.trace.records, world.branches.lost
 
@@ -99,9 +99,9 @@ def storm(seed: int, engine: Engine) -> tuple[list[Record], float]:
 @pytest.mark.parametrize("seed", range(15))
 def test_engines_agree(seed: int) -> None:
     """A guard of the PostgreSQL model would read state that is not observable."""
-    fast = storm(seed, "fast")
-    assert storm(seed, "naive") == fast
-    assert storm(seed, "audit") == fast
+    fast = trace_random_faults(seed, "fast")
+    assert trace_random_faults(seed, "naive") == fast
+    assert trace_random_faults(seed, "audit") == fast
     assert len(fast[0]) > EVENTS_PER_RUN / 2
 
 

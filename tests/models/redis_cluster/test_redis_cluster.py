@@ -179,7 +179,7 @@ def times(trial: Trial, event: str) -> dict[str, list[float]]:
     return by_node
 
 
-def test_elections_that_begin_together_disturb_each_other() -> None:
+def test_simultaneous_elections_interfere() -> None:
     """All shards of a lost host would recover together, although one may be late."""
     far = [
         run_faults("kill cache-1@a at 5s; kill cache-2@b at 5s", FIVE, delay="150ms", number=number)
@@ -194,7 +194,7 @@ def test_elections_that_begin_together_disturb_each_other() -> None:
     assert len(masters(near)) == 5 and near.class_seconds()["down"] < 12
 
 
-def test_an_old_replica_that_finds_out_first_gets_no_vote() -> None:
+def test_before_6_0_6_a_replica_that_detects_the_failure_first_gets_no_vote() -> None:
     """A cluster before 6.0.6 would always recover in seconds, which it often does not."""
 
     def longest(version: str) -> float:
@@ -235,7 +235,7 @@ def test_a_shard_may_be_handed_back_at_once() -> None:
 
 
 def test_some_releases_leave_writers_waiting_after_a_swap() -> None:
-    """An upgrade from 6.2.6 would appear to cost a second, where some clients wait ten."""
+    """An upgrade from 6.2.6 would appear to cost 1 s, although some clients wait 10 s."""
 
     def down_s(version: str) -> float:
         more = {"version": version, "delay": "20ms", "client": "ioredis"}

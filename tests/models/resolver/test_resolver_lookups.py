@@ -58,7 +58,7 @@ def test_servfail_fails_at_once() -> None:
     assert world.names.resolver("d").answer(REDIS) == NameAnswer("try-again", wait_ns=0)
 
 
-def test_an_agent_that_is_gone_is_silence_behind_dnsmasq() -> None:
+def test_a_dead_agent_behind_dnsmasq_causes_a_timeout() -> None:
     """If this fails, dnsmasq forwards a refusal that its socket cannot see."""
     world = _world()
     world.process("consul@d").stop()
@@ -73,7 +73,7 @@ def test_unknown_names_are_not_found() -> None:
         assert resolver.answer(name).status == "not-found"
 
 
-def test_a_lost_resolv_conf_loses_what_is_not_in_the_file() -> None:
+def test_without_resolv_conf_only_the_hosts_file_resolves() -> None:
     """If this fails, the talk's overwritten resolv.conf does no harm, or too much."""
     world = _world()
     resolver, direct = world.names.resolver("d"), _world(hosts="dns")
@@ -188,7 +188,7 @@ def test_go_skips_the_file_if_nsswitch_does() -> None:
     assert cached.answer.shares == pytest.approx((1 / 3,) * 3)
 
 
-def test_nginx_spreads_over_all_and_reads_at_reload() -> None:
+def test_nginx_uses_all_addresses_and_resolves_on_reload() -> None:
     """If this fails, nginx follows a name without a reload, or sends everything to the first."""
     world = NamesWorld("abc", {"foo-app": "abc"}, names={"resolver": {"multi": "yes"}})
     cached = world.names.cached(world.process("consul@c"), APP, "nginx")

@@ -45,7 +45,7 @@ def test_rule_9_table(client: str, order: str) -> None:
 
 
 @pytest.mark.parametrize(("host", "order"), [("c", "cba"), ("b", "bca")])
-def test_a_host_comes_first_to_itself(host: str, order: str) -> None:
+def test_the_clients_own_address_sorts_first(host: str, order: str) -> None:
     """If this fails, the order is wrong when the client is itself one of the entries."""
     world = NamesWorld("abc", {"foo-app": "abc"}, names={"resolver": {"multi": "yes"}})
     assert world.names.resolver(host).answer(NAME).addresses == tuple(order)
@@ -58,7 +58,7 @@ def test_the_first_line_alone_counts(client: str) -> None:
     assert _order(client, multi="yes", call="gethostbyname") == ("a", "b", "c")
 
 
-def test_a_prefix_counts_in_the_own_subnet_only() -> None:
+def test_a_prefix_counts_only_in_the_client_subnet() -> None:
     """If this fails, IPv4 addresses of other subnets are sorted, which glibc does not do."""
     client = IPv4Interface("192.0.2.14/24")
     assert common_prefix(client, IPv4Interface("192.0.2.12/24")) == 30
@@ -94,7 +94,7 @@ def test_shares_of_a_shuffled_list_are_exact(prefixes: tuple[int, ...], limit: i
     assert shuffle_shares(prefixes, limit) == pytest.approx(expected)
 
 
-def test_consul_answers_with_some_of_many() -> None:
+def test_consul_returns_a_random_subset_of_addresses() -> None:
     """If this fails, a name from Consul does not resolve to 3 of its 5 addresses at random."""
     world = NamesWorld("abcde", {"foo-app": "abcde"}, names={"resolver": {"hosts": "dns"}})
     world.names.dnsmasqs["d"].loaded = None

@@ -145,7 +145,7 @@ def test_a_mistake_in_a_script_names_its_line(code: str, message: str) -> None:
     assert str(error.value).startswith(message)
 
 
-def test_a_loop_that_never_waits_is_named(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_an_endless_loop_is_reported_with_its_location(monkeypatch: pytest.MonkeyPatch) -> None:
     """The command would hang without saying where."""
     monkeypatch.setattr(cpu_limit, "CPU_LIMIT_S", 0.1)
     code = "def own(host):\n    yield host.timeout(1)\n    while True:\n        pass"
@@ -164,7 +164,7 @@ def test_a_design_runs_no_code_by_itself() -> None:
         sengu.parse_design(SHOP.replace("restart: 1s", "code: own.py"))
 
 
-def test_a_mistake_that_shows_late_ends_the_study(tmp_path: Path) -> None:
+def test_a_late_script_error_aborts_the_study(tmp_path: Path) -> None:
     """A study would run for hours, with every year failing."""
     code = 'def own(host):\n    yield host.timeout(3600)\n    yield host.ask("redis@a", "PNIG")'
     (tmp_path / "own.py").write_text(code, encoding="utf-8")

@@ -129,7 +129,7 @@ def test_the_engines_agree(design: DesignSpec) -> None:
     assert simulated(design, "audit", 10)[0] == simulated(design, "fast", 10)[0]
 
 
-def test_a_calm_day_costs_nothing() -> None:
+def test_idle_rounds_are_skipped() -> None:
     """A year with a watchdog that polls every second would take minutes."""
     with use_code([Code.from_text(CODE, "own.py")]):
         spec = sengu.parse_design(DESIGN.partition(", beats")[0] + "}").spec
@@ -139,7 +139,7 @@ def test_a_calm_day_costs_nothing() -> None:
     assert kernel.events < 500
 
 
-def test_trials_in_one_world_are_like_trials_in_new_ones(design: DesignSpec) -> None:
+def test_trials_in_a_reused_world_match_fresh_ones(design: DesignSpec) -> None:
     """`sengu faults` would report different effects from `sengu inject`."""
     runner = TrialRunner(TrialConfig(design, (), 0))
     for fault in possible_faults(design, 60 * NS_PER_S)[::9]:

@@ -148,7 +148,7 @@ def test_a_promotion_is_announced_at_the_next_tick(replication: int) -> None:
     assert max(updates_s) - promoted_s < 0.15
 
 
-def test_a_hello_through_a_server_travels_on_to_its_subscribers() -> None:
+def test_a_server_relays_a_hello_to_its_subscribers() -> None:
     """A relayed hello would skip the network between the Redis server and the listener."""
     cluster = Cluster()
     cluster.cut("a", "c")
@@ -174,7 +174,7 @@ def test_replicas_are_polled_every_second_only_during_trouble() -> None:
     assert view.info_phase_ns - view.info_ns > NS_PER_S
 
 
-def test_an_info_that_became_due_in_a_silence_is_answered_when_it_ends() -> None:
+def test_an_overdue_info_is_answered_when_the_link_recovers() -> None:
     """Sentinel would need up to 10 s more to learn the role of a server that has returned."""
     cluster = Cluster()
     cluster.hang("redis@b", 15)

@@ -71,7 +71,7 @@ def test_restarted_daemon_removes_a_leftover_address() -> None:
 
 
 @pytest.mark.parametrize(("version", "gives_up"), [("5.0.0", True), ("4.2.0", False)])
-def test_a_leader_without_etcd_gives_the_address_up(version: str, gives_up: bool) -> None:
+def test_a_leader_without_etcd_releases_the_address(version: str, gives_up: bool) -> None:
     """Clients would keep writing to an isolated leader, or stop too early.
 
     The real 5.0.0 took 5.5 to 7 s, and 4.2.0 kept the address until the partition ended.
@@ -123,7 +123,7 @@ def test_the_same_trigger_value_on_all_hosts() -> None:
     assert sorted(host for _, host in moves(trial, "Removing")) == ["a", "b", "c"]
 
 
-def test_the_address_is_back_when_consul_is() -> None:
+def test_the_address_returns_when_consul_recovers() -> None:
     """A change that arrives together with an older one would be lost, and the address with it."""
     design = {
         "hosts": ["h1", "h2"],
@@ -138,7 +138,7 @@ def test_the_address_is_back_when_consul_is() -> None:
 
 
 def test_old_versions_block_on_an_unresponsive_member() -> None:
-    """Clients of 2.2 would be down for half a minute, where TCP really takes 15 min.
+    """Clients of 2.2 would be down for 30 s, although TCP really takes 15 min.
 
     Measured with ``tcp_retries2`` 8, which gives 102 s: 2.2.0 saw the new leader 77 s after the key
     had changed, and later versions immediately.
@@ -176,7 +176,7 @@ def test_version_5_never_recovers_from_a_start_without_etcd() -> None:
     assert host != "a"
 
 
-def test_a_pause_of_etcds_leader_costs_no_address() -> None:
+def test_a_pause_of_the_etcd_leader_does_not_remove_the_address() -> None:
     """A 2.4 s pause of etcd's leader would remove the address, possibly for good."""
     faults = "down etcd@b at 10s for 1h", "hang etcd@c at 60s for 2.4s"
     sets = (f"{DAEMON}.dcs-endpoints=[a, b, c]",)
