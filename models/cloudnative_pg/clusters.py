@@ -174,7 +174,7 @@ class Cluster(ManagerOf[PostgresqlStore]):
 
     @computed
     def next_step(self) -> Step:
-        """The next step of its reconciliation, if any."""
+        """The operator's next reconciliation step, if any."""
         if not (self.operator_up and self.answers("") and self.candidates):
             return ""
         if self.target == self.current:
@@ -211,7 +211,7 @@ class Cluster(ManagerOf[PostgresqlStore]):
 
     @property
     def _has_failover_quorum(self) -> bool:
-        """Whether the failover quorum, if enabled, finds a ready replica with every commit.
+        """Whether the failover quorum check is off, or a ready replica has every commit.
 
         ``evaluateQuorumCheckWithStatus``: R + W > N, over ``synchronous_standby_names``.
         """
@@ -261,7 +261,7 @@ class Cluster(ManagerOf[PostgresqlStore]):
 
     @property
     def _is_lease_released(self) -> bool:
-        """Whether the holder has seen its server stop, and releases the lease."""
+        """Whether the lease holder releases the lease because its server has stopped."""
         holder = self.holder
         if holder is None or self.orphaned or holder.server.process.alive:
             return False
@@ -297,7 +297,7 @@ class Cluster(ManagerOf[PostgresqlStore]):
         if standbys is not None:
             self.primary.set_synchronous_standby_names(*standbys)
 
-    # For meters --------------------------------------------------------------------------------
+    # Measurement -------------------------------------------------------------------------------
 
     def would_promote(self, replica: Server, without: str) -> bool:
         """Return whether the replica is ready, and the API has a quorum without that host."""

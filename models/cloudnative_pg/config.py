@@ -142,7 +142,7 @@ def _build_synchronous_block(draft: Draft, root: Directive, spec: Directive) -> 
 
 
 def _find_operator_hosts(draft: Draft, name: str, pods: list[str]) -> dict[str, Sourced]:
-    """Return the operator's pods from kubectl output. One on a database's node shares its host."""
+    """Return the operator's hosts from kubectl output; a pod may share a database's host."""
     listed = running_pods(draft.deployment)
     database_on_node = {pod.node: pod.name for pod in reversed(listed) if pod.name in pods}
     operator_pods = [

@@ -89,7 +89,7 @@ class Instance(Entity):
 
     @property
     def host(self) -> str:
-        """The node of its pod."""
+        """The node of the instance's pod."""
         return self.process.host.name
 
     def started(self) -> None:
@@ -114,7 +114,7 @@ class Instance(Entity):
         self.blocks_failover = True
 
     def expect_restart(self) -> None:
-        """Allow no failover until its pod is ready again (``PhaseInplaceDeletePrimaryRestart``)."""
+        """Block failover until the pod is ready again (``PhaseInplaceDeletePrimaryRestart``)."""
         self.blocks_failover = True
 
     def _refuse_connections(self) -> None:
@@ -127,13 +127,13 @@ class Instance(Entity):
 
     @property
     def can_renew_lease(self) -> bool:
-        """Whether it can renew the lease, if it holds it."""
+        """Whether this instance could renew the primary lease."""
         alive = self.process.running and self.server.process.alive
         return alive and not self.cluster.orphaned and self.cluster.answers(self.host)
 
     @computed
     def task(self) -> Task:
-        """Its next task; empty if it is idle."""
+        """The instance manager's next task; empty if it is idle."""
         process, cluster = self.server.process, self.cluster
         if not self.process.running:
             return ""

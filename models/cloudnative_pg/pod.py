@@ -63,7 +63,7 @@ class Pod(Entity):
 
     @computed
     def status(self) -> PodStatus:
-        """Its status at the API server. While that is down, it is ``unseen`` and frozen."""
+        """The pod's status in the API server; ``unseen`` and frozen while the API is down."""
         process, host = self.server.process, self.server.process.host
         if not self.answers(""):
             return "unseen"

@@ -17,13 +17,13 @@ _DOCS: Final = "https://cloudnative-pg.io/docs/1.30"
 
 @rule(
     "warning",
-    "Each commit needs every replica",
+    "Each commit waits for every replica",
     happens="When one pod is lost or drained, commits block until it is back. The same applies "
     "after a failover.",
     source=f"{_DOCS}/replication",
 )
 def no_replica_to_spare(deployment: Deployment) -> Iterator[Breach]:
-    """Find required durability with a ``synchronous.number`` that equals the replicas."""
+    """Find ``required`` durability where ``synchronous.number`` equals the replica count."""
     for config in deployment.of(CLOUDNATIVE_PG_FILES):
         synchronous = config.root.at("spec", "postgresql", "synchronous")
         if synchronous is None or not synchronous.inside or config.pod_set is None:
@@ -38,7 +38,7 @@ def no_replica_to_spare(deployment: Deployment) -> Iterator[Breach]:
 
 @rule(
     "warning",
-    "Each failover waits for minutes",
+    "Each failover is delayed by minutes",
     happens="failoverDelay is added to the minute that it takes to detect a lost node.",
     source=f"{_DOCS}/failover",
 )
@@ -53,8 +53,8 @@ def failover_delayed(deployment: Deployment) -> Iterator[Breach]:
 @rule(
     "warning",
     "An instance is fenced",
-    happens="Its PostgreSQL is stopped, which the simulation ignores. If it is the primary, writes "
-    "fail and there is no failover.",
+    happens="Fencing stops PostgreSQL on this instance; the simulation ignores that. If it is the "
+    "primary, writes fail and there is no failover.",
     source=f"{_DOCS}/fencing",
 )
 def instance_fenced(deployment: Deployment) -> Iterator[Breach]:
@@ -84,9 +84,10 @@ def reconciliation_disabled(deployment: Deployment) -> Iterator[Breach]:
 
 @rule(
     "notice",
-    "A new image stops writes until the primary's pod is replaced",
+    "An image update blocks writes until the primary's pod is replaced",
     happens="A rolling update deletes the primary's pod and promotes no replica. New connections "
-    "are refused during the smart shutdown, and all of them until the new pod is ready.",
+    "are refused during the smart shutdown. After that, all requests fail until the new pod is "
+    "ready.",
     source=f"{_DOCS}/rolling_update",
 )
 def update_without_switchover(deployment: Deployment) -> Iterator[Breach]:

@@ -61,8 +61,9 @@ class SynchronousSpec(StrictModel):
     1.25), they wait only for the available ones.
     """
     min_sync_replicas: int | None = Field(default=None, ge=0)
-    """`minSyncReplicas`, with `number` as `maxSyncReplicas`: how many replicas a commit waits for
-    while fewer than `number` are ready. Default: none, so `data-durability` applies
+    """How many replicas a commit waits for while fewer than `number` are ready. This is
+    `minSyncReplicas`; `number` then acts as `maxSyncReplicas`. Default: none, so `data-durability`
+    applies
     """
     failover_quorum: YesNo = False
     """Promote a replica only if one is guaranteed to have all commits (since 1.27)."""

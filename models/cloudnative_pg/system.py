@@ -1,4 +1,4 @@
-"""System record of CloudNativePG: labels and timeline lanes, and proposed changes."""
+"""System descriptor for CloudNativePG: labels, timeline lanes and proposed changes."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ if TYPE_CHECKING:
 
 
 def propose_synchronous_commit(design: DesignSpec, system: System) -> Iterator[ProposedChange]:
-    """Propose synchronous commit; ``preferred`` durability if no replica can be spared."""
+    """Propose synchronous commit, with ``preferred`` durability if there is no spare replica."""
     for name, cluster in design.cloudnative_pg.items():
         if not cluster.has_data_durability:
             continue

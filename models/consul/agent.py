@@ -152,7 +152,7 @@ class Agent(Entity):
 
     @computed
     def reachability(self) -> Reachability:
-        """The outcome of a call to its server; "none" if it has no server."""
+        """The outcome of an RPC to the agent's server; "none" if it has no server."""
         server = self.server
         if server is None:
             return "none"
@@ -162,7 +162,7 @@ class Agent(Entity):
 
     @computed
     def reachable_leader(self) -> Server | None:
-        """The leader that its calls reach through its server; None if they fail."""
+        """The leader that the agent can reach through its server, or None."""
         server = self.server
         if server is None or self.reachability != "answered":
             return None
@@ -170,7 +170,7 @@ class Agent(Entity):
 
     @property
     def are_reads_delayed(self) -> bool:
-        """Whether its server delays stale reads that another server could answer.
+        """Whether the agent's server delays stale reads that another server could answer.
 
         A restarted server answers none until it has heard from a leader (since 0.7).
         """
@@ -182,7 +182,7 @@ class Agent(Entity):
         return any(other.has_seen_leader for other in self.reachable_servers())
 
     def _find_hanging_connection(self) -> RpcConnection | None:
-        """Return the connection on which a write would hang: its own, or its server's."""
+        """Return the connection, the agent's or its server's, on which a write would hang."""
         if self.connection.new_calls_hang:
             return self.connection
         if self.server is None or self.reachability != "answered":
@@ -211,7 +211,7 @@ class Agent(Entity):
         return tuple(server for server in reachable if views[server.host, host].status == "alive")
 
     def _server_state(self) -> tuple[ServerState, Server | None]:
-        """Return the state of its server, and the server itself if a timer depends on it."""
+        """Return the state of the agent's server, and the server if a timer depends on it."""
         server = self.server
         if not self.process.running:
             return "idle", None
@@ -352,6 +352,6 @@ class Agent(Entity):
                 view.join()
 
     def add_check(self, check: Check) -> None:
-        """Add a check while the world is built."""
+        """Add a check. Call this before the run starts."""
         self.checks = (*self.checks, check)
         self.anti_entropy.checks = self.checks

@@ -73,7 +73,7 @@ class BlockedCall(NamedTuple):
 
 
 class LeaderNews(NamedTuple):
-    """The leader as an agent knows it from gossip. Any change to this value is a leader event."""
+    """The leader that gossip has reported to an agent. Any change is a leader event."""
 
     leader: Server
     term: int
@@ -151,7 +151,7 @@ class AntiEntropy(Entity):
         return self._build_grid(RETRY_NS, RETRY_NS * self.factor)
 
     def _build_grid(self, low_ns: int, spread_ns: int) -> Paired:
-        """Return a grid with gaps of low + U(0, spread), starting now.
+        """Return a tick schedule that starts now, with gaps of low + U(0, spread).
 
         Each gap has that distribution, but pairs of gaps have a fixed sum (``Paired``).
         """
@@ -199,7 +199,7 @@ class AntiEntropy(Entity):
             self._start_hold()
 
     def _block(self, kind: SyncKind) -> bool:
-        """Block or queue a sync if it or an earlier one hangs. Return whether it has to wait."""
+        """Make a sync wait if its call or an earlier one hangs; return whether it waits."""
         if self.blocked is not None:
             self.queued = "full" if self.queued == "full" else kind
         elif (connection := self.hanging_connection()) is not None:
@@ -292,7 +292,7 @@ class AntiEntropy(Entity):
     # Agent lifecycle -------------------------------------------------------------------------
 
     def started(self) -> None:
-        """Run a full sync and restart the timers. The servers have just joined its member list."""
+        """Run a full sync and restart the timers. The servers have just joined the member list."""
         self.failing, self.has_buffered_event = False, True
         self.full.regrid(self._full_grid())
         self.sync()

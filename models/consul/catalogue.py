@@ -19,7 +19,7 @@ from sengu.sim.state import Entity, computed, hidden, state
 from sengu.sim.trace import Trace
 
 SERVERS: Final = "consul"
-"""The service under which the servers are registered, in both eras."""
+"""The service under which the servers are registered, in all versions."""
 
 
 class Row(NamedTuple):
@@ -228,14 +228,14 @@ class Catalogue(Entity):
         Raises ValueError for the name of an agent's node.
         """
         if name in self._nodes:
-            raise ValueError(f"{name} is the node of an agent, which registers itself")
+            raise ValueError(f"{name} is an agent's node; only that agent can register it")
         self.external = _set_pair(self.external, name, address)
         self._record("register-node", node=name, address=address)
 
     def deregister_node(self, name: str) -> None:
         """Commit the removal of an external node. Raises ValueError as ``register_node`` does."""
         if name in self._nodes:
-            raise ValueError(f"{name} is the node of an agent, which registers itself")
+            raise ValueError(f"{name} is an agent's node; only that agent can register it")
         self.external = _remove_pair(self.external, name)
         self._record("deregister-node", node=name)
 

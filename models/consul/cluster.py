@@ -168,7 +168,7 @@ class ConsulCluster(Entity):
         Reconciler(self.kernel, node, own, self.catalogue, views, lambda: self.leader)
 
     def _leader_news(self, host: str) -> LeaderNews | None:
-        """Return the leader as ``host`` knows it from gossip; None if that host is marked failed.
+        """Return the leader that gossip reports to ``host``; None if that host is marked failed.
 
         When members return, only a client adds the servers to its list again.
         """
@@ -217,7 +217,7 @@ class ConsulCluster(Entity):
         """Register an instance of ``service`` on ``host``, with a script check.
 
         The script resolves the service's name, with its first tag if any, at the host's name
-        server. Call this while the world is built, before the processes start.
+        server. Call this during setup, before the processes start.
         """
         name = ".".join((*tags[:1], service, "service", self.spec.datacenter, "consul"))
 
@@ -233,8 +233,8 @@ class ConsulCluster(Entity):
     ) -> Check:
         """Register an instance of ``service`` on ``host``, with an HTTP check.
 
-        ``probe`` returns the application's response. Call this while the world is built, before the
-        processes start.
+        ``probe`` returns the application's response. Call this during setup, before the processes
+        start.
         """
         return self._add_check(host, service, tags, spec, HttpCheck(probe))
 

@@ -41,7 +41,7 @@ class Registration(NamedTuple):
 
     @property
     def name(self) -> str:
-        """The name of the service, as a design spells it."""
+        """The name of the service in the design."""
         return as_name(self.service.text("name"))
 
     @property
@@ -66,7 +66,7 @@ def script_commands(root: Directive) -> Iterator[Directive]:
 
 
 def draft_services(draft: Draft, configs: Sequence[Config]) -> dict[str, Any]:
-    """Return the ``services`` block; without a data store or a service, one is assumed."""
+    """Return the ``services`` block, assuming a service if there is none and no data store."""
     services: dict[str, Any] = {}
     definitions = [*registrations(configs)]
     for registration in definitions:
@@ -167,13 +167,15 @@ def _classify_role_script(draft: Draft, command: Directive, labels: str) -> Sour
         origin = PurePath(path).name or draft.place(command)
         if not re.search(r"\bexit\W*[2-9]", text):
             # A check that exits with 1 is a warning, which stays in DNS without only_passing.
-            draft.guesses.append(f"that {origin} exits with 2 on a replica (1 would stay in DNS)")
+            draft.guesses.append(
+                f"that {origin} exits with 2 on a replica (exit code 1 would keep it in DNS)"
+            )
         return Sourced("three-conditions" if _COUNTS_MASTERS.search(text) else "role-only", origin)
     hints = f"{labels} {arguments}"
     if path or not (re.search("redis|valkey|6379", hints) and _MASTER.search(hints)):
         return None
     draft.guesses.append(f"that the check at {draft.place(command)} passes only on the master")
-    return Sourced("role-only", f"{ASSUMED}, as the script is not here")
+    return Sourced("role-only", f"{ASSUMED}, as the script was not provided")
 
 
 def _report_disabled_scripts(draft: Draft, check: Directive, configs: Sequence[Config]) -> None:
@@ -186,4 +188,4 @@ def _report_disabled_scripts(draft: Draft, check: Directive, configs: Sequence[C
     if check.last("args") and not any(
         is_enabled(c.root.last(name)) for c in configs for name in names
     ):
-        draft.guesses.append("that enable_local_script_checks is set (no file has it)")
+        draft.guesses.append("that enable_local_script_checks is set (no file sets it)")

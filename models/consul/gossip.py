@@ -48,7 +48,7 @@ _AWARENESS_MAX_MULT: Final = 8
 
 
 def suspicion_s(members: int, spec: ConsulSpec) -> float:
-    """Return the minimum time for a suspect to refute, in seconds (``suspicionTimeout``).
+    """Return the minimum suspicion timeout, in seconds (``suspicionTimeout``).
 
     That is multiplier * max(1, log10 N) probe intervals; before 0.7.2 the last factor is
     ceil(log10(N + 1)).
@@ -149,7 +149,7 @@ class Gossip:
         return from_seconds(probe_s + factor * suspicion_s(size, spec) + spread_s)
 
     def list_decay_ns(self, observer_host: str) -> int:
-        """Return the time an isolated client takes from its first failed server to its last.
+        """Return the time between an isolated client marking its first and last server failed.
 
         Return 0 if the client is not isolated. It suspects one member for each slowed probe. The
         last of S servers in a shuffled list of N - 1 members is at the mean position S N / (S + 1).
@@ -184,7 +184,7 @@ class Gossip:
 def _first_reconnect_s(
     callers: Sequence[MemberView], others: Sequence[MemberView], dead: int, u: float
 ) -> float:
-    """Return when the first of ``callers`` contacts one of ``others``.
+    """Return the time until the first of ``callers`` contacts one of ``others``.
 
     A member makes its attempt with probability failed / alive, and picks any failed member.
     Members that have left are never contacted.

@@ -167,7 +167,7 @@ class HttpApi(Entity):
                 self._release((request,))
 
     def _blocking_state(self) -> tuple[CallState, Server | None, int] | None:
-        """Return the state on which the waiting calls depend; None if none waits."""
+        """Return the state that the waiting calls depend on; None if no call is waiting."""
         if not self.waiting:
             return None
         connection = self.agent.connection

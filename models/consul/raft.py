@@ -159,14 +159,14 @@ class Server(Entity):
 
     @computed
     def has_quorum(self) -> bool:
-        """Whether it is running and reaches enough voters to commit as leader."""
+        """Whether the server is running and can reach enough voters to commit as leader."""
         voters = [other for other in self.others if other.suffrage == "voter"]
         reached = sum(1 for other in voters if self.reaches(other))
         return self.process.running and reached + 1 >= self.majority
 
     @computed
     def reachable_leader(self) -> Server | None:
-        """The leader to which it forwards requests, possibly itself."""
+        """The leader to which the server forwards requests, possibly itself."""
         known_leader = self.known_leader
         if known_leader is None or not (known_leader.role == "leader" and known_leader.established):
             return None
@@ -176,7 +176,7 @@ class Server(Entity):
 
     @property
     def index(self) -> int:
-        """Its last log index. Voters reject a candidate whose log is behind their own."""
+        """The server's last log index. Voters reject a candidate whose log is behind their own."""
         return self.catalogue.index if self.stale_view is None else self.stale_index
 
     # Followers and candidates ----------------------------------------------------------------
@@ -214,7 +214,7 @@ class Server(Entity):
             self.heartbeat_timeout.disarm()
 
     def _depose(self, leader: Server) -> None:
-        """Answer the leader's call with the term that this server raised while it was cut off.
+        """Make the leader step down by replying with a term that was raised during a partition.
 
         The leader steps down without adopting the term (``handleStaleTerm``). It learns the term
         of a voter in its next election. A server without a vote is not asked, so its term becomes
@@ -268,7 +268,7 @@ class Server(Entity):
         )
 
     def _cannot_win(self) -> bool:
-        """Return whether it starts an election at each timeout, but cannot get enough votes."""
+        """Return whether the server keeps starting elections but cannot get enough votes."""
         has_timed_out = (
             self.process.running and self.role != "leader" and self.heartbeat_timeout.due
         )
@@ -319,7 +319,7 @@ class Server(Entity):
     # Leadership ------------------------------------------------------------------------------
 
     def lead(self) -> None:
-        """Become leader, and serve the catalogue once established."""
+        """Become the leader, and serve the catalogue once the takeover is complete."""
         self.role, self.known_leader, self.stale_view = "leader", self, None
         self.has_seen_leader = True
         # Its first log entry. A server that misses it has an older log from now on.
@@ -352,7 +352,7 @@ class Server(Entity):
         return True
 
     def step_down(self, reason: str) -> None:
-        """Give up the leadership, if it has it."""
+        """Step down, if this server is the leader."""
         if self.role == "leader":
             self.role, self.known_leader, self.established = "follower", None, False
             self.record("leader-lost", reason=reason)
@@ -363,7 +363,7 @@ class Server(Entity):
     # Suffrage --------------------------------------------------------------------------------
 
     def leave(self) -> None:
-        """Give up its vote before a graceful stop, if a leader can commit that.
+        """Leave the Raft quorum before a graceful stop, if a leader can commit the change.
 
         Source: ``Leave`` in ``consul/server.go``.
         """
@@ -401,7 +401,7 @@ class Server(Entity):
         self.election_timer.regrid(self._election_grid())
 
     def _await_leader_contact(self) -> None:
-        """Wait for the leader's next retry, which is late after a long outage (before 0.7).
+        """Wait for the leader's next retry, which backs off during a long outage (before 0.7).
 
         By then this server has started an election, and its newer term deposes the leader for about
         1.6 s. Measured, that happened for 38 of 41 servers that were down for 25 to 35 s, for half
@@ -490,7 +490,7 @@ _LEASE_CHECK_DELAY_NS: Final = from_seconds(0.05)
 
 
 class Lease(Entity):
-    """The timer of a leader that has lost its quorum; ``length_ns`` is its minimum.
+    """The lease timer of a leader without a quorum; ``length_ns`` is the minimum duration.
 
     Measured, an isolated leader steps down after 0.475 to 0.62 s (median 0.52), and at multiplier 5
     after 2.48 to 2.52 s (``raft_cuts.csv`` in ``tests/fidelity/data/own``).

@@ -1,4 +1,4 @@
-"""RPCs that are in flight when a server falls silent.
+"""RPCs that are in flight when a server stops responding.
 
 All calls from an agent to its server share one yamux connection over TCP, with a keepalive ping
 every 30 s (``keepalive`` and ``Ping`` in yamux's ``session.go``). Since Consul 0.7, the ping times
@@ -50,7 +50,7 @@ def get_link_state(server: Server, network: Network, source: str) -> Link:
 
 
 class RpcConnection(Entity):
-    """The connection of a process to its server. A *hang* begins when the server falls silent.
+    """The connection of a process to its server. A *hang* begins when the server stops replying.
 
     Attributes:
         current_server: Returns the server that new calls go to.
@@ -97,13 +97,13 @@ class RpcConnection(Entity):
 
     @property
     def new_calls_hang(self) -> bool:
-        """Whether the server that new calls go to is silent."""
+        """Whether new calls go to an unresponsive server."""
         server, host = self.current_server(), self.process.host.name
         return server is not None and get_link_state(server, self.network, host) == "silent"
 
     @property
     def new_call_hang_id(self) -> int:
-        """The number of the hang that a new call to a silent server joins."""
+        """The ID of the hang that would block a new call to an unresponsive server."""
         return self.hangs_begun + (self.silent_server is None)
 
     def get_call_state(self, hangs_begun: int) -> Literal["", "silent", "error"]:

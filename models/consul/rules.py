@@ -15,7 +15,7 @@ if TYPE_CHECKING:
 
 @rule(
     "error",
-    "Consul refuses a duration without a unit",
+    "Consul rejects a duration without a unit",
     happens="The agent does not start, so its host and its services are missing from DNS.",
     source="https://github.com/hashicorp/consul/blob/main/agent/structs/check_definition.go",
 )

@@ -59,7 +59,7 @@ class RedisMasterCheck:
         return self.probe() == "hung"
 
     def resumed_result(self) -> Literal["passing", "critical"]:
-        """Return the result of the role check, at which a run resumes after waiting for Redis."""
+        """Return the result of the role check, for a run that was waiting for Redis."""
         return "passing" if self.probe() == "master" else "critical"
 
     def _fails_dns_condition(self) -> bool:

@@ -33,7 +33,7 @@ if TYPE_CHECKING:
 
 RELEASES: Final = Releases("Consul", {}, oldest="0.5.2", newest="1.19.2")
 
-# Version boundaries, from the tags of hashicorp/consul. 0.7.0 brought ``raft_multiplier``, stale
+# Version boundaries, from the tags of hashicorp/consul. 0.7.0 introduced ``raft_multiplier``, stale
 # DNS reads, the 7 s hold of RPCs, script timeouts, Lifeguard and ``leave_on_terminate`` on clients.
 _NEW_ERA: Final = RELEASES.since("0.7.0")
 _TEN_YEARS_MAX_STALE: Final = RELEASES.since("0.7.1")
@@ -47,7 +47,7 @@ Era = Literal["2015", "new"]
 Status = Literal["passing", "warning", "critical"]
 Script = Literal["three-conditions", "role-only", "yield"]
 
-# The default timeout of a script check, in both eras.
+# The default timeout of a script check, in all versions.
 _SCRIPT_TIMEOUT_NS = from_seconds(30)
 # The default timeout of an HTTP check.
 _HTTP_TIMEOUT_NS = from_seconds(10)
@@ -107,7 +107,7 @@ class CheckSpec(AnyCheckSpec):
     timeout: PositiveDuration | None = None
     """The script's timeout; ignored before Consul 0.7. Default: `30s`"""
     script: Script = "three-conditions"
-    """The passing condition. `role-only`: Redis is a master. `three-conditions` (the talk's
+    """When the check passes. `role-only`: Redis is a master. `three-conditions` (the talk's
     script): in addition, Consul lists at most one master. `yield`: in addition, Consul lists no
     other host.
     """
@@ -164,7 +164,7 @@ class GossipSpec(StrictModel):
     probe_interval: PositiveDuration = from_seconds(1)
     """Time between two probes of an agent."""
     suspicion_mult: int | None = Field(default=None, ge=1)
-    """Multiplier of the time for which a silent agent is suspected before it is declared failed.
+    """Scales how long an unresponsive agent is suspected before it is declared failed.
     With up to nine agents, the suspicion lasts this many seconds. Default: `5` before 0.9, else `4`
     """
 
@@ -183,13 +183,13 @@ class DnsConfigSpec(StrictModel):
     Default: no before 0.7, else yes
     """
     max_stale: PositiveDuration | None = None
-    """The maximum time since its last contact with the leader for which a server answers. Default:
+    """How long a server keeps answering after its last contact with the leader. Default:
     `5s` before 0.7.1, else ten years
     """
 
 
 class ConsulServiceSpec(StrictModel):
-    """A Consul service, with the same definition on each host that runs its target.
+    """A Consul service, registered identically on each host that runs an instance.
 
     A Redis group or an application has at most one service. MySQL is published through
     `external-nodes` and the mysqlfailover hooks instead.
@@ -202,7 +202,7 @@ class ConsulServiceSpec(StrictModel):
         "http-check": ("check",),
     }
     of: Name
-    """The Redis group or the application that it publishes."""
+    """The Redis group or the application that this service publishes."""
     tags: tuple[Name, ...] = ()
     """Tags; the first becomes part of the name: `master.sessions.service.dc1.consul`."""
     check: CheckSpec | None = None
@@ -244,8 +244,8 @@ class ConsulSpec(StrictModel):
     commit_time: Duration = from_seconds(0.05)
     """The duration of a write to the catalogue; typically 5 to 50 ms in a LAN."""
     external_nodes: dict[Name, Name] = Field(default={})
-    """Nodes without an agent or health checks, such as a database's master name, and the host that
-    each initially points to.
+    """The initial host of each external node. An external node, such as the name of a database's
+    master, has no agent and no health checks.
     """
     other_names: ClassVar[Mapping[str, str]] = {
         "allow-stale": "it belongs in dns-config",
@@ -276,7 +276,7 @@ class ConsulSpec(StrictModel):
 
     @property
     def simulated_era(self) -> Era:
-        """The rules that the models follow: ``new`` since Consul 0.7.0, otherwise ``2015``."""
+        """The simulated behaviour: ``new`` since Consul 0.7.0, otherwise ``2015``."""
         return "new" if _NEW_ERA.applies_to(self.version) else "2015"
 
     @property

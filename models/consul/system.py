@@ -1,4 +1,4 @@
-"""System record of Consul: labels and timeline lanes."""
+"""System descriptor for Consul: labels and timeline lanes."""
 
 from __future__ import annotations
 

@@ -80,7 +80,7 @@ class ConsulTemplate(Entity):
 
     Attributes:
         results: The last result of each query, by its name.
-        in_flight: The queries whose answer is on its way.
+        in_flight: The queries whose reply is in flight.
         token: The token of its open queries (``CatalogueView.start_query``).
         command_running: Whether the command is running.
         render_pending: Whether new data arrived while the command was running.

@@ -1,4 +1,4 @@
-"""System record of consul-template: its labels."""
+"""System descriptor for consul-template: display labels."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Detect and parse ``dnsmasq.conf``, so that its options can be accounted for."""
+"""Detect and parse ``dnsmasq.conf``."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""System record of dnsmasq: its labels."""
+"""System descriptor for dnsmasq: display labels."""
 
 from __future__ import annotations
 

@@ -62,7 +62,7 @@ class Endpoint(Entity):
 
     @property
     def host(self) -> Host:
-        """The host that currently receives its traffic."""
+        """The host that currently receives the endpoint's traffic."""
         return self.target.process.host
 
     @property

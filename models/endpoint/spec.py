@@ -64,8 +64,8 @@ class EndpointSpec(StrictModel):
     which leaves the promotion to another program.
     """
     failover: DistributionField | None = None
-    """The time from the loss of the master until a replica accepts writes. Default: the time that
-    `provider` documents; without one, the endpoint promotes nothing
+    """The time from the loss of the master until a replica accepts writes. Default: the documented
+    time of `provider`; without a provider, no replica is promoted
     """
     leads_by: Routing = "name"
     """How clients reach the new master: a DNS `name`, which resolvers cache; a `service`, which
@@ -99,7 +99,7 @@ class EndpointSpec(StrictModel):
         return values | {key: value for key, value in defaults.items() if key not in keys}
 
     def programs(self, name: str, hosts: Iterable[str]) -> Iterator[PlacedProgram]:
-        """Yield an invisible program on each host of the store."""
+        """Yield a hidden program for each host of the store."""
         for host in hosts:
             yield PlacedProgram(ENDPOINT, (), "endpoint", host)
 

@@ -1,4 +1,4 @@
-"""System record of an endpoint: its labels."""
+"""System descriptor for an endpoint: display labels."""
 
 from __future__ import annotations
 

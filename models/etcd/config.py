@@ -81,7 +81,7 @@ def locate_etcd(inventory: Inventory) -> None:
 
 
 def _member_lists(configs: Sequence[Config]) -> list[Directive]:
-    """Return the ``initial-cluster`` lines of the largest cluster; of templates, only one."""
+    """Return the ``initial-cluster`` lines of the largest cluster; only one for templates."""
     all_lines = [line for config in configs if (line := config.root.last("initial-cluster"))]
     filled = [line for line in all_lines if not is_placeholder("".join(line.words))]
     lines = filled or sorted(all_lines, key=lambda line: -len(line.words))[:1]

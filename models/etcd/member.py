@@ -1,4 +1,4 @@
-"""An etcd member: Raft elections, and what it can serve without a leader.
+"""An etcd member: Raft elections, and request handling without a leader.
 
 Source: ``tickElection``, ``Step`` and ``MsgCheckQuorum`` in ``raft/raft.go`` of etcd 3.4.23. A
 member that gets no heartbeat for one to two election timeouts campaigns. No member votes within an
@@ -113,13 +113,13 @@ class Member(Entity):
 
     @computed
     def has_quorum(self) -> bool:
-        """Whether it is running and reaches enough members to commit as the leader."""
+        """Whether the member is running and can reach enough members to commit as the leader."""
         reached = sum(1 for other in self.others if self.reaches(other))
         return self.process.running and reached + 1 >= self.majority
 
     @computed
     def heartbeat_source(self) -> Member | None:
-        """The leader whose heartbeats it receives; of two, the one with the higher term."""
+        """The leader whose heartbeats it receives; if there are two, the higher term wins."""
         leaders = [peer for peer in self.others if peer.role == "leader" and self.reaches(peer)]
         return max(leaders, key=lambda peer: peer.term, default=None)
 
@@ -131,11 +131,11 @@ class Member(Entity):
 
     @property
     def items(self) -> tuple[Item, ...]:
-        """The keys that it returns to a serializable read, and sends to watchers."""
+        """The keys that the member returns to a serializable read, and sends to watchers."""
         return self.keys.items if self.stale_items is None else self.stale_items
 
     def serves(self, kind: str) -> bool:
-        """Return whether it can serve a request that needs the leader.
+        """Return whether the member can serve a request that needs the leader.
 
         A leader renews leases even without a quorum, until it steps down.
         """
@@ -215,7 +215,7 @@ class Member(Entity):
             self._forget_leader()
 
     def _forget_leader(self) -> None:
-        """Forget the leader at the first failed election, which is when clients notice."""
+        """Clear the known leader at the first failed election, which is when clients notice."""
         self._count_failed_elections()
         if self.futile_since_ns >= 0 and self.known_leader is not None:
             first_ns = self.timer.grid.first_tick_after(self.kernel.now)
@@ -258,7 +258,7 @@ class Member(Entity):
         return self._end_of_log() >= voter._end_of_log()
 
     def _ignores_votes(self) -> bool:
-        """Return whether its last heartbeat is so recent that it ignores vote requests."""
+        """Return whether the member's last heartbeat is so recent that it ignores vote requests."""
         heard_ago_ns = self.kernel.now - self.heard_at_ns - self._first_tick_ns
         lease_ns = self.spec.election_timeout - self.spec.heartbeat_interval
         return self.heartbeat_source is not None or (
@@ -266,7 +266,7 @@ class Member(Entity):
         )
 
     def _try_adopt_term(self, candidate: Member) -> bool:
-        """Become a follower in the candidate's term if that is higher; return whether it was.
+        """Adopt the candidate's term as a follower if it is higher; return whether it was.
 
         ``Step`` ignores a ``MsgVote`` with a lower term, but responds to a ``MsgPreVote``.
         Otherwise the candidate learns the term from this member's next campaign: immediately, if

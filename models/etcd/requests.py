@@ -61,16 +61,16 @@ class Connection:
         return self.member_incarnation is not None
 
     def open(self) -> None:
-        """Mark it as open, as in the steady state."""
+        """Mark the connection as open, as in the steady state."""
         self.member_incarnation = self.process.incarnation
 
     def close(self) -> None:
-        """Close it."""
+        """Close the connection."""
         self.member_incarnation = None
 
     @property
     def answers(self) -> bool:
-        """Whether packets reach the member's host and come back."""
+        """Whether the member's host is reachable in both directions."""
         return self.network.route(self.client.host.name, self.member.host).answers
 
     @property

@@ -63,6 +63,6 @@ class EtcdSpec(StrictModel):
         return self
 
     def programs(self, name: str, hosts: Iterable[str]) -> Iterator[PlacedProgram]:
-        """Yield its programs, each with its host."""
+        """Yield each of its processes with the host that runs it."""
         for number, host in enumerate(self.members):
             yield PlacedProgram(ETCD, ("members", number), "etcd", host, "etcd member")

@@ -1,4 +1,4 @@
-"""System record of etcd: labels and timeline lanes."""
+"""System descriptor for etcd: labels and timeline lanes."""
 
 from __future__ import annotations
 

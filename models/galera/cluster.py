@@ -172,7 +172,7 @@ class Cluster(Entity):
         return link.carries and not (member.time_wait.active or peer.time_wait.active)
 
     def get_view(self, address: str) -> View:
-        """Return the view of a member; an empty one if it is not connected."""
+        """Return a member's view, or an empty view if it is not connected."""
         return self.members[address].view or _NO_VIEW
 
     def stalls(self, view: View) -> bool:
@@ -207,7 +207,7 @@ class Cluster(Entity):
             member.adopt(view)
 
     def _exclude_new_processes(self, members: list[Member]) -> None:
-        """Disconnect the successors of the processes that a primary view removes.
+        """Disconnect restarted nodes whose old processes a primary view removes.
 
         Only one that has restored its identity from ``gvwstate.dat`` counts as a successor.
         """

@@ -104,7 +104,7 @@ def _find_longest_address(deployment: Deployment) -> Directive | None:
 
 
 def _find_arbitrators(deployment: Deployment) -> Iterator[tuple[Directive, Sequence[str]]]:
-    """Yield the line of each ``garbd``, with its declared host or else the members without data."""
+    """Yield each ``garbd`` line with its declared host, or else the members without data."""
     members = cluster_address_hosts(line) if (line := _find_longest_address(deployment)) else []
     for config in deployment.of(GARBD_FILES):
         for child in config.root.everywhere():
@@ -159,7 +159,7 @@ def _add(draft: Draft) -> None:
 
 
 def _locate(inventory: Inventory) -> None:
-    """Add the data nodes, starting with the proxy's first backend. Arbitrators only vote."""
+    """Add the data nodes, starting with the proxy's first backend, and the arbitrators."""
     deployment = inventory.deployment
     servers = [*nodes(deployment)]
     if not servers:
@@ -187,8 +187,8 @@ def _locate(inventory: Inventory) -> None:
     members = sorted(roster.members("db"), key=lambda member: member.host != writer)
     group = locate_peers(inventory, "galera", members)
     if 1 < size < len(members) and ASSUMED in map(inventory.hosts.get, group.hosts):
-        counts = f"{len(members)} by the files, {size} in wsrep_cluster_address"
-        inventory.uncertain.append(f"the number of servers of Galera ({counts})")
+        counts = f"{len(members)} in the files, {size} in wsrep_cluster_address"
+        inventory.uncertain.append(f"the number of Galera servers ({counts})")
     voters = group.hosts
     for number, (line, names) in enumerate(arbitrators, 1):
         name = (*names, *host_in_path(line.mark.source), f"garbd{number}")[0]

@@ -20,7 +20,7 @@ PEER_TIMEOUT_S: Final = 3.0
 """The default of ``gmcast.peer_timeout``."""
 
 
-def _make_wsrep_line(event: str, pattern: str, means: Meaning = "", **options: Any) -> LogLine:
+def _wsrep_line(event: str, pattern: str, means: Meaning = "", **options: Any) -> LogLine:
     return LogLine(event, f"WSREP: {pattern}", means, **options)
 
 
@@ -71,50 +71,50 @@ GALERA_LOG: Final = ProgramLog(
     values=_extract_fields,
     notices=_iter_notices,
     lines=(
-        _make_wsrep_line(
+        _wsrep_line(
             "nonlive", "{self...} turning message relay requesting on, nonlive peers: {address...}",
             "noticed", at="nonlive",
         ),
-        _make_wsrep_line(
+        _wsrep_line(
             "silent", "{self...} connection to peer {member} with addr {address} timed out",
             "cut off", at="peer-silent", suffix=", no messages seen in PT3S",
         ),
-        _make_wsrep_line(
+        _wsrep_line(
             "peer-refuses", "Failed to establish connection: Connection refused", "cut off",
             at="peer-refuses", optional=True,
         ),
-        _make_wsrep_line(
+        _wsrep_line(
             "suspects", "{self...} suspecting node: {member}", "agreed",
             shared_id="suspects {member}",
             at="suspecting", optional=True,  # not every node logs it
         ),
-        _make_wsrep_line(
+        _wsrep_line(
             "view",
             "New COMPONENT: primary = yes, bootstrap = {bootstrap}, my_idx = {place}, memb_num = "
             "{members}", "promoted", shared_id="{members} nodes", at="component primary=yes",
         ),
-        _make_wsrep_line("removed", "forgetting {member} ({address})", "elected", shared_id="removed"),
-        _make_wsrep_line(
+        _wsrep_line("removed", "forgetting {member} ({address})", "elected", shared_id="removed"),
+        _wsrep_line(
             "all-reachable", "{self...} turning message relay requesting off", "found",
             at="all-reachable",
         ),
-        _make_wsrep_line(
+        _wsrep_line(
             "stood-still", "last inactive check more than PT1.5S ago (PT{seconds}S)", "hung",
             at="resumed", suffix=", skipping check", level="Warning",
         ),
-        _make_wsrep_line(
+        _wsrep_line(
             "no-majority", "New COMPONENT: primary = no", "steps down", at="component primary=no"
         ),
-        _make_wsrep_line("no-majority", "New COMPONENT: primary = no", "steps down", at="shutdown"),
-        _make_wsrep_line("synced", "Synchronized with group, ready for connections", at="synced"),
-        _make_wsrep_line("copies", "Member {place} ({name}) requested state transfer from {donor...}. "),
-        _make_wsrep_line(
+        _wsrep_line("no-majority", "New COMPONENT: primary = no", "steps down", at="shutdown"),
+        _wsrep_line("synced", "Synchronized with group, ready for connections", at="synced"),
+        _wsrep_line("copies", "Member {place} ({name}) requested state transfer from {donor...}. "),
+        _wsrep_line(
             "refuses", "It may not be safe to bootstrap the cluster from this node", "held back",
             at="not-safe-to-bootstrap",
         ),
-        _make_wsrep_line("no-cluster", "failed to open gcomm backend connection: 110: ", "held back"),
+        _wsrep_line("no-cluster", "failed to open gcomm backend connection: 110: ", "held back"),
         # A clean shutdown saves the sequence number, so -1 means a crash.
-        _make_wsrep_line("crashed", "Found saved state: {state}:-1", "crashed", at="recovers"),
+        _wsrep_line("crashed", "Found saved state: {state}:-1", "crashed", at="recovers"),
         LogLine("crashed", "InnoDB: Starting crash recovery from checkpoint", "crashed"),
         LogLine(
             "stops", "{path} (initiated by: {who...}): Normal shutdown", "ordered", at="shutdown"

@@ -100,12 +100,12 @@ class Member(Entity):
 
     @computed
     def reachable_members(self) -> tuple[str, ...]:
-        """The members that it reaches, directly or by relay, including itself."""
+        """The members that the member reaches, directly or by relay, including itself."""
         return self.cluster.find_component(self)
 
     @computed
     def cluster_state(self) -> ClusterState:
-        """The cluster state from which its next view change is planned."""
+        """The cluster state that determines the next view change."""
         views = tuple(map(self.cluster.get_view, self.reachable_members))
         missing = {peer for view in views for peer in view.members} - {*self.reachable_members}
         return ClusterState(self.reachable_members, views, tuple(sorted(missing)))
@@ -121,7 +121,7 @@ class Member(Entity):
     # View changes ------------------------------------------------------------------------------
 
     def _plan_view_change(self, cluster_state: ClusterState) -> None:
-        """Plan the next view, if this member is the one to propose it (``is_representative``)."""
+        """Schedule the next view, if this member proposes it (``is_representative``)."""
         now, known = self.kernel.now, dict(self.silent_since)
         since_ns = self.heard_until_ns or now
         self.silent_since = tuple(
@@ -140,7 +140,7 @@ class Member(Entity):
             self._plan_merge(cluster_state)
 
     def _suspicion_ns(self, cluster_state: ClusterState) -> int:
-        """Return when each silent member has been noticed by at least one of the others."""
+        """Return the time by which each unresponsive member is suspected by at least one peer."""
         spec = self.cluster.spec
         timeout_ns = min(spec.evs_suspect_timeout, spec.evs_inactive_timeout)
         members = [self.cluster.members[peer] for peer in cluster_state.reachable_members]

@@ -61,7 +61,7 @@ class GaleraNode(ConsensusData):
 
     @property
     def is_master(self) -> bool:
-        """Whether it accepts writes, or would if all other nodes acknowledged them."""
+        """Whether the node accepts writes, or would if all other nodes acknowledged them."""
         return self.answers_reads
 
     @property
@@ -103,7 +103,7 @@ class GaleraNode(ConsensusData):
 
     @property
     def display_state(self) -> str:
-        """Its state in timelines: synced, or the reason why it accepts no writes."""
+        """The node's state in timelines: synced, or the reason why it accepts no writes."""
         if self.phase != "open":
             return self.phase
         if not self.synced:

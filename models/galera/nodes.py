@@ -17,10 +17,10 @@ class GaleraManager(ManagerOf[GaleraStore]):
     title: ClassVar[str] = "Galera"
     needs_bootstrap: ClassVar[bool] = True
 
-    # For meters --------------------------------------------------------------------------------
+    # Measurement -------------------------------------------------------------------------------
 
     def would_promote(self, replica: Server, without: str) -> bool:
-        """Return whether the other nodes keep a quorum if that host crashes now."""
+        """Return whether the other nodes would keep a quorum if that host crashed now."""
         node = self.store.servers[replica.address]
         view, members = node.member.view, self.store.cluster.members
         if view is None or node.process.host.name == without:
@@ -92,5 +92,5 @@ class GaleraManager(ManagerOf[GaleraStore]):
 
     @property
     def demotes(self) -> bool:
-        """True: when two primary components meet, the older one aborts and copies the newer."""
+        """Always true: when two primary components merge, the older one aborts and resyncs."""
         return True

@@ -27,7 +27,7 @@ _DOCS: Final = "https://galeracluster.com/library/documentation"
     "error",
     "This node does not rejoin its cluster after a restart",
     happens="It tries to bootstrap a new cluster. After a crash, Galera refuses that "
-    "(safe_to_bootstrap: 0), and the server stays down until an operator acts.",
+    "(safe_to_bootstrap: 0), and the server stays down until an operator intervenes.",
     source="https://github.com/codership/galera/blob/4.x/galera/src/replicator_smm.cpp",
 )
 def begins_a_new_cluster(deployment: Deployment) -> Iterator[Breach]:
@@ -42,7 +42,7 @@ def begins_a_new_cluster(deployment: Deployment) -> Iterator[Breach]:
     for node in nodes(deployment):
         line = bootstrap_line(node)
         if line is not None and line.words[0] != ADDRESS:
-            yield Breach(line.mark, "--wsrep-new-cluster", "this option for the first start only")
+            yield Breach(line.mark, "--wsrep-new-cluster", "this option only for the first start")
         elif line is not None:
             others = ",".join(addresses) or "ADDRESS,ADDRESS,ADDRESS"
             values = f"wsrep_cluster_address = {line.value}"
@@ -52,8 +52,8 @@ def begins_a_new_cluster(deployment: Deployment) -> Iterator[Breach]:
 @rule(
     "warning",
     "An even number of nodes adds no fault tolerance",
-    happens="The cluster needs more than half of the votes. With two nodes, the crash of either "
-    "stops all writes until an operator acts; with four, the crash of any two does.",
+    happens="The cluster needs more than half of the votes. If one of two nodes crashes, or two of "
+    "four, all writes stop until an operator intervenes.",
     source=f"{_DOCS}/weighted-quorum.html",
 )
 def even_number_of_nodes(deployment: Deployment) -> Iterator[Breach]:
@@ -63,7 +63,7 @@ def even_number_of_nodes(deployment: Deployment) -> Iterator[Breach]:
         return
     for group, mark in deployment.inventory.quorums("galera"):
         if len(group.voters) % 2 == 0:
-            instead = "garbd on one more host, or one more node"
+            instead = "garbd on another host, or one more node"
             yield Breach(mark, group.describe_tolerance("nodes"), instead)
 
 
@@ -71,7 +71,7 @@ def even_number_of_nodes(deployment: Deployment) -> Iterator[Breach]:
     "warning",
     "A full state transfer blocks the donor",
     happens="The donor accepts no writes until the transfer is done. A transfer is needed when a "
-    "node is new or was down for long. With two nodes, all writes stop.",
+    "node is new or has been down for a long time. With two nodes, all writes stop.",
     source="https://mariadb.com/kb/en/introduction-to-state-snapshot-transfers-ssts/",
 )
 def copy_stops_the_donor(deployment: Deployment) -> Iterator[Breach]:
@@ -91,8 +91,8 @@ def copy_stops_the_donor(deployment: Deployment) -> Iterator[Breach]:
 @rule(
     "error",
     "In a partition, both sides of this cluster accept writes",
-    happens="When the partition heals, the nodes of one side abort, and the writes of their "
-    "clients are lost.",
+    happens="When the partition heals, the nodes of one side abort, and the writes that they "
+    "accepted are lost.",
     source=f"{_DOCS}/galera-parameters.html#pc-ignore-sb",
 )
 def both_parts_go_on(deployment: Deployment) -> Iterator[Breach]:

@@ -22,7 +22,7 @@ class GaleraRunbook(RunbookOf[GaleraStore]):
         return [node for node in self.store.spares if node not in self.store.accepting]
 
     def caught_up(self, server: Server) -> bool:
-        """Return whether it is synced."""
+        """Return whether the node is synced."""
         return self.store.servers[server.address].synced
 
     def stop_writes(self) -> None:
@@ -32,11 +32,11 @@ class GaleraRunbook(RunbookOf[GaleraStore]):
         """Do nothing: writes were never stopped."""
 
     def promote(self, server: Server) -> None:
-        """Have the proxies route to this node."""
+        """Make the proxies route to this node."""
         self.request_switchover(server)
 
     def drop_clients(self, old: Server) -> None:
-        """KILL its client connections, which a proxy would leave open."""
+        """Kill the node's client connections, which a proxy would leave open."""
         cli, node = f"mysql -h {old.process.host.name}", self.store.servers[old.address]
         self.execute(
             partial(_kill_connections, node), f'{cli} --force <<< "$({cli} -Ne "{CLIENTS}")"'

@@ -88,7 +88,9 @@ class GaleraSpec(StrictModel):
     relay the messages.
     """
     pc_ignore_sb: YesNo = False
-    """Keep accepting writes with exactly half of the votes. In a partition, both halves then do."""
+    """Keep accepting writes with exactly half of the votes. In a partition, both halves then accept
+    writes.
+    """
     pc_ignore_quorum: YesNo = False
     """Keep accepting writes with any number of votes."""
     pc_recovery: YesNo = True
@@ -96,8 +98,8 @@ class GaleraSpec(StrictModel):
     all its members are back.
     """
     begins_alone: tuple[Name, ...] = ()
-    """The hosts whose `wsrep_cluster_address` lists no other node (`gcomm://`). Such a node does
-    not restart after a crash, because it would bootstrap a new cluster.
+    """The hosts whose `wsrep_cluster_address` lists no other node (`gcomm://`). Such a node fails
+    to restart after a crash, because it tries to bootstrap a new cluster.
     """
     restart: SupervisorDelay = None
     start_time: DistributionField = Uniform(0.9, 1.5)
@@ -109,7 +111,7 @@ class GaleraSpec(StrictModel):
 
     @property
     def hosts(self) -> tuple[str, ...]:
-        """The hosts of its servers, sorted."""
+        """The hosts of the servers, sorted."""
         return tuple(sorted(self.members))
 
     @model_validator(mode="after")

@@ -99,7 +99,7 @@ class GaleraStore(BranchingStore[GaleraNode]):
     # Data --------------------------------------------------------------------------------------
 
     def donor(self, view: View) -> GaleraNode | None:
-        """Return the node that has the data of a view: the first synced one.
+        """Return the state transfer donor of a view: its first synced node.
 
         After a restart of all nodes, this is the one with the latest write.
         """
@@ -122,7 +122,7 @@ class GaleraStore(BranchingStore[GaleraNode]):
         return find
 
     def meter_writes(self, offered_per_s: Callable[[Server], float]) -> None:
-        """Count the writes of a whole component at the node that represents it."""
+        """Attribute all writes of a component to its representative node."""
         for node in self.servers.values():
             source = self._make_source_finder(node)
 

@@ -1,4 +1,4 @@
-"""System record of a Galera cluster: labels and timeline lanes, and proposed changes."""
+"""System descriptor for a Galera cluster: labels, timeline lanes and proposed changes."""
 
 from __future__ import annotations
 
@@ -52,7 +52,7 @@ GALERA: Final = System(
     ),
     omits=(
         "Conflicts between writes of several nodes, flow control, full state transfers (SST), load "
-        "and locks are left out; a write that a client abandoned may still be committed."
+        "and locks are left out; a write may still commit after its client times out."
     ),
     process="mysql",
     selector="mysql",

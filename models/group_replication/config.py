@@ -47,7 +47,7 @@ _OLD_DEFAULTS: Final = {
 
 
 def _locate(inventory: Inventory) -> None:
-    """Add the members: those with a file, then the seeds, then the backends of proxies."""
+    """Add the members found in option files, then in seed lists, then in proxy backends."""
     servers, routed = group_servers(inventory.deployment), routed_groups(inventory.deployment)
     if not servers and not implies_group(inventory.deployment):
         return
@@ -74,7 +74,7 @@ def _locate(inventory: Inventory) -> None:
 
 
 def _drop_spares(roster: Roster) -> None:
-    """Keep only the servers that a MySQL Shell script adds to the group, if it names them all."""
+    """Drop the servers that a MySQL Shell script does not add, if its member list is complete."""
     inventory, deployment = roster.inventory, roster.inventory.deployment
     seeds = topology_lines(deployment, "server", "seed")
     lines = (*seeds, *topology_lines(deployment, "server", "added"))
@@ -105,7 +105,7 @@ def _add(draft: Draft) -> None:
     ):
         place = draft.origin(multi_primary)
         draft.uncertain.append(
-            f"how multi-primary mode fails (simulated with one primary, {place})"
+            f"how multi-primary mode fails (simulated with a single primary, {place})"
         )
     names = {server.text("group-replication-group-name") for server in servers} - {""}
     if len(names) > 1 or topology_lines(draft.deployment, "creates", "clusterset"):
@@ -131,7 +131,7 @@ def _seed_addresses(seeds: Directive) -> Iterator[str]:
 
 
 def _choose_version(draft: Draft) -> dict[str, Sourced]:
-    """Return the nearest simulated version: 8.0 before 8.4, and otherwise 8.4."""
+    """Return the nearest simulated version: 8.0 for anything older than 8.4, else 8.4."""
     nearest = "8.0" if draft.deployment.older("mysql", "8.4") else "8.4"
     if draft.deployment.older("mysql", "8"):
         draft.guesses.append("that Group Replication 5.7 behaves like 8.0")
@@ -139,7 +139,7 @@ def _choose_version(draft: Draft) -> dict[str, Sourced]:
 
 
 def _servers_with_files(inventory: Inventory) -> Iterator[Server]:
-    """Yield the server of each file. The one that bootstraps the group is the initial primary."""
+    """Yield each configured server; the one that bootstraps the group is the initial primary."""
     grouped = group_servers(inventory.deployment)
     for _, server, aliases in servers_with_aliases(inventory.deployment):
         if server not in grouped:
@@ -153,7 +153,7 @@ def _servers_with_files(inventory: Inventory) -> Iterator[Server]:
 
 
 def _iter_edits(deployment: Deployment, path: Sequence[str], value: str) -> Iterator[Edit]:
-    """Yield an edit of each member's option, or a new line after its first group option."""
+    """Yield edits that set an option on each member, adding the line if it is missing."""
     key, written = path[-1], format_like(value, "", "s")
     for server in group_members(deployment):
         first = next((line for line in server.inside if "group" in line.words[0]), server.inside[0])

@@ -26,7 +26,7 @@ DETECTOR_NS: Final = NS_PER_S
 EXPEL_PERIOD_NS: Final = 15 * NS_PER_S
 _PARTITION_STEP_NS: Final = 2 * NS_PER_S
 TERMINATE_DELAY_NS: Final = 3 * NS_PER_S
-"""XCom runs this long after it has seen its own removal, and MySQL finds out only when it exits
+"""How long XCom keeps running after its own removal; MySQL notices only when XCom exits
 (``executor_task`` in ``xcom_base.cc``, ``TERMINATE_DELAY`` in ``gcs_profile.in``; MySQL 8.0.40)."""
 
 
@@ -89,7 +89,7 @@ class Detector(Entity):
         self._schedule_suspicion()
 
     def _schedule_suspicion(self) -> None:
-        """Suspect the next silent peer at the first detector tick after its 5 s."""
+        """Schedule the next suspicion for the first detector tick after 5 s of silence."""
         self.suspecting.clear()
         new = [since_ns for peer, since_ns in self.silent_since if peer not in self.member.suspects]
         if new:
@@ -114,7 +114,7 @@ class Detector(Entity):
     # Expulsion ---------------------------------------------------------------------------------
 
     def _check_suspects(self) -> None:
-        """Expel the suspects if their timeout has expired and this member is responsible.
+        """Expel the suspects once all their timeouts have expired, if this member is in charge.
 
         The first reachable member is responsible (``is_killer_node``). A view is delivered only
         when none of its members is suspected any more (``xcom_receive_global_view``).
@@ -136,8 +136,8 @@ class Detector(Entity):
     def _announce_expulsion(self, expelled: tuple[str, ...]) -> None:
         """Send the new view at the detector tick after the expulsion.
 
-        A restarted suspect whose request was accepted in between is in that view again, and not
-        yet reachable: then the view, and with it the election, waits until it has joined.
+        If a restarted suspect's join request was accepted in the meantime, the view includes it
+        although it is not reachable yet. The view and the election then wait until it has joined.
         """
         now, joining = self.kernel.now, self.group.joining[expelled[0]]
         reachable = self.group.is_connected(self.member, joining.member)
@@ -182,7 +182,7 @@ class Detector(Entity):
             self.leaving.set(self.kernel.now + steps * _PARTITION_STEP_NS, leave)
 
     def _resume_checks(self) -> None:
-        """Resume the checks on the 15 s schedule that the real thread has kept meanwhile."""
+        """Resume the expulsion checks, in phase with the real thread's 15 s schedule."""
         if self.suspected_at and not self.checking.pending:
             checks = Regular(self.checked_ns, EXPEL_PERIOD_NS)
             self.checking.set(checks.first_tick_after(self.kernel.now), self._check_suspects)
@@ -190,7 +190,7 @@ class Detector(Entity):
     # Views from other members ------------------------------------------------------------------
 
     def _find_newer_view(self) -> View | None:
-        """Return the agreed view if this member lacks it and reaches a peer that has it."""
+        """Return the latest view if this member lacks it and can get it from a peer."""
         member, agreed = self.member, self.group.agreed
         if member.view is None or member.view == agreed or not member.process.running:
             return None

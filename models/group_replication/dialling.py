@@ -35,7 +35,7 @@ _ATTEMPTS: Final = 11
 
 
 class BlockingReconnect(Entity):
-    """One member's blocking attempts to reconnect.
+    """The blocking reconnection attempts of one member.
 
     ``stuck`` is set once its send buffer to an unresponsive member is full. ``busy`` is set during
     a connection attempt, which blocks all other work.

@@ -74,9 +74,9 @@ class Group(Entity):
         return MappingProxyType({key: part(self, member) for key, member in self.members.items()})
 
     def _build_link(self, address: str, peer: str) -> TcpDirection:
-        """Build the connection of two members, which resumes at TCP's next retransmission.
+        """Build the link between two members; after a partition it resumes on retransmission.
 
-        It always carries heartbeats, and a member that hears nothing keeps it open.
+        The link always carries heartbeats, and stays open even if none arrive.
         """
         local, remote = self.members[address].process.host, self.members[peer].process.host
 
@@ -101,7 +101,7 @@ class Group(Entity):
             member.settle(self.agreed)
 
     def renew_links(self, member: GroupMember) -> None:
-        """Give a new process new connections, without any retransmission backoff."""
+        """Reset the connections of a restarted member, clearing any retransmission backoff."""
         for pair, link in self.links.items():
             if member.address in pair and not link.sender.cut():
                 link.renew()
@@ -117,7 +117,7 @@ class Group(Entity):
     # Reachability ------------------------------------------------------------------------------
 
     def is_connected(self, member: GroupMember, peer: GroupMember) -> bool:
-        """Return whether both servers run, and the connection between them carries messages."""
+        """Return whether both servers are running and can exchange messages."""
         if not (member.process.running and peer.process.running):
             return False
         return member is peer or self.links[frozenset((member.address, peer.address))].carries
@@ -137,7 +137,7 @@ class Group(Entity):
         return not (remote.running and self.network.route(local.name, remote.name).open)
 
     def reached(self, member: GroupMember) -> int:
-        """Return how many members of its view a member reaches, including itself."""
+        """Count the reachable members in a member's view, including the member itself."""
         view = member.view
         return (
             0
@@ -146,7 +146,7 @@ class Group(Entity):
         )
 
     def has_quorum(self, member: GroupMember) -> bool:
-        """Return whether a member has the newest view, and reaches a majority of it."""
+        """Return whether a member has the latest view and can reach a majority of the group."""
         agreed = self.agreed
         return member.view == agreed and 2 * self.reached(member) > len(agreed.members)
 
@@ -163,7 +163,7 @@ class Group(Entity):
         return 2 * sum(not self.dialling[peer].busy for peer in reachable) > len(members)
 
     def find_quorum_peer(self, member: GroupMember) -> GroupMember | None:
-        """Return a member with a quorum that ``member`` reaches, preferring one of its peers."""
+        """Return a member with quorum that ``member`` can reach, preferring one of its peers."""
         peers = sorted(self.members.values(), key=lambda peer: peer is member)
         return next(
             filter(partial(self.is_connected, member), filter(self.has_quorum, peers)), None
@@ -172,8 +172,8 @@ class Group(Entity):
     def can_admit(self, member: GroupMember) -> bool:
         """Return whether a server may join now.
 
-        It may not while the group still lists it, or while it cannot reach the first member, which
-        sends the views (``detector_task``).
+        It cannot join while the group still lists it, or while it cannot reach the first member,
+        which sends the views (``detector_task``).
         """
         listed = (self.members[peer] for peer in self.agreed.members)
         first = next((peer for peer in listed if self.has_quorum(peer)), None)
@@ -188,7 +188,7 @@ class Group(Entity):
     # Views -------------------------------------------------------------------------------------
 
     def install(self, by: GroupMember, members: Iterable[str], primary: str = "") -> None:
-        """Agree on a new view; the others receive it from ``by``."""
+        """Install a new view, which the member ``by`` sends to the others."""
         listed, old_primary = tuple(members), self.agreed.primary
         new_primary = primary or (old_primary if old_primary in listed else self._elect(listed))
         for address in self.agreed.members:
@@ -201,10 +201,10 @@ class Group(Entity):
         by.adopt(self.agreed)
 
     def _elect(self, members: Iterable[str]) -> str:
-        """Return the next primary: the highest weight, then the least ``server_uuid``.
+        """Return the next primary: the highest weight, then the lowest ``server_uuid``.
 
         ``sort_members_for_election`` in ``primary_election_utils.cc``; the lowest version ranks
-        first there, but all simulated members have the same.
+        first there, but all simulated members run the same version.
         """
         eligible = [self.members[peer] for peer in members]
         eligible = [peer for peer in eligible if peer.member_state == "ONLINE"]
@@ -223,7 +223,7 @@ class Group(Entity):
     # Operator actions --------------------------------------------------------------------------
 
     def force(self, member: GroupMember) -> None:
-        """Force a view of the reachable members (``group_replication_force_members``)."""
+        """Force a membership of the reachable servers (``group_replication_force_members``)."""
         view = member.view
         if view is not None:
             reachable = [
@@ -247,7 +247,7 @@ class Group(Entity):
     # Data --------------------------------------------------------------------------------------
 
     def _find_source(self, member: GroupMember) -> GroupMember | None:
-        """Return the primary whose writes a member gets."""
+        """Return the primary that a member replicates from."""
         primary = self.members.get(self.agreed.primary)
         if primary is None or primary is member or member.view != self.agreed:
             return None

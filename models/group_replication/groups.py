@@ -1,4 +1,4 @@
-"""A replication group as its own failover manager."""
+"""The failover manager of a replication group, which elects its own primary."""
 
 from __future__ import annotations
 
@@ -22,7 +22,7 @@ _SWITCHOVER_TIME: Final[Distribution] = Uniform(0.05, 0.6)
 
 
 class GroupManager(ManagerOf[GroupStore]):
-    """The members of a group; ``chosen`` is the target of an operator's switchover."""
+    """The failover manager of a group; ``chosen`` is the target of a manual switchover."""
 
     can_switch_to_newer: ClassVar[bool] = False
     """A switchover from 8.0.33 to 8.4.2 fails with error 3910, "not the lowest version in the
@@ -39,7 +39,7 @@ class GroupManager(ManagerOf[GroupStore]):
         self.group = store.group
         self.switching = Timer(ground.kernel, f"{self.path}/switch")
 
-    # For meters --------------------------------------------------------------------------------
+    # Measurement -------------------------------------------------------------------------------
 
     def would_promote(self, replica: Server, without: str) -> bool:
         """Return whether a majority of the members runs on other hosts."""
@@ -75,16 +75,14 @@ class GroupManager(ManagerOf[GroupStore]):
 
     @property
     def fencing_gap(self) -> str:
-        """The reason for a second writable server, which can only be outside the group."""
+        """The reason why a second server, outside the group, can accept writes."""
         if self.store.spec.super_read_only:
             return "an operator has started a second group"
-        return "a member that finds no group becomes writable, as my.cnf lacks super_read_only"
+        return "a member that finds no group becomes writable, because my.cnf lacks super_read_only"
 
     @property
     def detection_ns(self) -> int:
-        """The 5 s until a member is suspected, plus ``member_expel_timeout`` rounded up to the
-        check interval.
-        """
+        """The detection time: 5 s, plus ``member_expel_timeout`` rounded up to the next check."""
         expel_ns = self.store.spec.group_replication_member_expel_timeout
         return SUSPECTED_AFTER_NS + -(-expel_ns // EXPEL_PERIOD_NS) * EXPEL_PERIOD_NS
 

@@ -34,7 +34,7 @@ _XCOM_START_NS: Final = from_seconds(1.2)
 _RETRY_PERIOD_NS: Final = 5 * NS_PER_S + _XCOM_START_NS
 """The interval between refused requests (``join_sleep_time`` in ``plugin.cc``)."""
 _REQUESTING_NS: Final = from_seconds(0.5)
-"""The measured time for which one attempt repeats a refused request."""
+"""How long one attempt keeps retrying a refused request (measured)."""
 _POLLS_NS: Final = tuple(accumulate(from_seconds(0.1 + step) for step in range(10)))
 _LONGEST_POLL_NS: Final = 10 * NS_PER_S
 """The polling backoff (``INITIAL_CONNECT_WAIT``, ``CONNECT_WAIT_INCREASE`` and
@@ -48,7 +48,7 @@ connection.
 
 
 class JoinProcedure(Entity):
-    """START GROUP_REPLICATION and auto-rejoin of one member.
+    """The join procedure of one member: START GROUP_REPLICATION and auto-rejoin.
 
     Attributes:
         tries_left: the remaining auto-rejoin attempts, or -1 for a normal start.
@@ -80,7 +80,7 @@ class JoinProcedure(Entity):
     # Attempts ----------------------------------------------------------------------------------
 
     def begin(self) -> None:
-        """Try to join after a start of the server, or on an operator's command."""
+        """Try to join the group, at server startup or on an operator's command."""
         self.tries_left = -1
         self._start_attempt()
 
@@ -131,14 +131,13 @@ class JoinProcedure(Entity):
         self.closed_ns, self.redialled = closed_ns, redialled
 
     def admission_ns(self, allowed_ns: int) -> int:
-        """Return the time at which the member joins the view, if the group accepts join requests
-        from ``allowed_ns`` on.
-        """
+        """Return when the member joins the view, if requests are accepted from ``allowed_ns``."""
         requests = Regular(self.first_request_ns, _RETRY_PERIOD_NS)
         accepted_ns = max(allowed_ns, requests.first_tick_after(allowed_ns - _REQUESTING_NS))
         closed_ns = self.closed_ns
         if accepted_ns > self.first_request_ns + _REQUESTING_NS:
-            # A refused attempt opens the port briefly. Assume that a peer connected to the last.
+            # A refused attempt opens the port briefly. Assume that a peer connected during the last
+            # one.
             closed_ns = max(closed_ns, accepted_ns - _RETRY_PERIOD_NS + _REQUESTING_NS)
         poll_ns = _next_poll_ns(closed_ns, accepted_ns)
         drawn = self.kernel.stream(self.path, "polls").uniform_at(self.closed_ns)
@@ -151,7 +150,7 @@ class JoinProcedure(Entity):
         return self.requesting and requests.first_tick_after(from_ns - _REQUESTING_NS) <= to_ns
 
     def is_admissible(self) -> bool:
-        """Return whether the member wants to join, and the group would accept its request."""
+        """Return whether the member is trying to join and the group would accept it."""
         return self.requesting and self.member.process.running and self.group.can_admit(self.member)
 
     def _schedule_join(self, admissible: bool) -> None:

@@ -21,7 +21,7 @@ if TYPE_CHECKING:
 _REMOVAL_DELAY: Final = Uniform(0.1, 1.1)
 _CLIENT_GRACE_NS: Final = 2 * NS_PER_S
 _TRANSACTION_KILL_NS: Final = 50 * NS_PER_S
-"""``TRANSACTION_KILL_TIMEOUT`` in ``plugin.h``: the wait for writes that were under way."""
+"""``TRANSACTION_KILL_TIMEOUT`` in ``plugin.h``: the wait for writes in progress."""
 _EXIT_DELAY: Final = Uniform(0.9, 2.0)
 
 

@@ -12,7 +12,7 @@ if TYPE_CHECKING:
     from sengu.models.group_replication.member import GroupMember
 
 
-def _make_plugin_line(event: str, pattern: str, means: Meaning = "", **options: Any) -> LogLine:
+def _plugin_line(event: str, pattern: str, means: Meaning = "", **options: Any) -> LogLine:
     line = LogLine(event, f"Plugin group_replication reported: '{pattern}", means, **options)
     return line._replace(suffix=f"{line.suffix}'")
 
@@ -57,67 +57,67 @@ GROUP_LOG: Final = ProgramLog(
         *SERVER_LINES,
         STOPS._replace(at="shutdown"),
         # With log_error_verbosity 3: the peer's host is up, and has closed the connection.
-        _make_plugin_line(
+        _plugin_line(
             "closed", "[GCS] Failure reading from fd={socket} n=0 from {member}", "cut off",
             at="closed", level="Note", optional=True,
         ),
-        _make_plugin_line(
+        _plugin_line(
             "unreachable", "Member with address {member} has become unreachable.", "noticed",
             at="unreachable", level="Warning",
         ),
-        _make_plugin_line(
+        _plugin_line(
             "reachable", "Member with address {member} is reachable again.", "found",
             at="reachable", level="Warning",
         ),
-        _make_plugin_line(
+        _plugin_line(
             "no-majority", "This server is not able to reach a majority of members in the group.",
             "steps down", at="no-majority", level="ERROR",
         ),
-        _make_plugin_line(
+        _plugin_line(
             "majority-restored", "The member has resumed contact with a majority", "found",
             at="majority-restored", level="Warning", suffix=" of the members in the group.",
         ),
-        _make_plugin_line("removed", "Members removed from the group: {member}", at="expelled"),
-        _make_plugin_line(
+        _plugin_line("removed", "Members removed from the group: {member}", at="expelled"),
+        _plugin_line(
             "primary-left",
             "Primary server with address {source} left the group. Electing new Primary.", "agreed",
             shared_id="primary left {source}",
         ),
-        _make_plugin_line(
+        _plugin_line(
             "primary-elected", "A new primary with address {member} was elected. ", "elected",
             shared_id="elected {member}", at="primary-elected",
         ),
-        _make_plugin_line("switchover", "Starting group operation local execution: Primary", "ordered"),
-        _make_plugin_line("takes-writes", "Setting super_read_only=OFF.", "promoted", at="takes-writes"),
-        _make_plugin_line(
+        _plugin_line("switchover", "Starting group operation local execution: Primary", "ordered"),
+        _plugin_line("takes-writes", "Setting super_read_only=OFF.", "promoted", at="takes-writes"),
+        _plugin_line(
             "leads", "This server is working as primary member.", "leads", at="is-primary"
         ),
-        _make_plugin_line(
+        _plugin_line(
             "follows", "This server is working as secondary member with primary member address "
             "{primary}:", "follows", at="is-secondary", suffix="3306.",
         ),
-        _make_plugin_line(
+        _plugin_line(
             "view", "Group membership changed to {members...} on view {view}.", shared_id="{view}",
             at="view",
         ),
-        _make_plugin_line(
+        _plugin_line(
             "was-expelled", "Member was expelled from the group due to network failures",
             "steps down", at="was-expelled", level="ERROR",
         ),
-        _make_plugin_line(
+        _plugin_line(
             "left", "Group membership changed: This member has left the group.", "steps down"
         ),
-        _make_plugin_line(
+        _plugin_line(
             "online", "This server was declared online within the replication group.", at="online"
         ),
-        _make_plugin_line(
+        _plugin_line(
             "no-group", "Timeout on wait for view after joining group", "held back", at="no-group",
             level="ERROR",
         ),
-        _make_plugin_line(
+        _plugin_line(
             "refused", "This member has more executed transactions than those present", "held back"
         ),
-        _make_plugin_line(
+        _plugin_line(
             "old-incarnation", "[GCS] Old incarnation found while trying to add node {node} ",
             "held back", setting="group_replication_member_expel_timeout",
         ),

@@ -1,4 +1,4 @@
-"""A MySQL server with Group Replication: its member state, its role, and what it accepts.
+"""A MySQL server with Group Replication: member state, role and client requests.
 
 Model card: ``docs/models/group_replication.md``.
 """
@@ -18,7 +18,7 @@ if TYPE_CHECKING:
     from sengu.models.group_replication.group import Group
 
 MemberState = Literal["OFFLINE", "RECOVERING", "ONLINE", "ERROR"]
-"""``MEMBER_STATE`` in ``performance_schema.replication_group_members``, as it reports itself."""
+"""A member's own ``MEMBER_STATE`` in ``performance_schema.replication_group_members``."""
 
 _DEFAULT_WEIGHT: Final = 50
 
@@ -70,22 +70,22 @@ class GroupMember(ConsensusData):
 
     @property
     def answers_reads(self) -> bool:
-        """Whether it answers reads, as both primary and secondaries do."""
+        """Whether the server serves reads; both the primary and the secondaries do."""
         return self.listening and not self.offline_mode
 
     @property
     def refuses_logins(self) -> bool:
-        """Whether it rejects clients, as it does with error 3032 in ``offline_mode``."""
+        """Whether the server rejects clients, as it does with error 3032 in ``offline_mode``."""
         return self.offline_mode or super().refuses_logins
 
     @property
     def read_only(self) -> bool:
-        """Whether it answers a write with error 1290."""
+        """Whether the server rejects writes with error 1290."""
         return self.super_read_only
 
     @property
     def is_master(self) -> bool:
-        """Whether it considers itself the primary, or is writable outside any group."""
+        """Whether the server considers itself the primary, or is writable outside any group."""
         if self.view is None:
             return not self.super_read_only
         return self.view.primary == self.address and self.member_state == "ONLINE"
@@ -97,17 +97,17 @@ class GroupMember(ConsensusData):
 
     @property
     def is_leaving(self) -> bool:
-        """Whether it is shutting down but still a member, so that new connections hang."""
+        """Whether the server is shutting down but still in the group; new connections then hang."""
         return self.phase == "stopping" and self.view is not None
 
     @property
     def sees_majority(self) -> bool:
-        """Whether it considers a majority of its view reachable."""
+        """Whether the server considers a majority of the group reachable."""
         return self.view is not None and 2 * len(self.suspects) < len(self.view.members)
 
     @computed
     def has_consensus(self) -> bool:
-        """Whether its writes reach consensus; a server outside any group needs none."""
+        """Whether the server's writes reach consensus; a server outside any group needs none."""
         return self.view is None or (self.group is not None and self.group.reaches_consensus(self))
 
     @property
@@ -124,7 +124,7 @@ class GroupMember(ConsensusData):
 
     @property
     def holds_writes(self) -> bool:
-        """Whether a write blocks, waiting for other members, without any error."""
+        """Whether writes block waiting for other members instead of failing."""
         return self.process.running and not (self.super_read_only or self.has_consensus)
 
     @property
@@ -140,11 +140,11 @@ class GroupMember(ConsensusData):
 
     @property
     def can_become_master(self) -> bool:
-        """Whether it is a secondary that has all transactions."""
+        """Whether the server is a secondary that has all transactions."""
         return self.member_state == "ONLINE" and not self.is_master
 
     def answer(self, question: str) -> bool | None:
-        """Answer a health check as a local script does, from ``replication_group_members``."""
+        """Answer a health check, like a local script that queries ``replication_group_members``."""
         if question.endswith(("master", "primary")) or question == "/":
             return self.is_writable_primary
         is_secondary = self.view is not None and not self.is_master
@@ -152,7 +152,7 @@ class GroupMember(ConsensusData):
 
     @property
     def display_state(self) -> str:
-        """Its role, or why it has none."""
+        """The state shown in timelines: the member's role, or the reason why it has none."""
         if self.phase != "open":
             return self.phase
         if self.view is None:
@@ -244,7 +244,7 @@ class GroupMember(ConsensusData):
             self.run_standalone()
 
     def settle(self, view: View) -> None:
-        """Begin in the steady state, as a member."""
+        """Start in the steady state, as a member of the group."""
         self.change.clear()
         self.phase, self.member_state, self.clean = "open", "ONLINE", False
         self.view = view

@@ -27,8 +27,8 @@ def _find_explicit_setting(server: Directive, name: str) -> Directive | None:
 @rule(
     "error",
     "After a restart, this server bootstraps a second group",
-    happens="It does not join the others, and accepts writes on its own. Both groups have the same "
-    "name, and the writes of one are lost.",
+    happens="It accepts writes on its own instead of joining the existing group. Both groups have "
+    "the same name, and the writes to one of them are lost.",
     source=f"{_MANUAL}/group-replication-bootstrap.html",
 )
 def begins_a_second_group(deployment: Deployment) -> Iterator[Breach]:
@@ -42,9 +42,9 @@ def begins_a_second_group(deployment: Deployment) -> Iterator[Breach]:
 
 @rule(
     "warning",
-    "An expelled member does not rejoin by itself",
-    happens="After a partition it refuses writes until an operator restarts its replication. "
-    "Meanwhile the group tolerates one fewer failure.",
+    "An expelled member does not rejoin automatically",
+    happens="After a partition, it rejects writes until an operator restarts Group Replication on "
+    "it. Until then, the group's fault tolerance is reduced by one.",
     source=f"{_MANUAL}/group-replication-responses-failure-rejoin.html",
 )
 def never_comes_back(deployment: Deployment) -> Iterator[Breach]:
@@ -63,8 +63,8 @@ def never_comes_back(deployment: Deployment) -> Iterator[Breach]:
 @rule(
     "warning",
     "After a restart, this server does not rejoin its group",
-    happens="It joins only when an operator starts its replication. Meanwhile the group tolerates "
-    "one fewer failure.",
+    happens="It stays out of the group until an operator starts Group Replication on it. Until "
+    "then, the group's fault tolerance is reduced by one.",
     source=f"{_MANUAL}/group-replication-configuring-instances.html",
 )
 def stays_out_after_restart(deployment: Deployment) -> Iterator[Breach]:
@@ -79,8 +79,8 @@ def stays_out_after_restart(deployment: Deployment) -> Iterator[Breach]:
 @rule(
     "warning",
     "An even number of members adds no fault tolerance",
-    happens="The group needs more than half of its members. With two, the loss of either stops all "
-    "writes until an operator acts; with four, the loss of any two does.",
+    happens="The group needs a majority of its members. If it loses one of two, or two of four, "
+    "all writes stop until an operator intervenes.",
     source=f"{_MANUAL}/group-replication-responses-failure-partition.html",
 )
 def even_number_in_group(deployment: Deployment) -> Iterator[Breach]:
@@ -93,9 +93,9 @@ def even_number_in_group(deployment: Deployment) -> Iterator[Breach]:
 
 @rule(
     "warning",
-    "A restarted member may fail to rejoin, and accept writes on its own",
-    happens="The group still lists the dead process and refuses the new one, which gives up after "
-    "60 s, and then accepts writes unless super_read_only is on.",
+    "A restarted member may fail to rejoin, and then accept writes outside the group",
+    happens="The group still lists the dead process, so it rejects the new one. The server gives "
+    "up after 60 s, and then accepts writes unless super_read_only is on.",
     source="https://github.com/mysql/mysql-server/blob/8.4/plugin/group_replication/include/plugin.h",
 )
 def expels_too_late(deployment: Deployment) -> Iterator[Breach]:
@@ -113,13 +113,13 @@ def expels_too_late(deployment: Deployment) -> Iterator[Breach]:
 
 @rule(
     "warning",
-    "After a power failure, each server accepts writes on its own",
-    happens="If all members were down, none finds a group. Each gives up after 60 s, and then "
-    "accepts writes that the others never receive.",
+    "After a power failure, each server accepts writes independently",
+    happens="If all members were down, there is no group to join. Each server gives up after 60 s, "
+    "and then accepts writes that the others never receive.",
     source=f"{_MANUAL}/start-group-replication.html",
 )
 def writes_without_a_group(deployment: Deployment) -> Iterator[Breach]:
-    """Find members that start without ``super_read_only``; a primary turns it off itself."""
+    """Find members that start without ``super_read_only``, which is safe even on the primary."""
     for server in group_members(deployment):
         line = server.last("super-read-only")
         if line is None or (is_filled_in(line) and not is_on(line)):

@@ -32,7 +32,7 @@ class GroupRunbook(RunbookOf[GroupStore]):
         return self.store.spares
 
     def caught_up(self, server: Server) -> bool:
-        """Return whether it is ONLINE; the group itself waits for pending transactions."""
+        """Return whether the member is ONLINE; the group waits for pending transactions."""
         return self.store.servers[server.address].member_state == "ONLINE"
 
     def stop_writes(self) -> None:
@@ -51,13 +51,13 @@ class GroupRunbook(RunbookOf[GroupStore]):
                 self.execute(partial(_set_read_only, server, False), command)
 
     def promote(self, server: Server) -> None:
-        """Have the group make this server the primary."""
+        """Ask the group to make this server the primary."""
         self.request_switchover(server)
 
     # After the loss of quorum ------------------------------------------------------------------
 
     def restore_service(self) -> None:
-        """Force a view of the remaining members, or bootstrap a new group if there are none."""
+        """Force a membership of the remaining servers, or bootstrap a group if none remain."""
         if self.group.is_alive:
             self.resume_writes()
             return
@@ -72,7 +72,7 @@ class GroupRunbook(RunbookOf[GroupStore]):
         self._rejoin_servers()
 
     def _force_members(self, first: GroupMember) -> None:
-        """Force a view of the members that this one reaches."""
+        """Force a new membership of the servers that this one can reach."""
         reached = (
             server
             for server in self.store.servers.values()
@@ -100,14 +100,14 @@ class GroupRunbook(RunbookOf[GroupStore]):
         )
 
     def reconfigure(self) -> None:
-        """Rejoin the servers outside the group, after bootstrapping a group if there is none."""
+        """Add the servers outside the group back to it, bootstrapping it first if necessary."""
         if self.group.is_alive:
             self._rejoin_servers()
         else:
             self.restore_service()
 
     def _rejoin_servers(self) -> None:
-        """Rejoin the servers outside the group; clone any that has errant transactions first."""
+        """Add servers back to the group, first cloning those with errant transactions."""
         donor = self.store.servers.get(self.group.agreed.primary)
         if donor is None:
             return

@@ -66,9 +66,10 @@ class GroupReplicationSpec(StrictModel):
         "member-expel-timeout": "group-replication-member-expel-timeout",
     }
     members: tuple[Name, ...] = Field(min_length=1, max_length=9, examples=[["a", "b", "c"]])
-    """The hosts of up to 9 servers, starting with the initial primary."""
+    """The hosts of the members, at most 9. The first is the initial primary."""
     version: Version = "8.4"
-    """The version, which selects some of the defaults below. `8.0` means 8.0.21 and later."""
+    """The MySQL version, which determines some of the defaults below. `8.0` means 8.0.21 and later.
+    """
     group_replication_member_expel_timeout: Duration = from_seconds(5)
     """How long a suspected member may stay unresponsive before it is expelled. A member is
     suspected after 5 s, and MySQL checks this timeout only every 15 s. All values from 1 s to 15 s
@@ -79,40 +80,40 @@ class GroupReplicationSpec(StrictModel):
     group. With `0s` it waits forever.
     """
     group_replication_autorejoin_tries: int = Field(default=3, ge=0, le=2016)
-    """The number of attempts, 5 min apart, that an expelled member makes to rejoin. With 0, an
-    operator must restart its replication.
+    """How many times an expelled member tries to rejoin, at 5 min intervals. With 0, an operator
+    must restart Group Replication on it.
     """
     group_replication_exit_state_action: ExitAction | None = None
-    """What a server does once it has left the group permanently: refuse writes, refuse clients too,
-    or shut down. Default: `OFFLINE_MODE`, in 8.0 `READ_ONLY`
+    """What a server does once it has left the group permanently: reject writes, reject connections
+    too, or shut down. Default: `OFFLINE_MODE` (`READ_ONLY` in 8.0)
     """
     group_replication_consistency: Consistency | None = None
     """The consistency level of transactions. With `AFTER` and `BEFORE_AND_AFTER`, each write waits
     for all members, so an unresponsive one blocks writes until it is expelled. Default:
-    `BEFORE_ON_PRIMARY_FAILOVER`, in 8.0 `EVENTUAL`
+    `BEFORE_ON_PRIMARY_FAILOVER` (`EVENTUAL` in 8.0)
     """
     group_replication_start_on_boot: YesNo = True
     """Whether a server joins the group when it starts."""
     member_weights: dict[Name, Weight] = Field(default={}, examples=[{"a": 80}])
     """`group_replication_member_weight` by host. The eligible member with the highest weight
-    becomes the next primary. Default: 50 for each
+    becomes the next primary. Default: 50 for each host
     """
     super_read_only: YesNo = False
-    """The setting that applies outside the group. With `no`, a server that finds no group at
-    startup accepts writes.
+    """Whether a server is read-only while it is outside the group. With `no`, a server that finds
+    no group at startup accepts writes.
     """
     restart: SupervisorDelay = None
     start_time: DistributionField = Uniform(1.6, 2.8)
-    """Time from a start until the server accepts connections, after a clean shutdown."""
+    """How long the server takes to accept connections after a clean restart."""
     crash_recovery: DistributionField = Uniform(1.9, 3.7)
     """How long the server takes to start after a crash. It grows with the redo log."""
     join_time: DistributionField | None = None
-    """Time until the group admits a joining server. Default: up to 20 s, from the other members'
-    reconnect backoff
+    """Time until the group admits a joining server. Default: up to 20 s, depending on the other
+    members' reconnect backoff
     """
     recovery_time: DistributionField = Uniform(1.0, 4.0)
-    """Time for an admitted server to receive the transactions that it missed. It grows with their
-    number.
+    """How long a joining server takes to fetch the transactions that it missed. The more it missed,
+    the longer this takes.
     """
     applier_lag: DistributionField = Uniform(0.001, 0.02)
     """The apply lag of a secondary. A new primary accepts no writes until it has caught up. Long
@@ -121,7 +122,7 @@ class GroupReplicationSpec(StrictModel):
 
     @property
     def hosts(self) -> tuple[str, ...]:
-        """The hosts of its servers, sorted."""
+        """The hosts of the servers, sorted."""
         return tuple(sorted(self.members))
 
     @property

@@ -48,7 +48,7 @@ class GroupStore(BranchingStore[GroupMember]):
         return self.group.agreed.primary != server.address
 
     def close(self) -> None:
-        """Count as lost the writes that exist only on servers outside the group."""
+        """Record the writes that exist only on servers outside the group as lost."""
         primary = self.servers.get(self.group.agreed.primary, self.first_master)
         outside = (server for server in self.servers.values() if server.view is None)
         self.branches.count_stranded((server.head_now() for server in outside), primary.head_now())

@@ -1,4 +1,4 @@
-"""System record of Group Replication: labels and timeline lanes, and proposed changes."""
+"""System descriptor for Group Replication: labels, timeline lanes and proposed changes."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ if TYPE_CHECKING:
 
 
 def propose_immediate_expulsion(design: DesignSpec, system: System) -> Iterator[ProposedChange]:
-    """Propose expelling a silent member at the first check; the next is 15 s later."""
+    """Propose expelling an unresponsive member at the first check instead of 15 s later."""
     key = "group-replication-member-expel-timeout"
     for name, group in design.group_replication.items():
         if group.group_replication_member_expel_timeout:
@@ -34,7 +34,7 @@ def propose_autorejoin(design: DesignSpec, system: System) -> Iterator[ProposedC
 
 
 def propose_super_read_only(design: DesignSpec, system: System) -> Iterator[ProposedChange]:
-    """Propose that a member without a group stays read-only."""
+    """Propose ``super_read_only``, so that a server outside the group rejects writes."""
     for name, group in design.group_replication.items():
         if not group.super_read_only:
             text = f"Set super_read_only in the my.cnf of each member of {name}"
@@ -43,7 +43,7 @@ def propose_super_read_only(design: DesignSpec, system: System) -> Iterator[Prop
 
 
 def _label_member_event(event: str, fields: Fields) -> str:
-    """Label a mark on the lane of the member that acts, as in "expels a"."""
+    """Return the timeline label of a member's action, such as "expels a"."""
     verb = "expels" if event == "expelled" else "elects"
     return f"{verb} {str(fields['member']).partition('@')[2]}"
 
@@ -62,9 +62,9 @@ GROUP_REPLICATION: Final = System(
         "fitted.",
     ),
     omits=(
-        "Multi-primary mode, flow control, the message cache, load and locks are left out; a "
-        "write that a client abandoned may still be committed. Not simulated: after a "
-        "crash and a quick restart, a real group may fail to expel the next member that it loses."
+        "Multi-primary mode, flow control, the message cache, load and locks are left out; a write "
+        "may still commit after its client times out. Not simulated: after a crash and a quick "
+        "restart, a real group may fail to expel the next member that it loses."
     ),
     process="mysql",
     selector="mysql",
@@ -77,7 +77,7 @@ GROUP_REPLICATION: Final = System(
     ),
     upgrade="stop",
     upgrade_note=(
-        "The primary is stopped last, and the group chooses another one by itself. "
+        "The primary is stopped last, and the group elects a new one automatically. "
         f"Upgrade MySQL Router before the servers. {MAJOR_UPGRADE_WARNING}"
     ),
     lanes={

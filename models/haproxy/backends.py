@@ -88,7 +88,7 @@ class ServerLine:
 
     @property
     def name(self) -> str:
-        """Its name in HAProxy."""
+        """The server's name in HAProxy."""
         return (*self.line.words, "")[1]
 
     @property
@@ -108,7 +108,7 @@ class ServerLine:
         return min(max(count, 0), _MAX_TEMPLATE_SERVERS)
 
     def option(self, *names: str) -> Directive | None:
-        """Return the effective one of these options, with its value and position."""
+        """Return whichever of these options is in effect, with its value and position."""
         for line in (self.line, *self.above):
             words = line.words
             for index in reversed(range(_FIRST_OPTION[words[0]], len(words))):
@@ -124,13 +124,13 @@ class ServerLine:
 
     @property
     def is_disabled(self) -> bool:
-        """Whether it starts in maintenance, as a slot that the runtime API fills later."""
+        """Whether the server starts in maintenance, as a slot that the runtime API fills later."""
         option = self.option("disabled", "enabled")
         return option is not None and option.words[0] == "disabled"
 
     @property
     def has_known_options(self) -> bool:
-        """Whether all its options are known; a placeholder may expand to more."""
+        """Whether all the server's options are known; a placeholder may expand to more."""
         return not any(
             is_placeholder(word) and line.words[index - 1] not in _WITH_VALUE
             for line in (self.line, *self.above)
@@ -296,7 +296,7 @@ def _passing_roles(path: str, *, refused: bool = False) -> Passes:
 
 
 def iter_backends(config: Config) -> Iterator[Backend]:
-    """Yield each reachable backend with its ``defaults``: the named ones, or the last above."""
+    """Yield each reachable backend with its ``defaults``: the named or the preceding one."""
     last_defaults: Directive | None = None
     named = {
         defaults.words[1]: defaults
@@ -344,7 +344,7 @@ _PROXIES: Final = {
 
 
 def detect_proxy(backend: Backend, deployment: Deployment) -> str:
-    """Return the proxy that all servers run, except a pooler beside each database."""
+    """Return the proxy that all servers run, ignoring poolers on the database hosts."""
     database_addresses = (
         address for addresses in deployment.listening.values() for address in addresses
     )
@@ -362,7 +362,7 @@ def detect_proxy(backend: Backend, deployment: Deployment) -> str:
 
 
 def detect_store(backend: Backend, apis: set[str], deployment: Deployment) -> str | None:
-    """Return a backend's kind of store, by its check and then by its servers.
+    """Infer a backend's kind of store from its check, or else from its servers.
 
     ``apis`` are the ports of Patroni's REST API.
     """

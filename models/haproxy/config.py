@@ -209,7 +209,9 @@ def _store_sections(draft: Draft) -> Iterable[Section]:
         first = sections.setdefault(name, section)
         if first.check != section.check:
             simulated = draft.place(first.backend.section)
-            draft.guesses.append(f"that each HAProxy checks as in {simulated} ({place} differs)")
+            draft.guesses.append(
+                f"that each HAProxy has the checks of {simulated} ({place} differs)"
+            )
     return sections.values()
 
 
@@ -227,7 +229,11 @@ def _bypass_reason(draft: Draft, files: Sequence[Config]) -> str:
     if any(backend.store and not backend.checked for backend in backends(draft.deployment)):
         return "it does not check the servers"
     names = ", ".join({draft.label(config.name): None for config in files if config.root.inside})
-    return f"{names} routes to none of these servers" if names else "its configuration is not here"
+    return (
+        f"{names} routes to none of these servers"
+        if names
+        else ("its configuration was not provided")
+    )
 
 
 def _proxy_ports(deployment: Deployment) -> set[str]:

@@ -37,7 +37,7 @@ class Section(NamedTuple):
 
     @property
     def check(self) -> dict[str, object]:
-        """The values of its health check."""
+        """The settings of the section's health check."""
         return {key: option.value for key, option in self.options.items() if key != "backup"}
 
 
@@ -84,7 +84,7 @@ def build_store_section(draft: Draft, backend: Backend, store: str) -> dict[str,
 
 
 def route_clients(draft: Draft, sections: Iterable[Section]) -> None:
-    """Route the clients of each data store through the section that best identifies its primary.
+    """Route each store's clients through the section that best identifies its primary.
 
     In a design, a section lists all servers, so those that the file omits become backups.
     """
@@ -114,7 +114,7 @@ def _can_route_writes(draft: Draft, section: Section) -> bool:
 
 
 def _unlisted_servers(draft: Draft, backend: Backend, store: str) -> list[str]:
-    """Return the servers of a store that a section lacks; none if it lists an unknown one."""
+    """Return a store's servers that a section omits; empty if it lists an unknown server."""
     listed = {as_name(draft.machine(server.aliases)) for server in iter_servers(backend)}
     servers = draft.iter_servers(store)
     matched = {host for host in servers if listed & {*map(as_name, draft.aliases(host))}}

@@ -27,7 +27,7 @@ def _galera_backends(deployment: Deployment) -> Iterator[Backend]:
     "error",
     "HAProxy routes clients to a node that refuses every query",
     happens="A node outside the primary component accepts logins, but answers each query with "
-    "error 1047. HAProxy considers it healthy, and its share of the requests fails.",
+    "error 1047. HAProxy considers it healthy, so the requests that it receives fail.",
     source="https://github.com/olafz/percona-clustercheck",
 )
 def login_tells_nothing(deployment: Deployment) -> Iterator[Breach]:
@@ -48,7 +48,7 @@ def login_tells_nothing(deployment: Deployment) -> Iterator[Breach]:
     source="https://galeracluster.com/library/kb/deadlock-found.html",
 )
 def several_nodes_written(deployment: Deployment) -> Iterator[Breach]:
-    """Find backends for writers with several servers that are not ``backup``."""
+    """Find write backends with several servers that are not marked ``backup``."""
     for backend in _galera_backends(deployment):
         active = [server for server in backend.servers if not server.option("backup")]
         if len(active) > 1 and not READER_BACKEND.search(backend.name):

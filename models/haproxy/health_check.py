@@ -12,7 +12,7 @@ from typing import Final, Literal
 from sengu.models.base.hosts.process import Process
 from sengu.models.base.network.connection import Port, call_outcome
 from sengu.models.haproxy.spec import HaproxySpec, ListenSpec
-from sengu.models.haproxy.system import connect_timeout_ns
+from sengu.models.haproxy.system import check_connect_timeout
 from sengu.sim.grid import Regular
 from sengu.sim.network import Network
 from sengu.sim.state import Entity, computed, hidden, state
@@ -21,8 +21,8 @@ from sengu.sim.timer import Timer
 from sengu.sim.watch import Watch
 
 CheckResult = Literal["passes", "refused", "wrong", "unfinished", "silent", "unreachable"]
-"""The result of a check. The last three end in a timeout: a reply that lacks the expected string so
-far, no reply, or no connection.
+"""The result of a check. The last three values end in a timeout: a reply that does not contain the
+expected string yet, no reply, or no connection.
 """
 
 _TIMEOUTS: Final = ("unfinished", "silent", "unreachable")
@@ -107,7 +107,7 @@ class HealthCheck(Entity):
 
     @property
     def full_health(self) -> int:
-        """The counter of a server that has passed all recent checks."""
+        """The value of the health counter once a server has passed all recent checks."""
         return self.spec.rise + self.spec.fall - 1
 
     @computed
@@ -145,7 +145,7 @@ class HealthCheck(Entity):
         inter_ns, options = self.spec.inter, self.options
         if finding == "unreachable":
             has_limit = options.timeout_check is not None
-            return connect_timeout_ns(inter_ns, options.timeout_connect, timeout_check=has_limit)
+            return check_connect_timeout(inter_ns, options.timeout_connect, timeout_check=has_limit)
         return inter_ns if options.timeout_check is None else options.timeout_check
 
     # Checks ----------------------------------------------------------------------------------
@@ -178,7 +178,7 @@ class HealthCheck(Entity):
             self._finish("silent" if self.connected else "unreachable")
 
     def _on_result_change(self, finding: CheckResult) -> None:
-        """Apply a new result to future checks, and to the one in progress."""
+        """Apply a changed result to future checks and to the check in progress."""
         previous, self.last_finding = self.last_finding, finding
         now, grid = self.kernel.now, self.ticker.grid
         if not self.in_progress:
@@ -256,7 +256,7 @@ class HealthCheck(Entity):
         self.weight = min(1.0, steps / _WEIGHT_STEPS)
 
     def _schedule(self, next_ns: int) -> None:
-        """Schedule the next check at ``next_ns``, and later ones as if nothing changed."""
+        """Schedule the next check at ``next_ns``, and later ones at the current interval."""
         self.ticker.regrid(Regular(next_ns, self._interval_ns() + self._duration_ns(self.finding)))
 
     def _clear_pending(self) -> None:

@@ -63,7 +63,7 @@ class Proxies:
 
     @property
     def retained_state(self) -> None:
-        """None: health checks refresh all state, so nothing outlives an incident."""
+        """Always None: health checks refresh all state, so nothing persists after an incident."""
 
     def near(self, name: str, host: str) -> Listen:
         """Return the named section on ``host``, or else on the first host that has it."""

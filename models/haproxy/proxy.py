@@ -63,7 +63,7 @@ class CheckedServer(Relay):
         return self.check.times_down if self.spec.on_marked_down else 0
 
     def wait_if_silenced_ns(self, refused_ns: int) -> int:
-        """Return the duration of a connection attempt to a server that refuses, then goes silent.
+        """Return how long a connect takes if the server first refuses and then stops responding.
 
         ``refused_ns`` is the time for which the server refuses connections.
         """

@@ -11,7 +11,7 @@ from sengu.models.base.files.placeholders import is_filled_in
 from sengu.models.base.files.values import TimeSetting, format_seconds, read_int, time_setting
 from sengu.models.haproxy.backends import Backend, ServerLine
 from sengu.models.haproxy.config import backends
-from sengu.models.haproxy.system import connect_timeout_ns
+from sengu.models.haproxy.system import check_connect_timeout
 from sengu.models.patroni.config import PATRONI_FILES, rest_api_ports, timer
 from sengu.models.redis.config import REDIS_FILES, is_multi_master
 from sengu.models.sentinel.config import SENTINEL_FILES
@@ -40,7 +40,7 @@ def _detection_time(backend: Backend, server: ServerLine) -> tuple[float, str]:
     fall = read_int(server.option("fall"), 3)
     connect = time_setting("", backend.setting("timeout", "connect"), inter.value_s, unit="ms")
     has_limit = backend.setting("timeout", "check")
-    wait_s = connect_timeout_ns(inter.value_s, connect.value_s, timeout_check=has_limit)
+    wait_s = check_connect_timeout(inter.value_s, connect.value_s, timeout_check=has_limit)
     longest_s = inter.value_s + fall * wait_s + (fall - 1) * fast.value_s
     values = (
         f"{inter} + fall {fall} × {format_seconds(wait_s)} "
@@ -55,9 +55,9 @@ def _timer(server: ServerLine, name: str, default_s: float) -> TimeSetting:
 
 @rule(
     "warning",
-    "HAProxy detects a silent leader later than Patroni replaces it",
-    happens="There is a new leader, but HAProxy still routes clients to the old one. The health "
-    "checks, not the lease, set the length of the outage.",
+    "Patroni replaces an unresponsive leader before HAProxy detects the failure",
+    happens="There is a new leader, but HAProxy still routes clients to the old one. The length of "
+    "the outage depends on the health checks, not on the lease.",
     source=f"{_MANUAL}#4.2-timeout%20check",
 )
 def proxy_slower_than_lease(deployment: Deployment) -> Iterator[Breach]:
@@ -84,7 +84,7 @@ def proxy_slower_than_lease(deployment: Deployment) -> Iterator[Breach]:
     "error",
     "Clients stay connected to a database that is no longer the leader",
     happens="HAProxy routes only new connections to the new leader. Open connections hang if the "
-    "old host is silent, and their writes are refused if it has become a replica.",
+    "old host is unresponsive, and their writes are rejected if it has become a replica.",
     source="https://github.com/patroni/patroni/issues/421",
 )
 def sessions_stay(deployment: Deployment) -> Iterator[Breach]:
@@ -111,7 +111,7 @@ def sessions_stay(deployment: Deployment) -> Iterator[Breach]:
     source="https://patroni.readthedocs.io/en/latest/rest_api.html",
 )
 def writes_go_to_replicas(deployment: Deployment) -> Iterator[Breach]:
-    """Find backends where several servers pass the check, unless another one is for the leader."""
+    """Find backends where several servers pass the check, if no backend selects the leader."""
     stores_with_leader = {backend.store for backend in _leader_backends(deployment)}
     programs = {"postgresql": (PATRONI_FILES,), "redis": (SENTINEL_FILES, REDIS_FILES)}
     for backend in backends(deployment):
@@ -194,7 +194,7 @@ def _server_options(deployment: Deployment, backend: Backend, *, leads: bool = T
     source="https://patroni.readthedocs.io/en/latest/yaml_configuration.html",
 )
 def check_misses_patroni(deployment: Deployment) -> Iterator[Breach]:
-    """Find checks on another port than ``restapi.listen``, or of a path that Patroni lacks."""
+    """Find checks that use a port other than ``restapi.listen``, or a path unknown to Patroni."""
     ports = rest_api_ports(deployment)
     for backend in backends(deployment) if ports else ():
         check = backend.check
@@ -218,7 +218,7 @@ def check_misses_patroni(deployment: Deployment) -> Iterator[Breach]:
     source=f"{_MANUAL}#5.2-check",
 )
 def servers_not_checked(deployment: Deployment) -> Iterator[Breach]:
-    """Find backends with several servers of a data store, of which one has no ``check``."""
+    """Find multi-server database backends in which a server has no ``check``."""
     for backend in backends(deployment):
         unchecked = [
             server
@@ -241,7 +241,7 @@ def servers_not_checked(deployment: Deployment) -> Iterator[Breach]:
 
 @rule(
     "error",
-    "HAProxy expects HTTP from the clients of a database",
+    "HAProxy uses HTTP mode for a database",
     happens="It rejects the database protocol, so no client can connect.",
     source=f"{_MANUAL}#4.2-mode",
 )
@@ -257,7 +257,7 @@ def database_behind_http(deployment: Deployment) -> Iterator[Breach]:
 
 @rule(
     "error",
-    "HAProxy does not know a server that may become the leader",
+    "A server that may become the leader is missing from HAProxy",
     happens="After a failover to this server, HAProxy has no route to it. Writes fail until an "
     "operator adds it.",
     source=f"{_MANUAL}#4.2-server",

@@ -71,7 +71,8 @@ class ListenSpec(StrictModel):
     """The number of consecutive successful checks that mark it up again."""
     init_state: Literal["fully-up", "up", "down", "fully-down"] = "up"
     """The state of a server when HAProxy starts: `up` until one check fails, or `down` until one
-    passes. With `fully-`, it takes `fall` or `rise` checks. Requires HAProxy 3.1.
+    passes. With the prefix `fully-`, the state changes only after `fall` or `rise` checks. Requires
+    HAProxy 3.1 or later.
     """
     on_marked_down: Literal["shutdown-sessions"] | None = None
     """Close the connections to a server that is marked down. Default: they stay open"""
@@ -102,7 +103,7 @@ _SUPPORTED_BLOCKS: Final = {
     "mysql-check": "mysql group_replication galera",
     "pgsql-check": "postgresql",
 }
-"""The blocks whose servers understand each check. Checks not listed work with any server."""
+"""The blocks whose servers support each check. Checks not listed work with any server."""
 
 
 class HaproxySpec(StrictModel):
@@ -117,11 +118,11 @@ class HaproxySpec(StrictModel):
     )
     short_form: ClassVar[tuple[str, ...] | None] = ("hosts",)
     hosts: tuple[Name, ...] = Field(min_length=1, examples=[["a", "b"]])
-    """The hosts that run it: dedicated ones, or those of its clients."""
+    """The hosts that run HAProxy: dedicated hosts, or the clients' own."""
     timeout_connect: PositiveDuration
     """The timeout for connecting to a server."""
     timeout_server: PositiveDuration
-    """How long a server may be silent before its connection is closed."""
+    """How long a server may be unresponsive before its connection is closed."""
     timeout_check: PositiveDuration | None = None
     """The timeout for the reply to a check, once connected. Default: the rest of `inter`"""
     retries: int = Field(default=3, ge=0)
@@ -131,14 +132,14 @@ class HaproxySpec(StrictModel):
     restart: SupervisorDelay = None
 
     def programs(self, name: str, hosts: Iterable[str]) -> Iterator[PlacedProgram]:
-        """Yield its programs, each with its host."""
+        """Yield each of its processes with the host that runs it."""
         backends = " and ".join(section.of for section in self.listen.values())
         for index, host in enumerate(self.hosts):
             text = f"HAProxy {name}, routes to {backends}"
             yield PlacedProgram(HAPROXY, ("hosts", index), "haproxy", host, text)
 
     def check_references(self, design: DesignSpec, place: Place) -> None:
-        """Raise FieldError unless each section routes to servers that understand its check."""
+        """Raise FieldError unless each section routes to servers that support its check."""
         name, proxies = str(place[-1]), design.haproxy
         for index, host in enumerate(self.hosts):
             other = earlier_block_on(

@@ -1,4 +1,4 @@
-"""System record of HAProxy: labels and timeline lanes, and proposed changes."""
+"""System descriptor for HAProxy: labels, timeline lanes and proposed changes."""
 
 from __future__ import annotations
 
@@ -17,7 +17,7 @@ if TYPE_CHECKING:
 _Time = TypeVar("_Time", int, float)
 
 
-def connect_timeout_ns(inter: _Time, timeout_connect: _Time, *, timeout_check: object) -> _Time:
+def check_connect_timeout(inter: _Time, timeout_connect: _Time, *, timeout_check: object) -> _Time:
     """Return the connect timeout of a health check.
 
     ``timeout_check`` is truthy if ``timeout check`` is set. Source: ``src/check.c``, and ``timeout

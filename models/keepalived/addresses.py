@@ -85,7 +85,7 @@ def _make_script_check(
 
 
 def _build_lane(instance: VrrpInstance, group: str) -> Lane:
-    """Return the timeline lane of one host: whether it holds the address, alone or not."""
+    """Return a host's timeline lane: whether it holds the address, and whether others do too."""
 
     def state() -> str:
         if instance.has_address:

@@ -43,7 +43,7 @@ __all__ = [
     "TRACKED",
     "TRACKS",
     "Instance",
-    "hosts_of",
+    "find_hosts",
     "instances",
     "instances_of_first_address",
 ]
@@ -146,7 +146,7 @@ def instances_of_first_address(deployment: Deployment) -> list[Instance]:
 
 
 def _priorities(draft: Draft, sharing: list[Instance], hosts: list[str]) -> Sourced:
-    """Return the priority of each host; one without a file ranks below the others.
+    """Return the priority of each host; a host without a file gets the lowest.
 
     A design allows at most 254, so a priority of 255 pushes the next ones down.
     """
@@ -163,7 +163,7 @@ def _priorities(draft: Draft, sharing: list[Instance], hosts: list[str]) -> Sour
 
 
 def _higher_prio_advert_option(draft: Draft, sharing: list[Instance]) -> dict[str, Sourced]:
-    """Return the option if it is on for every host that may have to yield the address.
+    """Return ``higher_prio_send_advert`` if it is on for every host that may have to yield.
 
     It defaults to the global setting, and strict mode clears it (``vrrp_complete_instance``).
     """

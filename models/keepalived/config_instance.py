@@ -34,13 +34,13 @@ class Instance:
 
     @property
     def router(self) -> str:
-        """Its ``virtual_router_id``."""
+        """The instance's ``virtual_router_id``."""
         line = self.line.last("virtual_router_id")
         return line.value if line else ""
 
     @property
     def starts_as_master(self) -> bool:
-        """Whether it has ``state MASTER``."""
+        """Whether the instance has ``state MASTER``."""
         state = self.line.last("state")
         return state is not None and state.value == "MASTER"
 
@@ -60,7 +60,7 @@ class Instance:
 
     @property
     def is_filled_in(self) -> bool:
-        """Whether the settings of the election are free of placeholders."""
+        """Whether the election settings contain no placeholders."""
         words = ("state", "priority", "virtual_router_id", "advert_int")
         lines = (self.line.last(word) for word in words)
         return all(map(is_filled_in, (*lines, *self.weights.values())))

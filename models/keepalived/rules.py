@@ -57,7 +57,7 @@ def nopreempt_without_effect(deployment: Deployment) -> Iterator[Breach]:
 @rule(
     "notice",
     "Several hosts have the same priority for one address",
-    happens="Which of them holds it is a matter of timing. When two start or take over at the same "
+    happens="Timing decides which host holds the address. When two start or take over at the same "
     "moment, both hold the address for about a second, and connections break twice.",
     source="https://github.com/acassen/keepalived/issues/1515",
 )
@@ -73,7 +73,7 @@ def equal_priority(deployment: Deployment) -> Iterator[Breach]:
                     mark,
                     values,
                     "a different priority on each host, and state BACKUP and nopreempt on all, "
-                    "so that the address stays when a host comes back",
+                    "so that the address does not move when a host returns",
                 )
                 break
 
@@ -82,7 +82,7 @@ def equal_priority(deployment: Deployment) -> Iterator[Breach]:
     "error",
     "The address stays on a host whose check fails",
     happens="A failed script only lowers the priority, and no other host takes over. Clients keep "
-    "going to the host whose HAProxy or database is dead, until an operator acts.",
+    "connecting to the host whose HAProxy or database is dead, until an operator intervenes.",
     source="https://github.com/acassen/keepalived/issues/2599",
 )
 def weight_moves_nothing(deployment: Deployment) -> Iterator[Breach]:
@@ -104,12 +104,15 @@ def weight_moves_nothing(deployment: Deployment) -> Iterator[Breach]:
             ):
                 highest = max(other.max_priority for other in others)
                 values = (
-                    f"{instance.name}: {weight}: {lowest} is left, and the others have {highest}"
+                    f"{instance.name}: {weight}: priority drops to {lowest}, and the others have "
+                    f"{highest}"
                 )
             else:
                 continue
             yield Breach(
-                line.mark, values, "no weight: a host whose script fails then releases the address"
+                line.mark,
+                values,
+                "no weight, so that a host whose script fails releases the address",
             )
 
 
@@ -121,7 +124,7 @@ def weight_moves_nothing(deployment: Deployment) -> Iterator[Breach]:
     source=_MANUAL,
 )
 def nothing_tracked(deployment: Deployment) -> Iterator[Breach]:
-    """Find a ``vrrp_script`` that is untracked or undefined, or none at all beside HAProxy."""
+    """Find a ``vrrp_script`` that is untracked or undefined, or HAProxy without one."""
     # Scripts may be defined in another file of the same host.
     defined = {
         line.value
@@ -140,7 +143,7 @@ def nothing_tracked(deployment: Deployment) -> Iterator[Breach]:
         ]
         if missing and not config.unread and not defined & {entry.words[0] for entry in missing}:
             name = missing[0].words[0]
-            values = f"track_script {name}, and no vrrp_script has that name"
+            values = f"track_script {name}, but no vrrp_script has that name"
             instead = f'vrrp_script {name} {{ script "..." }}'
             yield Breach(missing[0].mark, values, instead + _script_security_advice(config))
         if any(entry.inside or entry.value for entry in tracks) or not instances:
@@ -165,7 +168,7 @@ _TRACK_HAPROXY: Final = (
 
 
 def _script_security_advice(config: Config) -> str:
-    """Return the advice on the options that keepalived 2 needs to run scripts without a warning."""
+    """Return advice on the options that keepalived 2 needs to run scripts without a warning."""
     global_defs = config.root.at("global_defs")
     words = ("enable_script_security", "script_user")
     missing = [word for word in words if global_defs is None or global_defs.last(word) is None]

@@ -41,8 +41,8 @@ class TrackScriptSpec(StrictModel):
     of: Name
     """The local program to check: a `haproxy` block, a data store or an application."""
     asks: Literal["alive", "answers", "role:master"] = "alive"
-    """The condition to check: the process exists (`killall -0`), it responds, or the data store's
-    server is the master.
+    """What the script checks: that the process exists (`killall -0`), that it responds, or that the
+    local server is the master.
     """
     interval: PositiveDuration = from_seconds(1)
     """The time between two runs."""
@@ -53,8 +53,8 @@ class TrackScriptSpec(StrictModel):
     rise: int = Field(default=1, ge=1)
     """The number of consecutive successes that mark it as passing again."""
     weight: int = Field(default=0, ge=-253, le=253)
-    """The adjustment of the priority: a positive weight applies while the script passes, a negative
-    one while it fails. With 0, a host whose script fails releases the address.
+    """The amount added to the priority. A positive weight applies while the script passes, a
+    negative one while it fails. With 0, a host whose script fails releases the address.
     """
 
 
@@ -73,7 +73,7 @@ class VrrpInstanceSpec(StrictModel):
     priority: dict[Name, Annotated[int, Field(ge=1, le=254)]] = Field(
         min_length=2, examples=[["a", "b"]]
     )
-    """The `priority` of each host on which it runs, such as `{lb1: 101, lb2: 100}`."""
+    """The `priority` of each host that runs keepalived, such as `{lb1: 101, lb2: 100}`."""
     state: dict[Name, Literal["MASTER", "BACKUP"]] = Field(default={})
     """The initial `state` of individual hosts. It has no effect: every host waits for three
     advertisements when keepalived starts. Default: `BACKUP`
@@ -119,7 +119,7 @@ class VrrpInstanceSpec(StrictModel):
         return list(self.priority)
 
     def programs(self, name: str, hosts: Iterable[str]) -> Iterator[PlacedProgram]:
-        """Yield its programs, each with its host."""
+        """Yield each of its processes with the host that runs it."""
         for host in self.priority:
             yield PlacedProgram(
                 KEEPALIVED, ("priority", host), "keepalived", host, f"keepalived {name}"

@@ -1,4 +1,4 @@
-"""System record of keepalived: labels and timeline lanes."""
+"""System descriptor for keepalived: labels and timeline lanes."""
 
 from __future__ import annotations
 

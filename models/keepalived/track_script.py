@@ -50,7 +50,7 @@ class TrackScript(Entity):
 
     @property
     def weight(self) -> int:
-        """Its current contribution to the priority."""
+        """The script's current contribution to the priority."""
         return self.spec.weight if self.is_passing == (self.spec.weight > 0) else 0
 
     def _should_run(self) -> bool:

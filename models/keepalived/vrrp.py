@@ -81,7 +81,7 @@ class VrrpInstance(Entity):
 
     @property
     def host(self) -> str:
-        """The name of its host."""
+        """The name of the instance's host."""
         return self.process.host.name
 
     @computed
@@ -91,7 +91,7 @@ class VrrpInstance(Entity):
         return min(max(total, 1), 254)
 
     def outranks(self, other: VrrpInstance) -> bool:
-        """Return whether it wins against ``other``. On a tie, the higher IP address wins.
+        """Return whether the instance wins against ``other``. On a tie, the higher IP address wins.
 
         IP addresses are assumed to be in the order of the host names.
         """
@@ -112,7 +112,7 @@ class VrrpInstance(Entity):
 
     @property
     def leaders(self) -> tuple[VrrpInstance, ...]:
-        """The masters whose advertisements keep it a backup."""
+        """The masters whose advertisements keep this instance in the backup state."""
         accepts_any = self.spec.nopreempt
         return tuple(
             master for master in self.masters if accepts_any or master.priority >= self.priority
@@ -120,7 +120,7 @@ class VrrpInstance(Entity):
 
     @property
     def rivals(self) -> tuple[VrrpInstance, ...]:
-        """The other masters that it hears while it is a master itself."""
+        """The other masters whose advertisements it receives while it is a master."""
         return self.masters if self.role == "MASTER" and self.process.running else ()
 
     # As a backup -----------------------------------------------------------------------------
@@ -172,7 +172,7 @@ class VrrpInstance(Entity):
     # As a master -----------------------------------------------------------------------------
 
     def _ranked_rivals(self) -> tuple[tuple[VrrpInstance, bool], ...]:
-        """Return each rival and whether it outranks this one, which can change at any time."""
+        """Return each rival master, and whether it currently outranks this instance."""
         return tuple((rival, rival.outranks(self)) for rival in self.rivals)
 
     def _await_rival(self, ranked: tuple[tuple[VrrpInstance, bool], ...]) -> None:
@@ -250,7 +250,7 @@ class VrrpInstance(Entity):
         self.has_address = self.has_address and not self.resigned and not self.process.host.down
 
     def resumed(self, paused_ns: int) -> None:
-        """Read the queued advertisements, and send its own if that is overdue.
+        """Read the queued advertisements, and send an advertisement if one is overdue.
 
         Only a stopped process has any queued. When a paused machine resumes, the rival receives the
         overdue advertisement first and steps down silently, so nothing corrects the clients' ARP

@@ -71,7 +71,7 @@ def add_control_plane(draft: Draft, origin: str) -> None:
 
 
 def _grace_period(draft: Draft) -> dict[str, Sourced]:
-    """Return the shorter default of Kubernetes before 1.32, if all listed nodes are that old."""
+    """Return the shorter default grace period if all listed nodes are older than 1.32."""
     nodes = [node for config in draft.deployment.of(KUBECTL) for node in config.root.each("node")]
     versions = [re.match(r"v1\.(\d{1,3})\b", node.words[3]) for node in nodes]
     if nodes and all(version and int(version[1]) < 32 for version in versions):
@@ -86,7 +86,7 @@ def add_service(draft: Draft, store: str, origin: str) -> None:
 
 
 def _place_pods(draft: Draft) -> None:
-    """Assign pods to zones, as far as the files show them.
+    """Assign pods to the zones that the files specify.
 
     Each pod is a host in the design. Pods on one node share a site named after it, which fails as a
     whole.
@@ -145,7 +145,7 @@ def _assume_zones(draft: Draft, sets: list[PodSet], pods: list[str], servers: li
             f"separates them, so all are simulated in one zone. {reason}"
         )
     elif spread and not pinned:
-        draft.omitted.append(f"whether three zones have capacity, as is assumed. {reason}")
+        draft.omitted.append(f"whether three zones have capacity; this is assumed. {reason}")
 
 
 def _read_kubectl(text: str, name: str) -> Directive:

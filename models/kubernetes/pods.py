@@ -69,7 +69,7 @@ class PodSet:
     called: str
     apart: Spread = ()
     zones: tuple[Directive, ...] = ()
-    remedy: str = f"podAntiAffinity that is required, with topologyKey: {NODE}"
+    remedy: str = f"required podAntiAffinity with topologyKey: {NODE}"
     more: str = ""
     hands_over: str = ""
     labels: Mapping[str, str] = field(default_factory=dict)
@@ -83,7 +83,7 @@ class PodSet:
 
     @property
     def spreads_over_zones(self) -> bool:
-        """Whether they are spread over zones where possible."""
+        """Whether the pods are spread across zones where possible."""
         return any(key in _ZONES for key, _ in self.apart)
 
 

@@ -29,8 +29,9 @@ _SCHEDULING: Final = f"{_DOCS}/concepts/scheduling-eviction/assign-pod-node/"
 @rule(
     "warning",
     "A database with one pod is down until its node is back",
-    happens="No other pod can take over, and this one is not replaced while its node is silent. "
-    "Draining the node blocks on the disruption budget, or causes an outage if there is none.",
+    happens="No other pod can take over, and this one is not replaced while its node is "
+    "unreachable. Draining the node blocks on the disruption budget, or causes an outage if there "
+    "is none.",
     source=f"{_DOCS}/tasks/run-application/force-delete-stateful-set-pod/",
 )
 def single_instance(deployment: Deployment) -> Iterator[Breach]:
@@ -69,7 +70,7 @@ def pods_without_sentinel(deployment: Deployment) -> Iterator[Breach]:
     source="https://github.com/cloudnative-pg/charts/blob/main/charts/cluster/templates/cluster.yaml",
 )
 def chart_drops_value(deployment: Deployment) -> Iterator[Breach]:
-    """Find keys under ``cluster`` that CloudNativePG's chart 0.8.1 does not know."""
+    """Find keys under ``cluster`` that CloudNativePG's chart 0.8.1 ignores."""
     for pods in pod_sets(deployment):
         for line in pods.dropped:
             key = line.words[0]
@@ -91,7 +92,7 @@ _CHART_ALTERNATIVES: Final = {
     "error",
     "Pods that start at the same time each become a master",
     happens="A pod that finds no Sentinel and no saved sentinel.conf makes itself the master. "
-    "After a restart of all pods several remain masters and accept writes. This is not simulated.",
+    "After all pods restart, several remain masters and accept writes. This is not simulated.",
     source="https://github.com/bitnami/charts/blob/main/bitnami/redis/templates/scripts-configmap.yaml",
 )
 def pods_start_as_masters(deployment: Deployment) -> Iterator[Breach]:
@@ -109,7 +110,7 @@ def _replicated_sets(deployment: Deployment) -> Iterator[PodSet]:
 
 @rule(
     "warning",
-    "All pods of this cluster may run on one node",
+    "All pods of this cluster can be scheduled on the same node",
     happens="The loss of that node takes down the primary and all replicas.",
     source=_SCHEDULING,
 )
@@ -138,9 +139,9 @@ def pods_apart_if_possible(deployment: Deployment) -> Iterator[Breach]:
 
 @rule(
     "warning",
-    "All pods of this cluster must run in one zone",
-    happens="The loss of that zone takes down all of them. Their volumes are in it, so none can "
-    "start elsewhere.",
+    "All pods of this cluster are restricted to one zone",
+    happens="The loss of that zone takes down all of them. Their volumes are in that zone, so none "
+    "can start elsewhere.",
     source=_SCHEDULING,
 )
 def pods_in_one_zone(deployment: Deployment) -> Iterator[Breach]:
@@ -188,7 +189,7 @@ def pods_on_one_node(deployment: Deployment) -> Iterator[Breach]:
 
 @rule(
     "error",
-    "No node with these pods can be drained",
+    "Nodes that run these pods cannot be drained",
     happens="The budget allows no eviction, so kubectl drain retries forever and node upgrades "
     "stall.",
     source=f"{_DOCS}/tasks/run-application/configure-pdb/",

@@ -89,14 +89,14 @@ class KubeProxy(Entity):
             self.refused |= api_state == "down"
 
     def _relist_time_ns(self) -> int:
-        """Return when it relists: one backoff after a restarted API server rejects its watch."""
+        """Return when kube-proxy relists: a backoff after a restarted server rejects its watch."""
         at_ns, backoffs_ns = self.lost_ns, self._backoffs_ns()
         while at_ns < self.kernel.now:
             at_ns += next(backoffs_ns)
         return at_ns + next(backoffs_ns)
 
     def _reconnect_time_ns(self) -> int:
-        """Return when it reconnects after a network outage; a ping timeout closes its watch."""
+        """Return when kube-proxy reconnects after an outage; a ping timeout closes its watch."""
         now, backoffs_ns = self.kernel.now, self._backoffs_ns()
         ping_ns = self.lost_ns + self.kernel.stream(self.path, "ping").between(0, _READ_IDLE_NS)
         if now <= ping_ns + _PING_TIMEOUT_NS:

@@ -1,4 +1,4 @@
-"""The control plane of a Kubernetes cluster, as far as failovers depend on it."""
+"""Options of a Kubernetes control plane that affect failovers."""
 
 from __future__ import annotations
 
@@ -31,7 +31,7 @@ class KubernetesSpec(StrictModel):
     restart: SupervisorDelay = None
 
     def programs(self, name: str, hosts: Iterable[str]) -> Iterator[PlacedProgram]:
-        """Yield its programs, each with its host."""
+        """Yield each of its processes with the host that runs it."""
         for number, host in enumerate(self.control_plane):
             place = ("control-plane", number)
             yield PlacedProgram(KUBERNETES, place, "kube-apiserver", host, "API server, etcd")

@@ -1,4 +1,4 @@
-"""System record of a control plane: labels and timeline lanes."""
+"""System descriptor for a Kubernetes control plane: labels and timeline lanes."""
 
 from __future__ import annotations
 

@@ -95,7 +95,7 @@ class AckedWrites:
         self.count_losses()
 
     def revert_to(self, server: Transactions) -> None:
-        """Make ``server`` authoritative again. The writes that it has no longer count as lost."""
+        """Make ``server`` authoritative again, and stop counting its writes as lost."""
         gtids = server.received_gtids()
         for stream in self._streams():
             count = gtids.count(stream)

@@ -179,7 +179,7 @@ def _read(text: str, name: str) -> Directive:
 
 
 def group_servers(deployment: Deployment) -> list[Directive]:
-    """Return the members of a group: by their options, or all servers if a group is implied."""
+    """Return the servers configured as group members, or all if a group is implied."""
     members = group_members(deployment)
     return (
         [*mysql_servers(deployment)] if len(members) < 2 and implies_group(deployment) else members
@@ -204,7 +204,7 @@ def routed_groups(deployment: Deployment) -> list[Directive]:
 
 
 def is_managed(deployment: Deployment) -> bool:
-    """Return whether mysqlfailover or Orchestrator runs. One without settings needs a my.cnf."""
+    """Return whether mysqlfailover or Orchestrator runs; it needs settings or a my.cnf."""
     managers = [
         c for c in deployment.configs if c.program.block in ("mysqlfailover", "orchestrator")
     ]
@@ -244,7 +244,7 @@ def _listen_addresses(deployment: Deployment) -> Iterator[Address]:
 
 
 def is_on(line: Directive) -> bool:
-    """Return whether a line enables its option; a bare name does."""
+    """Return whether a line enables its option; a name without a value counts as on."""
     return len(line.words) == 1 or is_enabled(line)
 
 

@@ -54,7 +54,7 @@ _REPLICA: Final = re.compile(r"slave|replica(?!t)")
 
 
 def _locate(inventory: Inventory) -> None:
-    """Add the source and its replicas: the server of each file, and those that others name.
+    """Add the source and its replicas: servers with a file, and those named in other files.
 
     If no file names the source, it is the first server that is not read-only. Group Replication and
     Galera have no source, and are located elsewhere.
@@ -108,7 +108,7 @@ def _report_sources(roster: Roster, source: str) -> None:
 
 
 def _drop_unrelated_servers(roster: Roster) -> None:
-    """Drop servers that no option or list ties to the others, such as Orchestrator's backend."""
+    """Drop servers that are unrelated to the others, such as Orchestrator's backend."""
     unlisted = (
         server for server in roster.servers if not server.lines[1:] and server.first is None
     )
@@ -168,7 +168,7 @@ def _add(draft: Draft) -> None:
         if is_named or is_set_up or any(map(_REPLICATION_OPTION.search, names)):
             draft.guesses.append("that an operator promotes a replica")
         elif sections:
-            draft.uncertain.append("the kind of cluster (no file says how MySQL replicates)")
+            draft.uncertain.append("the kind of cluster (no file shows how MySQL replicates)")
 
 
 def _semi_sync_lines(server: Directive, *sides: str) -> list[Directive]:
@@ -179,7 +179,7 @@ def _semi_sync_lines(server: Directive, *sides: str) -> list[Directive]:
 
 
 def simulated_version(deployment: Deployment) -> Version:
-    """Return the simulated version nearest to the deployed one; 5.7 stands for MariaDB."""
+    """Return the simulated version nearest to the deployed one; MariaDB maps to 5.7."""
     sections = [*mysql_servers(deployment)]
     if any(is_mariadb(deployment, server) for server in sections):
         return "5.7"
@@ -257,7 +257,7 @@ def net_timeout_line(server: Directive) -> Directive | None:
 
 
 def net_timeout_name(deployment: Deployment | None) -> str:
-    """Return the new name from 8.0.26 on, and otherwise the old one, which all versions know."""
+    """Return the option's new name since 8.0.26, else the old one, which all versions accept."""
     is_new = deployment is not None and deployment.older("mysql", "8.0.26") is False
     return "replica_net_timeout" if is_new else "slave_net_timeout"
 
@@ -270,7 +270,7 @@ def _iter_edits(deployment: Deployment, path: Sequence[str], value: str) -> Iter
 
 
 def _iter_commands(values: Values, deployment: Deployment | None) -> Iterator[str]:
-    """Yield commands that set the timeout, and the heartbeat, which does not follow it.
+    """Yield commands that set the timeout and the heartbeat, which is not adjusted with it.
 
     Source: "CHANGE REPLICATION SOURCE TO", SOURCE_HEARTBEAT_PERIOD.
     """

@@ -32,7 +32,7 @@ if TYPE_CHECKING:
 
 
 def attempt_ns(syns_ns: tuple[int, ...], timeout_ns: int) -> int:
-    """Return the duration of an attempt on a silent master in ns, capped at ``timeout_ns``.
+    """Return how long a connect to an unresponsive master takes, at most ``timeout_ns``.
 
     After the last SYN, Linux waits twice the previous gap. That makes 127 s in total, or 131 s with
     the linear retries of Linux 6.5 (``tcp_syn_retries`` and ``tcp_syn_linear_timeouts`` in
@@ -130,7 +130,7 @@ class IoThread(Entity):
 
     @computed
     def flows(self) -> bool:
-        """Whether the master's events arrive now."""
+        """Whether the thread is receiving the master's events."""
         master = self.server.master
         return (
             self.running == "Yes"
@@ -149,7 +149,7 @@ class IoThread(Entity):
 
     @property
     def _is_broken(self) -> bool:
-        """Whether it has detected the loss of its connection, by a close or a timeout."""
+        """Whether the thread has detected the loss of its connection, by a close or a timeout."""
         if self.running != "Yes" or not self.server.process.running:
             return False
         closed = self._path_state == "open" and self.tcp_carries and not self._is_same_peer
@@ -244,7 +244,7 @@ class IoThread(Entity):
         self.server.start_receiving()
 
     def _has_transactions_lost_by(self, master: MySqlServer) -> bool:
-        """Return whether this replica has transactions of the master that the master has lost.
+        """Return whether this replica has transactions that its master has lost.
 
         Since 5.6.23 and 5.7.6, such a replica is rejected (mysql bug 72635). If the master has
         already reused the lost numbers, however, the mismatch goes unnoticed, and the replica skips

@@ -67,7 +67,7 @@ SERVER_LINES: Final = (
     LogLine("refuses-file", "{program}: unknown variable '{option...}'", "refused"),
     LogLine("refuses-file", "unknown option '{option...}'", "refused"),
 )  # fmt: skip
-"""The lines of every server, including group members."""
+"""The log patterns common to all servers, including group members."""
 
 STOPS: Final = LogLine(
     "stops", "Received SHUTDOWN from user {user...}. Shutting down", "ordered", at="stopped",

@@ -30,7 +30,7 @@ def _binlog_servers(deployment: Deployment) -> Iterator[Directive]:
 
 @rule(
     "warning",
-    "A power loss discards writes that replicas already have",
+    "After a power loss, the master lacks writes that its replicas have",
     happens="The end of the binary log or of the InnoDB log is not on disk yet. The master "
     "restarts without these writes, and diverges from its replicas.",
     source="https://mariadb.com/docs/server/server-management/server-monitoring-logs/binary-log/"
@@ -95,8 +95,8 @@ def _enabled_side(server: Directive, side: str) -> Directive | None:
 @rule(
     "notice",
     "A replica skips errors and diverges from its master",
-    happens="Transactions that it cannot apply are dropped without a warning. After a failover to "
-    "this replica, they are missing for good.",
+    happens="Transactions that it cannot apply are silently dropped. After a failover to "
+    "this replica, they are lost permanently.",
     source="https://dev.mysql.com/doc/refman/8.0/en/replication-options-replica.html"
     "#sysvar_replica_skip_errors",
 )
@@ -129,20 +129,20 @@ def same_server_id(deployment: Deployment) -> Iterator[Breach]:
             yield Breach(
                 line.mark,
                 values,
-                "a unique number for each server; if one is a copy of the other, also delete its "
-                "auto.cnf, which has the same server_uuid",
+                "a unique server_id for each server; on a cloned server, also delete auto.cnf, "
+                "which has the same server_uuid",
             )
 
 
 @rule(
     "error",
-    "The loaded semi-sync plugin does not know these options",
+    "The loaded semi-sync plugin does not support these options",
     happens="MySQL does not start: unknown variable. With the `loose_` prefix it starts, and "
     "silently replicates asynchronously.",
     source="https://dev.mysql.com/doc/refman/8.0/en/replication-semisync-installation.html",
 )
 def plugin_has_other_words(deployment: Deployment) -> Iterator[Breach]:
-    """Find options of the other plugin. The fix uses the new names; the old are deprecated."""
+    """Find semi-sync options that the loaded plugin lacks. The fix uses the newer names."""
     for server in _binlog_servers(deployment):
         for side, other in SYNONYM.items():
             line = server.last(f"rpl-semi-sync-{side}-enabled")

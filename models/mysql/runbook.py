@@ -157,7 +157,7 @@ class MySqlRunbook(RunbookOf[MySqlStore]):
         return [f'{_cli(master)} -e "{query}"']
 
     def drop_clients(self, old: Server) -> None:
-        """KILL the clients' connections, which read_only alone leaves open."""
+        """Kill the client connections, which ``read_only`` leaves open."""
         server = self.store.servers[old.address]
         list_command = f'{_cli(server)} -Ne "{CLIENTS}"'
         self.execute(server.kill_connections, f'{_cli(server)} --force <<< "$({list_command})"')

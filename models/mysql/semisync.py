@@ -73,7 +73,7 @@ class SemiSync(Entity):
 
     @property
     def _slaves(self) -> list[MySqlServer]:
-        """Its replicas that have semi-sync enabled."""
+        """The server's replicas that have semi-sync enabled."""
         slaves = (server for server in self.server.group if server.master is self.server)
         return [slave for slave in slaves if slave.spec.rpl_semi_sync_slave_enabled]
 
@@ -108,7 +108,7 @@ class SemiSync(Entity):
 
     @property
     def _logs_replicated_writes(self) -> bool:
-        """Whether it is a replica that logs applied transactions which nothing acknowledges."""
+        """Whether it is a replica that logs applied transactions, which are never acknowledged."""
         spec = self.server.spec
         waits_forever = spec.rpl_semi_sync_master_timeout == "infinite"
         is_slave = self.server.master is not None

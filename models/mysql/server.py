@@ -71,12 +71,12 @@ class MySqlServer(Transactions):
 
     @property
     def is_master(self) -> bool:
-        """Whether it has no configured master."""
+        """Whether the server has no configured master."""
         return self.master is None
 
     @property
     def listening(self) -> bool:
-        """Whether its port is open, which it is not during crash recovery."""
+        """Whether the server's port is open, which it is not during crash recovery."""
         return self.process.listening and not self.recovery.running
 
     @property
@@ -86,25 +86,25 @@ class MySqlServer(Transactions):
 
     @property
     def can_become_master(self) -> bool:
-        """Whether it is a replica that may be promoted."""
+        """Whether the server is a replica that may be promoted."""
         return self.listening and not self.is_master and self.is_eligible
 
     @property
     def display_state(self) -> str:
-        """Its role, ``recovering``, or ``read-only`` for a master that rejects writes."""
+        """The server's role, ``recovering``, or ``read-only`` for a master that rejects writes."""
         if self.recovery.running:
             return "recovering"
         return "read-only" if self.is_master and self.read_only else self.role
 
     @property
     def errant_inputs(self) -> Hashable:
-        """The state on which its errant transactions depend."""
+        """The state that determines which of its transactions are errant."""
         written = self.attempted_per_s > 0
         return self.master, self.process.incarnation, self.read_only, written, self.sql_running
 
     @property
     def accepts_writes(self) -> bool:
-        """Whether it acknowledges writes, and is a master or has clients that write to it.
+        """Whether it acknowledges writes, as a master or as a replica that clients write to.
 
         A replica that is not read-only executes writes too, so its clients take it for the master.
         A server promoted with a latent fault, such as configuration drift, rejects writes until
@@ -234,11 +234,11 @@ class MySqlServer(Transactions):
         return max(waits_ns, self.sql_lag_ns()) if self.receiving else waits_ns
 
     def missing_sources(self, other: MySqlServer) -> int:
-        """Return the number of sources from which ``other`` has applied more transactions."""
+        """Count the sources from which ``other`` has applied more transactions."""
         return len(other.executed_gtids().sources_ahead_of(self.executed_gtids()))
 
     def errant_sources(self, others: tuple[MySqlServer, ...]) -> int:
-        """Return the number of sources of errant transactions, which none of ``others`` has.
+        """Count the sources of errant transactions, which none of ``others`` has.
 
         This server's current master is not counted.
         """
@@ -249,7 +249,7 @@ class MySqlServer(Transactions):
         return len(sources - {self.master.address} if self.master is not None else sources)
 
     def rebuild_from(self, master: MySqlServer) -> None:
-        """Clone it from ``master`` as a replica, discarding any extra transactions."""
+        """Rebuild the server as a clone of ``master``, discarding any extra transactions."""
         self.stop_receiving()
         self.acked_writes.count_losses()
         cloned = master.executed_gtids()
@@ -267,7 +267,7 @@ class MySqlServer(Transactions):
         self.record("read_only", value="ON" if read_only else "OFF")
 
     def kill_connections(self) -> None:
-        """KILL all client connections, as a hook script or an operator might."""
+        """Kill all client connections, as a hook script or an operator would."""
         self.disconnections += 1
         self.record("connections-killed")
         self.acked_writes.count_losses()
@@ -294,7 +294,7 @@ class MySqlServer(Transactions):
 
     @property
     def _has_all_clients(self) -> bool:
-        """Whether clients have adopted this server's data, although it was not promoted.
+        """Whether all clients write to this server although it was not promoted.
 
         They write to a replica while no master serves, and leave it when the master returns.
         """

@@ -107,12 +107,14 @@ class MySqlSpec(StrictModel):
     skip_slave_start: YesNo = False
     """After a restart, a replica does not replicate until an operator starts it."""
     slave_net_timeout: PositiveDuration | None = None
-    """How long a master may be silent before its replica reconnects. Default: `60s`, in 5.6 `1h`"""
+    """How long a master may be unresponsive before its replica reconnects. Default: `60s` (`1h` in
+    5.6)
+    """
     master_connect_retry: PositiveDuration = from_seconds(60)
     """Interval between a replica's connection attempts."""
     master_retry_count: int = Field(default=86400, ge=1)
-    """The number of connection attempts after which a replica gives up. Default: `86400`, in 8.4
-    `10`
+    """The number of connection attempts after which a replica gives up. Default: `86400` (`10` in
+    8.4)
     """
     rpl_semi_sync_master_enabled: YesNo = False
     """Make each commit wait until a replica has received it."""
@@ -131,21 +133,21 @@ class MySqlSpec(StrictModel):
     asynchronous replication as soon as too few are left.
     """
     sync_binlog: int | None = Field(default=None, ge=0)
-    """The number of commits between syncs of the binary log; 0 for never. Default: `1`, in 5.6 `0`
+    """The number of commits between syncs of the binary log; 0 for never. Default: `1` (`0` in 5.6)
     """
     innodb_flush_log_at_trx_commit: Literal[0, 1, 2] = 1
     """When InnoDB syncs its log, which determines how many commits a crash loses."""
     max_connections: int = Field(default=151, ge=1)
     """The maximum number of clients that can wait for an acknowledgement at once."""
     io_thread_lag: DistributionField = THREAD_LAG
-    """Time from a commit to the replica's relay log. The default is a guess."""
+    """Time from a commit to the replica's relay log. The default is an estimate."""
     sql_thread_lag: DistributionField = THREAD_LAG
-    """Time from the relay log to the replica's tables. The default is a guess."""
+    """Time from the relay log to the replica's tables. The default is an estimate."""
     crash_recovery: DistributionField = CRASH_RECOVERY
-    """How long a server refuses connections after a crash. The default is a guess."""
+    """How long a server refuses connections after a crash. The default is an estimate."""
     unsynced_binlog: DistributionField = UNSYNCED_BINLOG
-    """With `sync-binlog: 0`, the age of the binary log tail that a power loss destroys. The default
-    follows from Linux's 30 s write-back.
+    """With `sync-binlog: 0`, how much of the binary log a power loss destroys, as a duration. The
+    default is based on Linux's 30 s write-back delay.
     """
     master: Name = Field(examples=["a"])
     """The host of the initial master."""
@@ -217,7 +219,7 @@ class MySqlSpec(StrictModel):
 
     @property
     def hosts(self) -> tuple[str, ...]:
-        """The hosts of its servers, sorted."""
+        """The hosts of the servers, sorted."""
         return tuple(sorted((self.master, *self.slaves)))
 
     def programs(self, name: str, hosts: Iterable[str]) -> Iterator[PlacedProgram]:
@@ -233,5 +235,5 @@ class MySqlSpec(StrictModel):
         require_distinct_hosts(self.hosts, (*place, "slaves"))
         if self.published is not None and design.consul is None:
             raise FieldError(
-                (*place, "published"), "published needs Consul, but the design has none"
+                (*place, "published"), "'published' needs a consul block, but the design has none"
             )

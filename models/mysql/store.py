@@ -1,4 +1,4 @@
-"""The data store that consists of a MySQL master and its replicas."""
+"""A MySQL master and its replicas as a data store."""
 
 from __future__ import annotations
 

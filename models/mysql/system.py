@@ -1,4 +1,4 @@
-"""System record of a MySQL server: labels and timeline lanes, and proposed changes."""
+"""System descriptor for a MySQL server: labels, timeline lanes and proposed changes."""
 
 from __future__ import annotations
 

@@ -65,7 +65,7 @@ class Transactions(Server):
 
     @property
     def own_count(self) -> TransactionCount:
-        """The transaction count of its current stream over time."""
+        """The transaction count of the server's current stream over time."""
         return self.acked_writes.counts[self.own]
 
     # Current state -----------------------------------------------------------------------------
@@ -84,7 +84,7 @@ class Transactions(Server):
 
     @property
     def _applies_immediately(self) -> bool:
-        """Whether its SQL thread is running and has no backlog."""
+        """Whether the server's SQL thread is running and has no backlog."""
         return self.sql_thread.running and not self.sql_thread.wait_ns(self.kernel.now)
 
     def executed_gtids(self) -> GtidSet:
@@ -105,7 +105,7 @@ class Transactions(Server):
         return gtids
 
     def receives_from(self, master: MySqlServer) -> bool:
-        """Return whether it is receiving from ``master``, or was until this instant."""
+        """Return whether the server is receiving from ``master``, or was until this instant."""
         if self.master is not master:
             return False
         return self.receiving or self.received_until_ns == self.kernel.now
@@ -130,7 +130,7 @@ class Transactions(Server):
         self.receiving = True
 
     def stop_receiving(self) -> None:
-        """Stop receiving, one lag behind the master or, under semi-sync, at its latest position."""
+        """Stop receiving: one lag behind the master, or at its latest position with semi-sync."""
         master, now = self.master, self.kernel.now
         if not self.receiving or master is None:
             return
@@ -174,7 +174,7 @@ class Transactions(Server):
         self.acked_writes.open(self.own, number_before).set_rate(self.kernel.now, rate_per_s)
 
     def truncate_logs(self, *, logged: float, in_tables: float) -> bool:
-        """Truncate its own stream to ``in_tables`` in the tables and ``logged`` in the binlog.
+        """Truncate its own transactions to ``in_tables`` in the tables, ``logged`` in the binlog.
 
         Return whether any transactions were lost.
         """

@@ -29,7 +29,7 @@ _FOR_WRITERS: Final = ("first-available", "next-available", "read-write")
 
 
 def fixed_routes(deployment: Deployment) -> Iterator[Directive]:
-    """Yield the static destination lists for writers, unless a route asks for the primary.
+    """Yield the static destination lists for writes, unless a route selects the primary.
 
     ``round-robin``, and ``mode = read-only`` in old files, are for readers.
     """
@@ -67,7 +67,7 @@ def _add(draft: Draft) -> None:
     if not files:
         return
     if (line := next(fixed_routes(draft.deployment), None)) and STORE in draft.stores:
-        reason = "MySQL Router is left out; like it, clients use the first server that responds"
+        reason = "MySQL Router is left out; clients use the first server that responds, as it would"
         draft.doubts.append(f"{draft.place(line)}: {reason}")
         draft.stores[STORE] = {"resolver": Sourced("first-host", draft.origin(line))}
         return

@@ -84,13 +84,13 @@ class Router(RoutingProxy):
 
     @property
     def query_order(self) -> list[GroupMember]:
-        """The members in the order in which it queries them: the last known primary first."""
+        """The order in which Router queries the members, last known primary first."""
         members = (self.store.servers[f"mysql@{host}"] for host in self.store.spec.members)
         return sorted(members, key=lambda member: member.address != self.last_primary)
 
     @computed
     def refresh(self) -> Refresh:
-        """The result that a refresh would have now: that of the first member with a majority.
+        """The result of a refresh that starts now, from the first member with a majority.
 
         Router first looks for a member that has the metadata, and then queries the state of the
         group, so an unresponsive member costs two timeouts. Each refresh opens a new connection
@@ -116,7 +116,7 @@ class Router(RoutingProxy):
         )
 
     def _would_refresh_matter(self) -> bool:
-        """Return whether a refresh changes the route, or is slow enough to see a later state."""
+        """Return whether a refresh would change the route, or last long enough to see a change."""
         is_slow = self.process.running and not self.is_refreshing and self.refresh.duration_ns > 0
         return self._is_outdated() or (is_slow and self.refresh.has_quorum)
 
@@ -149,12 +149,12 @@ class Router(RoutingProxy):
 
     @property
     def routes_to(self) -> tuple[str, ...]:
-        """The primary that it currently routes to, if any."""
+        """The primary that the router currently routes to, if any."""
         return (self.routed_to,) if self.routed_to else ()
 
     @property
     def display_state(self) -> str:
-        """Its state in timelines: whether it routes to the primary."""
+        """The router's state in timelines: whether it routes to the primary."""
         if not self.routed_to:
             return "no primary"
         is_current = self.routed_to == self.store.group.agreed.primary

@@ -17,12 +17,12 @@ if TYPE_CHECKING:
     "error",
     "MySQL Router does not know which member is the primary",
     happens="With a static list, it routes to the first server that accepts the connection. After "
-    "a failover that may be a secondary, which refuses every write.",
+    "a failover that may be a secondary, which rejects every write.",
     source="https://dev.mysql.com/doc/mysql-router/8.0/en/"
     "mysql-router-configuration-file-example.html",
 )
 def router_knows_no_primary(deployment: Deployment) -> Iterator[Breach]:
-    """Find ``destinations`` that list a group's members while no route asks for the primary."""
+    """Find ``destinations`` that list a group's members while no route selects the primary."""
     for line in fixed_routes(deployment) if group_servers(deployment) else ():
         instead = (
             "the file that `mysqlrouter --bootstrap` writes; before that, in MySQL Shell: "

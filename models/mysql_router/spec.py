@@ -37,9 +37,9 @@ class MySqlRouterSpec(StrictModel):
     kind: ClassVar[str] = "mysql-router"
     short_form: ClassVar[tuple[str, ...] | None] = ("hosts",)
     hosts: tuple[Name, ...] = Field(min_length=1, examples=[["a", "b"]])
-    """The hosts that run it, usually those of the application's instances."""
+    """The hosts that run Router, usually the application's hosts."""
     ttl: PositiveDuration = from_seconds(0.5)
-    """How often it refreshes its metadata to find the primary."""
+    """How often Router refreshes its metadata to find the primary."""
     use_gr_notifications: YesNo = False
     """Also refresh as soon as the group reports a change. `--bootstrap` then sets `ttl` to 60 s."""
     connect_timeout: PositiveDuration = from_seconds(5)
@@ -47,7 +47,7 @@ class MySqlRouterSpec(StrictModel):
     restart: SupervisorDelay = None
 
     def programs(self, name: str, hosts: Iterable[str]) -> Iterator[PlacedProgram]:
-        """Yield its programs, each with its host."""
+        """Yield each of its processes with the host that runs it."""
         for number, host in enumerate(self.hosts):
             text = f"MySQL Router, routes to {name}"
             yield PlacedProgram(MYSQL_ROUTER, ("hosts", number), "mysqlrouter", host, text)

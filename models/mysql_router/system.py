@@ -1,4 +1,4 @@
-"""System record of MySQL Router: labels and timeline lanes."""
+"""System descriptor for MySQL Router: labels and timeline lanes."""
 
 from __future__ import annotations
 

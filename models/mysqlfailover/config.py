@@ -85,7 +85,9 @@ def _add(draft: Draft) -> None:
     group["version"] = _choose_version(draft)
     if group.pop("read-only", None):
         # A design cannot express a script that turns read_only off, and the user may have one.
-        reason = "read-only (after a failover, writes really fail until an operator turns it off)"
+        reason = (
+            "read-only (in reality, writes fail after a failover until an operator turns it off)"
+        )
         for server in mysql_servers(draft.deployment):
             for line in read_only_lines(server)[:1]:
                 draft.left_out.setdefault(line.mark.source, []).append(reason)

@@ -1,4 +1,4 @@
-"""mysqlfailover's network operations (connect, query and ping), and the timeouts that end them.
+"""Network operations of mysqlfailover (connect, query and ping), and their timeouts.
 
 Neither the tool nor Connector/Python sets a timeout. A connect to a silent host fails when Linux
 has exhausted its SYN retries or, on the same network, when ARP fails. A query to a vanished server
@@ -78,7 +78,7 @@ class Link(Entity):
 
     @property
     def current(self) -> bool:
-        """Whether it is connected to the current mysqld process."""
+        """Whether the link is connected to the current mysqld process."""
         process = self.server.process
         return process.alive and self.incarnation == process.incarnation
 

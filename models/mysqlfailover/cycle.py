@@ -85,13 +85,13 @@ class Cycle(NamedTuple):
 
     @property
     def period_ns(self) -> int:
-        """The length of a cycle, ns."""
+        """The length of a cycle, in ns."""
         # A console does not sleep at all if its report takes longer than the interval.
         return max(self._wake_offset_ns, self.offsets_ns[-1] + 1)
 
     @property
     def can_be_skipped(self) -> bool:
-        """Whether the ticks are exact. With a silent replica, this requires the tool to sleep."""
+        """Whether the tick times are exact. With an unresponsive replica, the tool must sleep."""
         return not self.probes_ns or self._wake_offset_ns > self.offsets_ns[-1]
 
     def grid(self, began_ns: int) -> Stepped:

@@ -179,7 +179,7 @@ class Loop:
             self._ping_answered = yield from self.tool.connections.ping(self.tool.master)
 
     def _resume_ping(self, sent: int) -> Work[None]:
-        """Continue the ping of a normal cycle, after ``sent`` echoes."""
+        """Continue the ping of a normal cycle after ``sent`` echo requests."""
         tool = self.tool
         answered = tool.spec.ping_answered
         self._ping_answered = yield from tool.connections.ping(tool.master, sent, replied=answered)

@@ -1,4 +1,4 @@
-"""The failover manager that consists of the mysqlfailover instances of a MySQL group."""
+"""The mysqlfailover instances of a MySQL group, acting as its failover manager."""
 
 from __future__ import annotations
 
@@ -51,7 +51,7 @@ class FailoverMonitors(ManagerOf[MySqlStore]):
             tools.append(tool)
         self.programs = tuple(tools)
 
-    # For meters --------------------------------------------------------------------------------
+    # Measurement -------------------------------------------------------------------------------
 
     def would_promote(self, replica: Server, without: str) -> bool:
         """Return whether operators, or a monitor on another host, would replace the master."""
@@ -83,7 +83,9 @@ class FailoverMonitors(ManagerOf[MySqlStore]):
         modes = {tool.mode for tool in self.programs if tool.process.alive}
         if not modes:
             return "mysqlfailover is not running"
-        return "mysqlfailover is in mode fail, and does not promote" if modes == {"fail"} else ""
+        return (
+            "mysqlfailover is in mode fail, so it promotes no replica" if modes == {"fail"} else ""
+        )
 
     @property
     def detection_gap(self) -> str:
@@ -105,7 +107,7 @@ class FailoverMonitors(ManagerOf[MySqlStore]):
 
     @property
     def loops(self) -> Mapping[Process, Ticker]:
-        """Each monitor's loop. During 0.1 s of each 18 s cycle, a failed query makes it exit."""
+        """Each monitor's loop. A failed query is fatal during 0.1 s of each 18 s cycle."""
         return {tool.process: tool.ticker for tool in self.programs}
 
     @property
@@ -163,7 +165,7 @@ class FailoverMonitors(ManagerOf[MySqlStore]):
 
 
 def _could_act(tool: MysqlFailover) -> bool:
-    """Return whether this monitor is failing over, or still might."""
+    """Return whether this monitor is failing over, or could still start a failover."""
     if not tool.process.alive:
         return False
     if tool.phase == "failing-over":

@@ -30,17 +30,22 @@ def monitor_needs_gtids(deployment: Deployment) -> Iterator[Breach]:
     """
     for server in mysql_servers(deployment) if deployment.of(MYSQLFAILOVER_FILES) else ():
         if is_mariadb(deployment, server):
-            instead = "a monitor for MariaDB, such as MaxScale: this one knows only MySQL's GTIDs"
+            instead = (
+                "a monitor for MariaDB, such as MaxScale: mysqlfailover supports only MySQL's GTIDs"
+            )
             yield Breach(server.mark, "a MariaDB server", instead)
         elif deployment.older("mysql", "8") is False:
-            instead = "a monitor for MySQL 8, such as Orchestrator: this one is for 5.6 and 5.7"
+            instead = (
+                "a monitor for MySQL 8, such as Orchestrator: mysqlfailover supports only "
+                "5.6 and 5.7"
+            )
             yield Breach(server.mark, "MySQL 8 or later", instead)
         else:
             yield from _unmet_requirements(server)
 
 
 def _unmet_requirements(server: Directive) -> Iterator[Breach]:
-    """Yield the options of a supported server that keep mysqlfailover from starting."""
+    """Yield the options of a supported server that prevent mysqlfailover from starting."""
     line = server.last("super-read-only")
     if line and is_on(line):
         yield Breach(
@@ -59,7 +64,7 @@ def _unmet_requirements(server: Directive) -> Iterator[Breach]:
 
 
 _ALL_AT_ONCE: Final = (
-    "on all servers, stopped together: one with GTIDs and one without cannot replicate"
+    "on all servers, while all are stopped: servers with and without GTIDs cannot replicate"
 )
 
 

@@ -77,7 +77,7 @@ class QueryTimes(StrictModel):
 
 
 class MysqlFailoverSpec(StrictModel):
-    """One mysqlfailover. Servers are identified by their host."""
+    """The options of one mysqlfailover process. Servers are identified by their host."""
 
     kind: ClassVar[str] = "mysqlfailover"
     tunable: ClassVar[Mapping[str, tuple[str, str]]] = {
@@ -88,7 +88,7 @@ class MysqlFailoverSpec(StrictModel):
     daemon: YesNo = False
     """Run as a daemon (`--daemon`) instead of a console."""
     master: Name
-    """The master on its command line."""
+    """The master given on the command line."""
     slaves: tuple[Name, ...] = ()
     """The replicas, in command-line order. The first eligible one is promoted. Required unless
     `discover-slaves-login` is set.
@@ -101,13 +101,15 @@ class MysqlFailoverSpec(StrictModel):
     """`auto` promotes a candidate or any other replica, `elect` only a candidate, and `fail` none.
     """
     interval: _Interval = 15 * NS_PER_S
-    """Sleep between two cycles, in whole seconds, at least 5. A cycle takes about 3 s longer."""
+    """The sleep between monitoring cycles, in whole seconds; at least 5. A cycle takes about 3 s
+    longer.
+    """
     ping: _Seconds = 3 * NS_PER_S
-    """How long it waits for replicas to connect after a failover, in whole seconds. It does not
-    affect failure detection; see `pings` and `ping-wait`.
+    """How long the tool waits for replicas to connect after a failover, in whole seconds. It does
+    not affect failure detection; see `pings` and `ping-wait`.
     """
     timeout: _Seconds = 300 * NS_PER_S
-    """How long it waits for a replica to catch up, in whole seconds."""
+    """How long the tool waits for a replica to catch up, in whole seconds."""
     master_fail_retry: _Seconds | None = None
     """An extra wait, in whole seconds, before the master is declared dead. Only for version 1.6.5
     as a console.
@@ -119,11 +121,13 @@ class MysqlFailoverSpec(StrictModel):
     pedantic: YesNo = False
     """Exit if a replica is dead, has stopped or has errant transactions."""
     tcp_syn_retries: int = Field(default=6, ge=1, le=8)
-    """The Linux sysctl on its host. With 6, a connection attempt times out after 131 s, or after
-    127 s with `network.tcp-syn-linear-timeouts: 0`.
+    """The Linux sysctl of this name on the tool's host. With 6, a connection attempt times out
+    after 131 s, or after 127 s with `network.tcp-syn-linear-timeouts: 0`.
     """
     tcp_retries2: int = Field(default=15, ge=3, le=15)
-    """The Linux sysctl on its host. With 15, an open connection times out after 924 s."""
+    """The Linux sysctl of this name on the tool's host. With 15, an open connection times out after
+    924 s.
+    """
     connector_timeout: PositiveDuration | None = None
     """Hypothetical option: a timeout for each connect and read. No version of the tool has one."""
     pings: int = Field(default=3, ge=1, le=100)
@@ -139,7 +143,7 @@ class MysqlFailoverSpec(StrictModel):
     to 70 s if reverse lookups fail.
     """
     query_times: QueryTimes = QueryTimes()
-    """Durations of its queries."""
+    """Durations of the tool's queries."""
 
     @model_validator(mode="after")
     def _check_options(self) -> Self:
@@ -177,7 +181,7 @@ class MysqlFailoverSpec(StrictModel):
 
 
 class MonitorSpec(MysqlFailoverSpec):
-    """One mysqlfailover of MySQL Utilities.
+    """One instance of mysqlfailover, from MySQL Utilities.
 
     Options and defaults are those of the tool or of its host's kernel. Servers are identified by
     their host.
@@ -185,9 +189,9 @@ class MonitorSpec(MysqlFailoverSpec):
 
     short_form: ClassVar[tuple[str, ...] | None] = ("host",)
     host: Name = Field(examples=["c"])
-    """The host on which it runs."""
+    """The host that runs mysqlfailover."""
     of: Name
-    """The MySQL group that it monitors."""
+    """The MySQL group to monitor."""
     exec_before: Literal["deregister-master-db.sh"] | None = None
     """The script that runs before a promotion and removes the master's name from Consul. Needs
     `published` in the MySQL group.
@@ -197,7 +201,7 @@ class MonitorSpec(MysqlFailoverSpec):
     `published`.
     """
     restart: DistributionField | None = None
-    """Delay until a supervisor restarts it. Without one, it stays down and the master is
+    """The delay before a supervisor restarts the tool. Without one, it stays down and the master is
     unmonitored. It restarts in mode `fail` unless `force` is set.
     """
 
@@ -217,7 +221,7 @@ class MonitorSpec(MysqlFailoverSpec):
                 require_server(host, watched.hosts, (*place, key, number))
         require_server(self.master, watched.hosts, (*place, "master"))
         if (self.exec_before or self.exec_after) and watched.published is None:
-            raise FieldError(place, f"the scripts require the key published in mysql '{self.of}'")
+            raise FieldError(place, f"the scripts require the key 'published' in mysql '{self.of}'")
         if watched.version == "5.7" and self.version in ("1.5.3", "1.6.2"):
             raise FieldError(
                 (*place, "version"),

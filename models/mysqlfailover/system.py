@@ -1,4 +1,4 @@
-"""System record of mysqlfailover: labels and timeline lanes."""
+"""System descriptor for mysqlfailover: labels and timeline lanes."""
 
 from __future__ import annotations
 

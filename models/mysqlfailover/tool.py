@@ -1,4 +1,4 @@
-"""The mysqlfailover program: an idle ticker while all is well, and a thread otherwise.
+"""The mysqlfailover program: healthy cycles are skipped, and the others run on a thread.
 
 A healthy cycle consists of six ticks that change nothing (``cycle.py``), so the kernel skips them.
 At the first tick with anything unusual, the tool starts to run its steps one by one (``loop.py``),
@@ -41,7 +41,7 @@ class CommandLine(NamedTuple):
 
 
 class MysqlFailover(Entity):
-    """One mysqlfailover, the program of ``process``.
+    """One mysqlfailover instance, which runs as ``process``.
 
     Attributes:
         servers: all servers that it can encounter, by their names in ``spec``.
@@ -124,7 +124,7 @@ class MysqlFailover(Entity):
 
     @property
     def master(self) -> MySqlServer:
-        """The server that it regards as the master."""
+        """The server that the tool regards as the master."""
         assert self.watched is not None
         return self.watched
 
@@ -151,7 +151,7 @@ class MysqlFailover(Entity):
         return dead or self.connections.answers(link)
 
     def stays_silent(self, slave: MySqlServer) -> bool:
-        """Return whether a replica is silent, and probing it takes the same time in each cycle.
+        """Return whether a replica is unresponsive, and each cycle's probe takes the same time.
 
         This applies only to a sole replica, because a second one would be queried later than usual.
         It also requires ICMP: without it, the tool suspects the master and logs that in every
@@ -275,7 +275,7 @@ class MysqlFailover(Entity):
         self.clean_checks = 0
 
     def _check_errant(self) -> None:
-        """Check for errant transactions at the time at which a cycle would."""
+        """Check for errant transactions at the usual point in the cycle."""
         self.clean_checks += 1
         if self.find_errant_replicas():
             self._leave_grid(self.kernel.now)
@@ -318,7 +318,7 @@ class MysqlFailover(Entity):
         self.enter_grid(self.kernel.now - into_cycle_ns)
 
     def record(self, event: str, **fields: object) -> None:
-        """Trace a line of its log."""
+        """Add a log line to the trace."""
         self.process.record(event, **fields)
 
     # Lifecycle -------------------------------------------------------------------------------
@@ -349,7 +349,7 @@ class MysqlFailover(Entity):
         self.process.start()
 
     def started(self) -> None:
-        """Start from the command line, even if the master has changed since it was written."""
+        """Start with the configured command line, even if the master has changed since."""
         self._configure()
         self.phase, self.busy = "starting", True
         self.thread.run(self._main())

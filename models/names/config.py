@@ -1,4 +1,4 @@
-"""Draft how clients find a master or a service through Consul.
+"""Draft the part of a design in which clients find a master or a service through Consul.
 
 The path spans several files. ``client-reconfig-script`` of sentinel.conf and ``--exec-after`` of
 mysqlfailover name a script, which registers a node or writes a key in Consul. A template turns that
@@ -148,7 +148,7 @@ def _find_calls(draft: Draft, line: Directive | None, kind: str) -> list[Directi
 
 
 def _hook_names(draft: Draft, keys: Mapping[str, Directive]) -> Iterator[tuple[Hook, str, str]]:
-    """Yield each hook once, with the host name that its script publishes and the origin of that.
+    """Yield each hook once, with the host name that its script publishes and its origin.
 
     If a single script is missing and a single key of the templates is unaccounted for, that script
     is assumed to write the key.
@@ -168,7 +168,7 @@ def _hook_names(draft: Draft, keys: Mapping[str, Directive]) -> Iterator[tuple[H
             unresolved.append(hook)
     if len(unresolved) == len(unused_keys) == 1:
         (hook,), (key,) = unresolved, unused_keys.values()
-        origin = f"{draft.origin(hook.line, key)}; {ASSUMED}, as its script is not here"
+        origin = f"{draft.origin(hook.line, key)}; {ASSUMED}, as its script was not provided"
         yield hook, key.words[2], origin
 
 
@@ -205,7 +205,7 @@ def _add_monitor_hooks(draft: Draft, name: str, origin: str) -> None:
 
 
 def _build_names_block(draft: Draft) -> dict[str, Any]:
-    """Return the ``names`` block: consul-template, and how it makes dnsmasq reread the file."""
+    """Return the ``names`` block: consul-template, and how it reloads dnsmasq."""
     template_block: dict[str, Any] = {}
     if (is_old := draft.deployment.older("consul-template", "0.25")) is not None:
         nearest = "the simulated version that is nearest to --version"
@@ -236,9 +236,7 @@ def _build_names_block(draft: Draft) -> dict[str, Any]:
 
 
 def _template_hosts(draft: Draft) -> dict[str, Sourced]:
-    """Return the hosts of consul-template if they include all clients; otherwise it runs
-    everywhere.
-    """
+    """Return consul-template's hosts if they include all clients; the default is all hosts."""
     if placed := draft.placed_hosts("consul-template"):
         return {"hosts": Sourced(placed, PLACED)}
     files = draft.deployment.of(CONSUL_TEMPLATE_FILES)

@@ -28,13 +28,13 @@ from sengu.sim.engine import Kernel
 if TYPE_CHECKING:
     from sengu.models.base.hosts.ground import ProcessTable
 
-# glibc queries without EDNS, and both eras limit such a UDP answer to 3 addresses
-# (``udp_answer_limit``).
+# glibc queries without EDNS, and all simulated Consul versions limit such a UDP answer to 3
+# addresses (``udp_answer_limit``).
 _UDP_ANSWER_LIMIT: Final = 3
 
 
 class Names:
-    """The name components of each host; ``templates`` and ``dnsmasqs`` only where they run."""
+    """The name resolution components by host; not all have ``templates`` and ``dnsmasqs``."""
 
     def __init__(self) -> None:
         self.files: dict[str, HostsFile] = {}

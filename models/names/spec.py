@@ -27,7 +27,7 @@ class NamesSpec(StrictModel):
 
     kind: ClassVar[str] = "names"
     hosts: tuple[Name, ...] | None = None
-    """Hosts with consul-template and dnsmasq. Other hosts use name servers that know none of the
+    """Hosts with consul-template and dnsmasq. Other hosts use name servers that cannot resolve the
     design's names. Default: all hosts
     """
     consul_template: ConsulTemplateSpec = ConsulTemplateSpec()
@@ -38,7 +38,7 @@ class NamesSpec(StrictModel):
     """The C library's resolver."""
 
     def programs(self, name: str, hosts: Iterable[str]) -> Iterator[PlacedProgram]:
-        """Yield its programs, each with its host."""
+        """Yield each of its processes with the host that runs it."""
         for number, host in enumerate(hosts if self.hosts is None else self.hosts):
             place = ("hosts", number)
             yield PlacedProgram(CONSUL_TEMPLATE, place, "consul-template", host)

@@ -116,7 +116,7 @@ def _add(draft: Draft) -> None:
     if gtid_off := next((line for line in modes if line and line.value.upper() == "OFF"), None):
         draft.guesses.append(f"that GTIDs are on, despite {draft.place(gtid_off)}")
     if not root.inside:
-        draft.guesses.append("that Orchestrator recovers this cluster (its file is not here)")
+        draft.guesses.append("that Orchestrator recovers this cluster (its file was not provided)")
     nodes = draft.groups["orchestrator", STORE]
     block: dict[str, Any] = {"hosts": nodes.listed}
     if len(nodes.hosts) > 1 and not nodes.voters:

@@ -95,18 +95,18 @@ class Orchestrator(Entity):
 
     @computed
     def analysis(self) -> Analysis:
-        """Its failure analysis of the source."""
+        """Orchestrator's failure analysis of the source."""
         source = self.probes[self.cluster.source]
         return analyse_source(source.last_reading, [probe.last_reading for probe in self._replicas])
 
     @property
     def suspects_source(self) -> bool:
-        """Whether its last check of the source has failed."""
+        """Whether the node's last check of the source has failed."""
         return not self.probes[self.cluster.source].last_reading.valid
 
     @property
     def _urgent_probes(self) -> list[Probe]:
-        """The servers that it probes again before the next poll."""
+        """The servers that the node probes again before the next poll."""
         source, replicas = self.probes[self.cluster.source], self._replicas
         probes = []
         if self.analysis == "UnreachableMaster":
@@ -116,7 +116,7 @@ class Orchestrator(Entity):
         return [probe for probe in probes if probe.is_outdated]
 
     def _next_step(self) -> Callable[[], object] | None:
-        """Return its action for this second, if any."""
+        """Return the action to take in this second, if any."""
         if not (self.process.running and self.warmed_up.due) or self.operation:
             return None
         if self._urgent_probes:
@@ -250,7 +250,7 @@ class Orchestrator(Entity):
                 probe.server.stop_slave()
 
     def _regroup(self, dead: MySqlServer, replicas: list[MySqlServer]) -> Work[MySqlServer | None]:
-        """Repoint the replicas to the candidate, except for any that has more transactions."""
+        """Repoint the replicas to the candidate, except those that have more transactions."""
         choice = self.cluster.choice(dead)
         furthest = choice.find_most_advanced(replicas)
         if furthest is None:

@@ -146,7 +146,7 @@ class Orchestrators(ManagerOf[MySqlStore]):
 
     @computed
     def source(self) -> MySqlServer:
-        """The server that was promoted last; if clients have gone to a replica, its source."""
+        """The most recently promoted server; if clients write to a replica, that one's source."""
         server = self.store.authoritative or self.store.first_master
         return server.master or server
 
@@ -194,10 +194,10 @@ class Orchestrators(ManagerOf[MySqlStore]):
             api, address = self.consul.http(host), source.process.host.name
             api.register_node(published.master_name, address, lambda status: None)
 
-    # For meters --------------------------------------------------------------------------------
+    # Measurement -------------------------------------------------------------------------------
 
     def may_promote(self, server: Server) -> bool:
-        """Return whether its promotion rule allows a promotion."""
+        """Return whether the server's promotion rule allows a promotion."""
         return self.spec.promotion_rules.get(server.process.host.name) != "must_not"
 
     def would_promote(self, replica: Server, without: str) -> bool:
@@ -243,7 +243,7 @@ class Orchestrators(ManagerOf[MySqlStore]):
 
     @property
     def detection_ns(self) -> int:
-        """The time until the replicas give up on an unresponsive source, plus one poll."""
+        """The time until the replicas time out on an unresponsive source, plus one poll."""
         polls_ns = self.spec.instance_poll_seconds + 3 * NS_PER_S
         return self.store.spec.net_timeout_ns + polls_ns
 
@@ -276,7 +276,7 @@ class Orchestrators(ManagerOf[MySqlStore]):
     # For operators --------------------------------------------------------------------------------
 
     def begin(self, runbook: Runbook) -> None:
-        """Keep the runbook, to know when planned work is in progress."""
+        """Store the runbook, which reports when planned work is in progress."""
         self.runbook = runbook
 
     @property

@@ -86,8 +86,8 @@ def promotion_not_applied(deployment: Deployment) -> Iterator[Breach]:
 @rule(
     "error",
     "Orchestrator cannot repoint these replicas to a new source",
-    happens="Without GTIDs it cannot tell where each replica must resume. It promotes one, and the "
-    "others stop replicating.",
+    happens="Without GTIDs it cannot determine where each replica must resume. It promotes one, "
+    "and the others stop replicating.",
     source=f"{_DOCS}/topology-recovery.md",
 )
 def failover_needs_gtids(deployment: Deployment) -> Iterator[Breach]:
@@ -142,7 +142,7 @@ def old_source_starts_writable(deployment: Deployment) -> Iterator[Breach]:
 
 @rule(
     "warning",
-    "A silent source is replaced only after a minute or more",
+    "An unresponsive source is replaced only after a minute or more",
     happens="Orchestrator waits until all replicas have lost their source. They detect a lost host "
     "or a hung server only after replica_net_timeout.",
     source=f"{_DOCS}/configuration-failure-detection.md",
@@ -169,8 +169,8 @@ _LAG_QUERIES: Final = ("replicationlagquery", "slavelagquery")
 @rule(
     "warning",
     "An even number of Orchestrator nodes adds no fault tolerance",
-    happens="Raft needs more than half of the nodes. With two, the loss of either prevents all "
-    "failovers.",
+    happens="Raft needs more than half of the nodes. If one of two nodes is lost, no failover is "
+    "possible.",
     source=f"{_DOCS}/raft.md",
 )
 def even_number_of_orchestrators(deployment: Deployment) -> Iterator[Breach]:

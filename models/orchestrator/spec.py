@@ -56,7 +56,7 @@ class OrchestratorSpec(StrictModel):
         "instance_poll_seconds": ("1s", "10s"),
     }
     hosts: tuple[Name, ...] = Field(min_length=1, examples=[["a", "b", "c"]])
-    """The hosts that run it. The first one is the initial leader."""
+    """The hosts that run Orchestrator. The first one is the initial leader."""
     raft_enabled: YesNo = True
     """Elect the leader by Raft, which needs a majority. With `no`, the nodes share a database that
     is assumed never to fail.
@@ -66,24 +66,26 @@ class OrchestratorSpec(StrictModel):
     later.
     """
     recover_master_cluster_filters: YesNo = True
-    """Whether one of these filters matches the cluster. If no filter matches or none is set,
-    Orchestrator only reports a dead source.
+    """Whether `RecoverMasterClusterFilters` matches the cluster. If no filter matches or none is
+    set, Orchestrator only reports a dead source.
     """
     recovery_period_block_seconds: Duration = from_seconds(3600)
     """How long a failover blocks the next one, unless an operator acknowledges it."""
     replication_lag_query: YesNo = False
-    """Whether it reads the lag from a heartbeat table. It then need not wait for the replicas to
-    give up on an unresponsive source.
+    """Whether Orchestrator reads the lag from a heartbeat table. It then does not have to wait for
+    the replicas to time out on an unresponsive source.
     """
     reasonable_replication_lag_seconds: PositiveDuration = from_seconds(10)
-    """With `replication-lag-query`: the lag at which it restarts replication to test the source."""
+    """With `replication-lag-query`: the lag at which Orchestrator restarts replication to test the
+    source.
+    """
     promotion_rules: dict[Name, PromotionRule] = Field(default={}, examples=[{"b": "prefer"}])
     """The `register-candidate` rule of each server. Default: `neutral`"""
     prevent_cross_data_center_master_failover: YesNo = False
     """Never promote a replica at another site."""
     instance_bulk_operations_wait_timeout_seconds: PositiveDuration = from_seconds(10)
-    """How long several replicas may apply their relay logs before it chooses one. It does not wait
-    for a single replica.
+    """How long Orchestrator waits for the replicas to apply their relay logs before it chooses one.
+    It does not wait if there is only one replica.
     """
     delay_master_promotion_if_sql_thread_not_up_to_date: YesNo = False
     """Wait until the chosen replica has applied its relay log. Otherwise the unapplied part is
@@ -92,7 +94,7 @@ class OrchestratorSpec(StrictModel):
     fail_master_promotion_if_sql_thread_not_up_to_date: YesNo = False
     """Abort the promotion if the chosen replica has not applied its relay log."""
     apply_mysql_promotion_after_master_failover: YesNo = True
-    """Make the chosen replica a writable source. Otherwise an operator has to."""
+    """Make the chosen replica a writable source. Otherwise an operator has to do that."""
     recover_non_writeable_master: YesNo = False
     """Turn `read_only` off on a source that has replicas, for example after its restart."""
     pre_failover_processes: DistributionField = Fixed(0.0)
@@ -103,7 +105,10 @@ class OrchestratorSpec(StrictModel):
     def _validate_options(self) -> Self:
         delays = self.delay_master_promotion_if_sql_thread_not_up_to_date
         if delays and self.fail_master_promotion_if_sql_thread_not_up_to_date:
-            message = "Orchestrator does not start with both this and delay-master-promotion-if-..."
+            message = (
+                "Orchestrator does not start with both this option and "
+                "delay-master-promotion-if-..."
+            )
             raise FieldError(("fail_master_promotion_if_sql_thread_not_up_to_date",), message)
         return self
 
@@ -118,13 +123,13 @@ class OrchestratorSpec(StrictModel):
         )
 
     def programs(self, name: str, hosts: Iterable[str]) -> Iterator[PlacedProgram]:
-        """Yield its programs, each with its host."""
+        """Yield each of its processes with the host that runs it."""
         for number, host in enumerate(self.hosts):
             place, text = ("hosts", number), f"Orchestrator of {name}"
             yield PlacedProgram(ORCHESTRATOR, place, "orchestrator", host, text, watches=name)
 
     def check_references(self, design: DesignSpec, place: Place) -> None:
-        """Raise FieldError unless it is the only manager of a MySQL with GTIDs, one per host."""
+        """Raise FieldError if MySQL lacks GTIDs or has another manager, or a host is repeated."""
         name = str(place[-1])
         if name not in design.mysql:
             raise FieldError(

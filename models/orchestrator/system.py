@@ -1,4 +1,4 @@
-"""System record of Orchestrator: labels and timeline lanes, and proposed changes."""
+"""System descriptor for Orchestrator: labels, timeline lanes and proposed changes."""
 
 from __future__ import annotations
 
@@ -17,7 +17,7 @@ if TYPE_CHECKING:
 
 
 def propose_advised_settings(design: DesignSpec, system: System) -> Iterator[ProposedChange]:
-    """Propose what ``docs/configuration-failure-detection.md`` and ``-recovery.md`` advise."""
+    """Propose the settings in ``docs/configuration-failure-detection.md`` and ``-recovery.md``."""
     for name, spec in design.orchestrator.items():
         servers, own = design.mysql[name], f"orchestrator.{name}"
         if not spec.recover_master_cluster_filters:

@@ -29,7 +29,7 @@ _MEMBER_KEYS: Final = ("hosts", "host", "url", "endpoints", "partner_addrs")
 
 
 def locate(inventory: Inventory, all_configs: Sequence[Config]) -> None:
-    """Add the servers of the first cluster, and the members of its lease store."""
+    """Add the servers of the first cluster, and the members of its DCS."""
     configs = first_cluster(inventory, all_configs)
     if not configs and not inventory.assumes("postgresql"):
         return
@@ -53,7 +53,7 @@ def locate(inventory: Inventory, all_configs: Sequence[Config]) -> None:
 
 
 def first_cluster(inventory: Inventory, configs: Sequence[Config]) -> list[Config]:
-    """Return the files of the first cluster, and those that name no cluster.
+    """Return the files of the first cluster, and those without a cluster name.
 
     The scope in a container's variables also applies to the files that it reads.
     """
@@ -77,7 +77,7 @@ def _scope(config: Config) -> str:
 
 
 def lease_store(configs: Sequence[Config]) -> str:
-    """Return the kind of DCS; of several, the first by name (``dcs/__init__.py``)."""
+    """Return the kind of DCS; if there are several, the first by name (``dcs/__init__.py``)."""
     stores = ("consul", "etcd", "etcd3", "exhibitor", "kubernetes", "raft", "zookeeper")
     named = (store for store in stores for config in configs if config.root.at(store))
     return next(named, "etcd").removesuffix("3").replace("exhibitor", "zookeeper")
@@ -134,7 +134,7 @@ def _collect_servers(inventory: Inventory, configs: Sequence[Config]) -> Roster:
 
 
 def member_lines(root: Directive, store: str) -> list[tuple[Directive, str]]:
-    """Return each address of a member of the lease store, with its line."""
+    """Return the address of each DCS member, with its line."""
     sections = [*filter(None, map(root.at, (f"{store}3", store)))]
     lists = ([*section.each(key)] for key in _MEMBER_KEYS for section in sections)
     lines = next(filter(None, lists), [])
@@ -147,7 +147,7 @@ def member_lines(root: Directive, store: str) -> list[tuple[Directive, str]]:
 
 
 def _member_hosts(entries: list[tuple[Directive, str]]) -> list[tuple[Directive, str]]:
-    """Return the host and line of each entry; none if one placeholder is the whole list."""
+    """Return the host and line of each entry; empty if the whole list is a placeholder."""
     if len(entries) == 1:
         line, word = entries[0]
         if line.words[0] == "hosts" and is_placeholder(word):
@@ -158,7 +158,7 @@ def _member_hosts(entries: list[tuple[Directive, str]]) -> list[tuple[Directive,
 def _locate_members(
     inventory: Inventory, configs: list[Config], hosts: list[str], store: str
 ) -> None:
-    """Add the DCS members that Patroni's files name; by default, three beside the servers.
+    """Add the DCS members listed in Patroni's files; by default, three next to the servers.
 
     ``host`` names one member, and ``hosts`` all of them. A single member is taken at face value,
     unless it is local to the only server with a file. A placeholder for a whole list names no

@@ -59,7 +59,7 @@ class ConsulDcs(Dcs):
 
     @property
     def items(self) -> Items:
-        """Its cached view of the DCS keys."""
+        """The client's cached view of the DCS keys."""
         return self.keys.items if self.stale_items is None else self.stale_items
 
     def _on_connectivity_change(self, is_connected: bool) -> None:
@@ -70,7 +70,7 @@ class ConsulDcs(Dcs):
 
     @property
     def conditions(self) -> Hashable:
-        """The state that decides whether a call succeeds."""
+        """The state that determines whether a call succeeds."""
         return self.api.works
 
     # Requests ----------------------------------------------------------------------------------

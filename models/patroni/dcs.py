@@ -96,7 +96,7 @@ class Dcs(Entity):
 
     @property
     def items(self) -> Items:
-        """Its cached view of the DCS keys."""
+        """The client's cached view of the DCS keys."""
         raise NotImplementedError
 
     @computed
@@ -110,7 +110,7 @@ class Dcs(Entity):
 
     @property
     def conditions(self) -> Hashable:
-        """The state that decides whether a call succeeds, such as which servers answer."""
+        """The state that determines whether a call succeeds, such as which servers answer."""
         raise NotImplementedError
 
     # Process lifecycle -------------------------------------------------------------------------

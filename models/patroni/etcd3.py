@@ -58,7 +58,7 @@ class Etcd3(Dcs):
 
     @property
     def items(self) -> Items:
-        """Its cached view of the DCS keys."""
+        """The client's cached view of the DCS keys."""
         return self.cache.items
 
     def _is_healthy(self) -> bool:
@@ -73,7 +73,7 @@ class Etcd3(Dcs):
 
     @property
     def conditions(self) -> Hashable:
-        """The state that decides whether a call succeeds."""
+        """The state that determines whether a call succeeds."""
         return self.client.conditions
 
     # Process lifecycle -------------------------------------------------------------------------

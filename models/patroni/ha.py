@@ -268,7 +268,7 @@ class Ha:
         return awaits or (patroni.tags.is_barred and not patroni.paused)
 
     def _follow(self, message: str) -> Work[str]:
-        """Follow the leader as a standby, or no server if there is no leader."""
+        """Run as a standby of the leader, or without a primary if there is no leader."""
         patroni = self.patroni
         yield from self.load()
         if patroni.paused and not (patroni.rewind.starts_server and self.cluster.leader):
@@ -626,7 +626,7 @@ class Race:
     def is_failover_possible(
         self, position: float | None = None, *, without_candidate: bool = False
     ) -> Work[bool]:
-        """Return whether a member could take over; with ``position``, one that has reached it.
+        """Return whether any member could take over, and has reached ``position`` if given.
 
         If an operator has named a candidate, only it is polled (``get_failover_candidates``).
         """

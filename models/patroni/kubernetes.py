@@ -134,7 +134,7 @@ class Kubernetes(Etcd3):
 
     @property
     def items(self) -> Items:
-        """Its cached view of the keys, without a leader whose lease has expired."""
+        """The client's cached view of the keys, without a leader whose lease has expired."""
         items = self.cache.items
         return tuple(item for item in items if item.key != LEADER) if self.expiry.due else items
 
@@ -155,11 +155,11 @@ class Kubernetes(Etcd3):
     # The leader's annotations ------------------------------------------------------------------
 
     def _refresh(self) -> Work[object]:
-        """Get a session once; after that, only the leader's annotations are renewed."""
+        """Create a session once; after that, only the leader's annotations are renewed."""
         return False if self.session else (yield from super()._refresh())
 
     def renew_at(self, ticks: Regular) -> None:
-        """Have the leader renew its annotations implicitly at each tick."""
+        """Renew the leader's annotations implicitly at each tick."""
         if self._is_leader():
             self.renewals.renew_at(ticks)
 

@@ -136,12 +136,12 @@ class Patroni(Entity):
 
     @property
     def is_leader(self) -> bool:
-        """Whether it holds the leader key, and the ttl has not expired by its own clock."""
+        """Whether the member holds the leader key, and the ttl has not expired by its own clock."""
         return self.holds_lock and not self.lock_expiry.due
 
     @computed
     def known(self) -> Cluster:
-        """Its cached view of the cluster."""
+        """The member's cached view of the cluster."""
         return read_cluster(self.dcs.items)
 
     @computed
@@ -191,13 +191,13 @@ class Patroni(Entity):
 
     @computed
     def renews_implicitly(self) -> bool:
-        """Whether its cycles are skipped, with their renewals applied implicitly."""
+        """Whether idle cycles are being skipped, and the lease is renewed implicitly."""
         return not self.busy and self.is_idle
 
     # Other members -----------------------------------------------------------------------------
 
     def call_outcome(self, other: Patroni) -> CallOutcome:
-        """Return how a request to another member's API would end now."""
+        """Return the outcome of a request to another member's API that is sent now."""
         end = End(self.process, self.network)
         outcome = end.call(other.process, listening=other.api.listening)
         return "hung" if outcome == "answered" and other.api.is_blocked else outcome
@@ -220,7 +220,7 @@ class Patroni(Entity):
         self.lock_expiry.disarm()
 
     def checkpoint(self) -> None:
-        """Have PostgreSQL write a checkpoint, and publish that when it is done."""
+        """Request a PostgreSQL checkpoint, and publish its completion."""
         self.rewind.status = "not-need"
         incarnation, at_ns = self.process.incarnation, self.kernel.now + _CHECKPOINT_NS
 

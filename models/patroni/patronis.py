@@ -60,7 +60,7 @@ class PatroniCluster(ManagerOf[PostgresqlStore]):
         """Return the Patroni of a server."""
         return self.patronis[server.process.host.name]
 
-    # For meters --------------------------------------------------------------------------------
+    # Measurement -------------------------------------------------------------------------------
 
     def would_promote(self, replica: Server, without: str) -> bool:
         """Return whether Patroni or an operator could promote ``replica`` without that host."""
@@ -155,7 +155,7 @@ class PatroniCluster(ManagerOf[PostgresqlStore]):
         return tuple(self.patronis.values())
 
     def listens(self, program: Patroni) -> bool:
-        """Return whether its REST API is listening."""
+        """Return whether the member's REST API is listening."""
         return program.api.listening
 
     @property

@@ -95,7 +95,7 @@ class RestApi(Entity):
         return has_role and self._has_tags(options)
 
     def _has_synchronous_role(self, path: str, options: dict[str, list[str]]) -> bool:
-        """Return whether it has the synchronous role that the endpoint selects."""
+        """Return whether the server has the synchronous role that the endpoint selects."""
         patroni, replica = self.patroni, self._is_replica(options)
         named = patroni.name in patroni.known.sync.standbys
         if path in _ASYNC:
@@ -109,7 +109,7 @@ class RestApi(Entity):
         return False
 
     def _is_replica(self, options: dict[str, list[str]]) -> bool:
-        """Return whether it is a standby that may serve clients.
+        """Return whether the server is a standby that may serve clients.
 
         If the query has a ``lag`` parameter, the standby must also be streaming.
         """
@@ -119,7 +119,7 @@ class RestApi(Entity):
         return eligible and ("lag" not in options or self._is_caught_up(options))
 
     def _is_caught_up(self, options: dict[str, list[str]]) -> bool:
-        """Return whether it streams from the leader, if this version and request check that.
+        """Return whether the server streams from the leader, if version and request check that.
 
         In the model, a streaming standby lags only by what is in flight.
         """
@@ -129,7 +129,7 @@ class RestApi(Entity):
         return patroni.server.streams
 
     def _has_tags(self, options: dict[str, list[str]]) -> bool:
-        """Return whether its tags match those in the query (``?tag_nosync=true``)."""
+        """Return whether the member's tags match those in the query (``?tag_nosync=true``)."""
         tags = self.patroni.tags.as_strings
         expected = {key: value[0] for key, value in options.items() if key.startswith(_TAG)}
         return all(tags.get(key.removeprefix(_TAG)) == value for key, value in expected.items())

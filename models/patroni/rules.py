@@ -28,7 +28,7 @@ _MINIMUM_S: Final = {
 
 
 def _minimum_ttl(deployment: Deployment, config: Config, **changed_s: float) -> str:
-    """Return the shortest ``ttl`` that passes all rules, with these other timers changed."""
+    """Return the shortest ``ttl`` that passes all rules, given these other timers."""
     loop_s, retry_s = (
         changed_s.get(name, timer(config, name).value_s) for name in ("loop_wait", "retry_timeout")
     )
@@ -53,7 +53,7 @@ def _first_mark(config: Config, *times: TimeSetting) -> Mark:
 
 @rule(
     "error",
-    "The leader lease is shorter than one HA loop can take",
+    "The leader lease can expire within one cycle of the HA loop",
     happens="When the DCS is slow, the lease expires before Patroni can renew it, and a healthy "
     "primary is demoted. Patroni 3.2.0 and later shorten the other two timers and log a warning; "
     "older versions do not.",
@@ -93,9 +93,9 @@ def time_below_least(deployment: Deployment) -> Iterator[Breach]:
 
 @rule(
     "warning",
-    "Consul refuses sessions as short as this lease",
-    happens="Patroni requests a session of half its ttl, and Consul refuses. Patroni logs an error "
-    "and uses Consul's minimum, so a dead leader keeps its role for longer than ttl.",
+    "This lease is shorter than Consul's minimum session",
+    happens="Patroni requests a session of half its ttl, which Consul rejects. Patroni logs an "
+    "error and uses Consul's minimum, so a dead leader keeps its role for longer than ttl.",
     source="https://github.com/patroni/patroni/issues/1579",
 )
 def session_too_short_for_consul(deployment: Deployment) -> Iterator[Breach]:
@@ -113,8 +113,8 @@ def session_too_short_for_consul(deployment: Deployment) -> Iterator[Breach]:
     "notice",
     "When Patroni dies, its primary keeps accepting writes",
     happens="Nothing stops a PostgreSQL whose Patroni has crashed or hangs. When the lease "
-    "expires, another host is promoted. Two primaries then accept writes, and those of the old one "
-    "are lost.",
+    "expires, another host is promoted. Two primaries then accept writes, and the writes to the "
+    "old one are lost.",
     source="https://github.com/patroni/patroni/blob/master/docs/watchdog.rst",
 )
 def no_watchdog(deployment: Deployment) -> Iterator[Breach]:
@@ -129,7 +129,7 @@ def no_watchdog(deployment: Deployment) -> Iterator[Breach]:
             continue
         instead = f"{format_setting_advice(config, 'synchronous_mode: true')}; {_OR_WATCHDOG}"
         if config.pod_set is not None:  # pods have no watchdog device
-            instead = "synchronous_mode: true, among Patroni's settings in the manifest"
+            instead = "synchronous_mode: true in the Patroni settings of the manifest"
         if watchdog is None:
             # The watchdog is a local setting, so `patronictl show-config` never shows it.
             server = config.root.at("postgresql")
@@ -144,8 +144,8 @@ def no_watchdog(deployment: Deployment) -> Iterator[Breach]:
 
 
 _OR_WATCHDOG: Final = (
-    "or watchdog: {mode: required, device: /dev/watchdog} on hosts whose user postgres can open "
-    "that device: other hosts can never become the leader"
+    "or watchdog: {mode: required, device: /dev/watchdog} where the postgres user can open that "
+    "device; other hosts can never become the leader"
 )
 
 
@@ -195,7 +195,7 @@ def failover_paused(deployment: Deployment) -> Iterator[Breach]:
     "notice",
     "Writes stop while the Kubernetes API server is unavailable",
     happens="A primary that cannot renew its leader key turns read-only, even if it is the only "
-    "instance. An upgrade of the control plane is enough.",
+    "instance. A control plane upgrade is enough to trigger this.",
     source=f"{_DOCS}/dcs_failsafe_mode.html",
 )
 def api_server_stops_writes(deployment: Deployment) -> Iterator[Breach]:

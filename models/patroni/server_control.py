@@ -83,7 +83,7 @@ class ServerControl(Entity):
         return not self.server.in_recovery if self.server.ready else self.role == "primary"
 
     def work(self, duration_ns: int) -> Wait:
-        """Return the wait for work of this duration, scaled by the host's slowdown."""
+        """Return a wait of this duration, scaled by the host's slowdown."""
         return Wait(self.kernel.now + round(duration_ns * self.server.process.host.slow_factor))
 
     def query(self) -> Work[bool]:
@@ -127,7 +127,7 @@ class ServerControl(Entity):
     def follow(
         self, primary: PostgresqlServer | None, *, timeout_ns: int | None = None
     ) -> Work[bool | None]:
-        """Point the server at a primary, or at none; start it as a standby if it is down."""
+        """Set or clear the server's primary, and start it as a standby if it is down."""
         if self.server.process.alive:
             self.server.follow(primary)
             self.role = "replica"

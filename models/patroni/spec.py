@@ -64,11 +64,11 @@ class WatchdogSpec(StrictModel):
     you load `softdog` and give the user postgres access to it.
     """
     safety_margin: Duration = from_seconds(5)
-    """How long before the ttl expires the watchdog resets the host."""
+    """The watchdog resets the host this long before the ttl expires."""
 
     @property
     def usable(self) -> bool:
-        """Whether Patroni turns it on."""
+        """Whether Patroni enables the watchdog."""
         return self.mode != "off" and bool(self.device)
 
 
@@ -107,10 +107,10 @@ class RewindSpec(StrictModel):
     kind: ClassVar[str] = "old primary"
     safeguards: ClassVar[tuple[Mapping[str, str], ...]] = ({"use-pg-rewind": "yes"},)
     use_pg_rewind: YesNo = False
-    """Undo its extra writes with `pg_rewind`, so that it can follow the new primary."""
+    """Undo the server's diverged writes with `pg_rewind`, so that it can follow the new primary."""
     remove_data_directory_on_diverged_timelines: YesNo = False
-    """Reinitialise it from the primary. Without this or `use-pg-rewind`, a diverged old primary
-    stays out of the cluster until an operator repairs it.
+    """Reinitialise the server from the primary. Without this or `use-pg-rewind`, a diverged old
+    primary stays out of the cluster until an operator repairs it.
     """
 
 
@@ -167,7 +167,7 @@ class PatroniSpec(StrictModel):
     watchdog: WatchdogSpec = WatchdogSpec()
     """The watchdog, which fences a primary whose Patroni has died or hangs."""
     start: DistributionField = distribution_from_mapping(_START_4_1)
-    """Time from the start of the process to its first cycle. The default is an assumption; on the
+    """Time from Patroni's startup to its first HA cycle. The default is an assumption; on the
     busy machine of `tests/fidelity/data/patroni-real` it was 3 s with 3.0 and 9 s with 4.1.
     """
     other_names: ClassVar[Mapping[str, str]] = dict.fromkeys(

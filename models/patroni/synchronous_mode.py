@@ -214,7 +214,7 @@ class QuorumCommit(SynchronousMode):
         self._apply(wanted)
 
     def before_promotion(self, cluster: Cluster) -> Work[bool]:
-        """Keep waiting for as many other members as before, including the old leader."""
+        """Keep the number of members that commits wait for, counting the old leader."""
         sync, name = cluster.sync, self.patroni.name
         if not sync.leader:
             return (yield from super().before_promotion(cluster))

@@ -1,4 +1,4 @@
-"""System record of Patroni: labels and timeline lanes, and proposed changes."""
+"""System descriptor for Patroni: labels, timeline lanes and proposed changes."""
 
 from __future__ import annotations
 

@@ -38,11 +38,11 @@ class Watchdog(Entity):
 
     @property
     def timeout_ns(self) -> int:
-        """The time without a keepalive after which it fires."""
+        """The time without a keepalive after which the watchdog fires."""
         return max(self.spec.timers.ttl_ns - self.spec.watchdog.safety_margin, 0)
 
     def activate(self) -> bool:
-        """Turn it on before a promotion; return False if it is required but unusable."""
+        """Arm the watchdog before a promotion; return False if it is required but unusable."""
         usable = self.spec.watchdog.usable and self.timeout_ns >= self.spec.timers.loop_wait_ns
         if usable and not self.active:
             self.active = True
@@ -50,7 +50,7 @@ class Watchdog(Entity):
         return usable or self.spec.watchdog.mode != "required"
 
     def disable(self) -> None:
-        """Turn it off, once the server no longer accepts writes."""
+        """Disarm the watchdog, once the server no longer accepts writes."""
         self.active = False
         self.alarm.disarm()
 

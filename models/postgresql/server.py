@@ -105,7 +105,7 @@ class PostgresqlServer(ReplicatedData):
 
     @property
     def ready(self) -> bool:
-        """Whether it accepts connections (``pg_isready``); still true while it hangs."""
+        """Whether the server accepts connections (``pg_isready``); still true while it hangs."""
         return self.phase == "open"
 
     @property
@@ -115,12 +115,12 @@ class PostgresqlServer(ReplicatedData):
 
     @property
     def is_master(self) -> bool:
-        """Whether it is a primary."""
+        """Whether the server is a primary."""
         return not self.in_recovery
 
     @property
     def read_only(self) -> bool:
-        """Whether it rejects writes with error 25006, as every standby does."""
+        """Whether the server rejects writes with error 25006, as every standby does."""
         return self.in_recovery or self.writes_stopped
 
     @property
@@ -152,7 +152,7 @@ class PostgresqlServer(ReplicatedData):
 
     @property
     def display_state(self) -> str:
-        """Its phase while it is not open, and its role otherwise."""
+        """The server's phase while it is not open, and its role otherwise."""
         if self.phase != "open":
             return self.phase
         return "standby" if self.in_recovery else "primary"
@@ -179,7 +179,7 @@ class PostgresqlServer(ReplicatedData):
 
     @property
     def streams(self) -> bool:
-        """Whether it is streaming from its primary (``pg_stat_wal_receiver``)."""
+        """Whether the server is streaming from its primary (``pg_stat_wal_receiver``)."""
         return self.receiver.flows
 
     @computed
@@ -199,7 +199,7 @@ class PostgresqlServer(ReplicatedData):
     # Commands ----------------------------------------------------------------------------------
 
     def start(self, *, standby: bool, primary: PostgresqlServer | None) -> None:
-        """Start it as a standby of ``primary``, or as a primary."""
+        """Start the server as a standby of ``primary``, or as a primary."""
         if not self.process.alive:
             self.in_recovery, self.primary = standby, primary if standby else None
             if standby:
@@ -207,7 +207,7 @@ class PostgresqlServer(ReplicatedData):
             self.process.start()
 
     def stop(self, mode: StopMode) -> None:
-        """Start a shutdown: clients are disconnected now, and the process exits at its end.
+        """Begin a shutdown: disconnect the clients now, and exit when it is complete.
 
         A fast shutdown waits until every standby has all the WAL, or for ``wal_sender_timeout`` if
         one is unresponsive (``WalSndDone`` in ``walsender.c``).
@@ -331,7 +331,7 @@ class PostgresqlServer(ReplicatedData):
         return self.takes_ns(self.spec.copy_time)
 
     def rebuild(self, primary: PostgresqlServer) -> None:
-        """Rebuild it manually: stop it, copy the data of ``primary``, and start it as a standby."""
+        """Rebuild the server manually: stop it, copy ``primary``, and start it as a standby."""
         self.process.exit()
         self.in_recovery, self.primary, self.writes_stopped = True, primary, False
         self._copy_data_from(primary)
@@ -347,7 +347,7 @@ class PostgresqlServer(ReplicatedData):
         self._discard(old_head)
 
     def _discard(self, old_head: Head) -> None:
-        """Count and trace the writes in ``old_head`` that no server has any more."""
+        """Count and trace the writes in ``old_head`` that no longer exist on any server."""
         servers = (self, *(sender.standby for sender in self.senders))
         if lost := self.count_losses(old_head, [server.recoverable_head() for server in servers]):
             self.record("writes-lost", count=round(lost))
@@ -357,16 +357,16 @@ class PostgresqlServer(ReplicatedData):
     # by records that it writes on its own, without any client.
 
     def position(self) -> float:
-        """Return its WAL position, in writes; for a standby, the received position."""
+        """Return the server's WAL position, in writes; for a standby, the received position."""
         head = self.head_now()
         return head.offset + head.padding
 
     def recoverable_head(self) -> Head:
-        """Return its data, including what is buffered in its socket."""
+        """Return the position of its data, including WAL that is buffered in its socket."""
         return self.socket.head
 
     def diverged(self, primary: PostgresqlServer) -> bool:
-        """Return whether it has WAL that ``primary`` lacks, and so cannot follow it.
+        """Return whether the server has WAL that ``primary`` lacks, and so cannot follow it.
 
         A shutdown checkpoint is enough: "new timeline 2 forked off current database system timeline
         1 before current recovery point" (``rescanLatestTimeLine`` in
@@ -385,14 +385,14 @@ class PostgresqlServer(ReplicatedData):
         return self.branches.discard(old_head, survivors) if is_loss else 0.0
 
     def discard_unflushed(self) -> None:
-        """Lose the last writes, which were acknowledged before they were flushed."""
+        """Discard the last writes, which were acknowledged before they were flushed."""
         uniform = self.kernel.stream(self.path, "unflushed").uniform()
         unflushed = self.write_rate_per_s * _LONGEST_UNFLUSHED_S * uniform
         self.head = self.head._replace(offset=max(0.0, self.head.offset - unflushed))
         self.branches.lost += unflushed
 
     def lag_ns(self, master: ReplicatedData) -> int:
-        """Return the time that a write takes to arrive here.
+        """Return the replication lag of this server, in ns.
 
         It is 0 if the commit waits for this standby, and at the end of a clean shutdown.
         """
@@ -408,13 +408,13 @@ class PostgresqlServer(ReplicatedData):
         return waits and ("*" in names or standby.address in names)
 
     def start_receiving(self) -> None:
-        """Start tracking the primary's data, minus what is in flight."""
+        """Start tracking the primary's WAL position, minus the writes in flight."""
         assert self.primary is not None
         self.head, self.head_since_ns = self.primary.head_now(), self.kernel.now
         self.follows = True
 
     def stop_receiving(self) -> None:
-        """Freeze its data at what it has received so far."""
+        """Freeze the WAL position at the last received write."""
         if self.follows and self.primary is not None:
             self.own_timeline = self.primary.timeline
             began_with, lag = self.head.offset, self.spec.write_lag

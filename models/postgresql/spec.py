@@ -70,7 +70,7 @@ class PostgresqlSpec(StrictModel):
     `write_lag` in `pg_stat_replication`. The default is for lightly loaded servers.
     """
     start_time: DistributionField = Uniform(0.2, 0.5)
-    """Time from a start until the server accepts connections, after a clean shutdown."""
+    """How long the server takes to accept connections after a clean restart."""
     crash_recovery: DistributionField = Uniform(1.9, 4.3)
     """How long the server takes to start after a crash, a rewind or a base backup. It grows with
     the WAL written since the last checkpoint.
@@ -93,11 +93,11 @@ class PostgresqlSpec(StrictModel):
 
     @property
     def hosts(self) -> tuple[str, ...]:
-        """The hosts of its servers, sorted."""
+        """The hosts of the servers, sorted."""
         return tuple(sorted((self.primary, *self.replicas)))
 
     def programs(self, name: str, hosts: Iterable[str]) -> Iterator[PlacedProgram]:
-        """Yield its programs, each with its host."""
+        """Yield each of its processes with the host that runs it."""
         text = f"PostgreSQL {name}"
         yield PlacedProgram(
             POSTGRESQL, ("primary",), "postgresql", self.primary, f"{text}, primary"

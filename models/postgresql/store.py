@@ -92,7 +92,7 @@ class PostgresqlStore(BranchingStore[PostgresqlServer]):
         return max(server.timeline for server in self.servers.values())
 
     def close(self) -> None:
-        """Count as lost the writes that exist only on old primaries that were never rewound.
+        """Record the writes that exist only on old, never rewound primaries as lost.
 
         Two servers can have the same timeline ID, if one was promoted while the other was down.
         """

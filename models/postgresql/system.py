@@ -1,4 +1,4 @@
-"""System record of PostgreSQL: labels and timeline lanes, and proposed changes."""
+"""System descriptor for PostgreSQL: labels, timeline lanes and proposed changes."""
 
 from __future__ import annotations
 

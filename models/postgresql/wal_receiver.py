@@ -64,7 +64,7 @@ class WalReceiver(Entity):
 
     @computed
     def flows(self) -> bool:
-        """Whether it is reading the primary's WAL."""
+        """Whether the standby is reading the primary's WAL."""
         return self.server.process.running and self._is_receiving
 
     @property
@@ -86,7 +86,7 @@ class WalReceiver(Entity):
 
     @property
     def _is_broken(self) -> bool:
-        """Whether it has detected the end of the connection."""
+        """Whether the standby has detected the end of the connection."""
         primary = self.server.primary
         if self.primary_incarnation == 0:
             return False

@@ -61,7 +61,7 @@ def _read_sql(text: str, name: str) -> Directive:
 
 
 def find_configs(deployment: Deployment) -> list[Config]:
-    """Return the files of ProxySQL, then the SQL that changes their settings."""
+    """Return ProxySQL's configuration files, followed by the SQL scripts that modify them."""
     return [*deployment.of(PROXYSQL_FILES), *deployment.of(ADMIN_SQL)]
 
 
@@ -106,7 +106,7 @@ def _listen_addresses(deployment: Deployment) -> Iterator[Address]:
 
 
 def _locate(inventory: Inventory) -> None:
-    """Add the declared hosts or those in the files' paths, else the members of its cluster."""
+    """Add ProxySQL's hosts, from declarations, file paths, or else its cluster members."""
     configs = find_configs(inventory.deployment)
     if not configs or not inventory.groups_of(*HOSTGROUPS):
         return
@@ -168,7 +168,7 @@ def _iter_edits(deployment: Deployment, path: Sequence[str], value: str) -> Iter
         elif variables:
             yield Edit(variables[-1].mark, _make_insertion(wanted), wanted)
         else:
-            yield Edit(config.root.mark, manual_edit, f"{wanted}, among mysql_variables")
+            yield Edit(config.root.mark, manual_edit, f"{wanted}, in mysql_variables")
 
 
 def _make_insertion(wanted: str) -> LineEdit:

@@ -160,12 +160,12 @@ class ProxySql(RoutingProxy):
 
     @property
     def routes_to(self) -> tuple[str, ...]:
-        """The writers."""
+        """The servers that currently receive writes."""
         return self.writers
 
     @property
     def display_state(self) -> str:
-        """Its state in timelines: whether it routes to a writable node."""
+        """The proxy's state in timelines: whether it routes to a writable node."""
         nodes = (self.store.servers[address] for address in self.writers)
         return "knows a writer" if any(node.is_master for node in nodes) else "no writer"
 

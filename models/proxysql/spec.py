@@ -31,7 +31,7 @@ Weight = Annotated[int, Field(ge=0, le=10_000_000)]
 class ProxySqlSpec(StrictModel):
     """Identically configured ProxySQL instances in front of the data store of the same name.
 
-    The store is a `mysql`, a `group-replication` or a `galera`; each kind has its own monitor
+    The store is a `mysql`, `group-replication` or `galera` block; each kind has its own monitor
     options. The defaults are those of ProxySQL 2.
     """
 
@@ -47,18 +47,18 @@ class ProxySqlSpec(StrictModel):
         "connect-timeout-server-max": "ms",
     }
     hosts: tuple[Name, ...] = Field(min_length=1, examples=[["a", "b"]])
-    """The hosts that run it: dedicated ones, or those of its clients."""
+    """The hosts that run ProxySQL: dedicated hosts, or the clients' own."""
     max_writers: int = Field(default=1, ge=1)
     """The number of Galera nodes that receive writes at a time. With `mysql`, all servers that are
     not read-only receive writes.
     """
     weights: dict[Name, Weight] = Field(default={}, examples=[{"a": 1000}])
     """The weight of each node in `mysql_servers`. The node with the highest weight receives the
-    writes, and gets them back as soon as it returns. Default: 1 for each; ties go to the last by
-    name
+    writes, and gets them back as soon as it returns. Default: 1 for each node; among equal weights,
+    the last name in alphabetical order wins
     """
     monitor_galera_healthcheck_interval: PositiveDuration = from_seconds(5)
-    """How often it checks each Galera node."""
+    """How often ProxySQL checks each Galera node."""
     monitor_galera_healthcheck_timeout: PositiveDuration = from_seconds(0.8)
     """How long a Galera node may take to respond."""
     monitor_galera_healthcheck_max_timeout_count: int = Field(default=3, ge=1, le=10)
@@ -66,13 +66,13 @@ class ProxySqlSpec(StrictModel):
     refuses connections is taken offline immediately.
     """
     monitor_groupreplication_healthcheck_interval: PositiveDuration = from_seconds(5)
-    """How often it checks each member of a group."""
+    """How often ProxySQL checks each member of a group."""
     monitor_groupreplication_healthcheck_timeout: PositiveDuration = from_seconds(0.8)
     """How long a member may take to respond."""
     monitor_groupreplication_healthcheck_max_timeout_count: int = Field(default=3, ge=1, le=10)
     """The number of consecutive timeouts after which a member is taken offline."""
     monitor_read_only_interval: PositiveDuration = from_seconds(1)
-    """How often it checks `read_only` on each server of a `mysql`."""
+    """How often ProxySQL checks `read_only` on each server of a `mysql` block."""
     monitor_read_only_timeout: PositiveDuration = from_seconds(0.8)
     """How long a server may take to respond."""
     monitor_read_only_max_timeout_count: int = Field(default=3, ge=1)
@@ -91,7 +91,7 @@ class ProxySqlSpec(StrictModel):
         yield ("proxysql", name, key), getattr(self, key.replace("-", "_")), ("1s", "5s")
 
     def programs(self, name: str, hosts: Iterable[str]) -> Iterator[PlacedProgram]:
-        """Yield its programs, each with its host."""
+        """Yield each of its processes with the host that runs it."""
         for number, host in enumerate(self.hosts):
             text = f"ProxySQL, routes to {name}"
             yield PlacedProgram(PROXYSQL, ("hosts", number), "proxysql", host, text)

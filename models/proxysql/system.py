@@ -1,4 +1,4 @@
-"""System record of ProxySQL: labels and timeline lanes."""
+"""System descriptor for ProxySQL: labels and timeline lanes."""
 
 from __future__ import annotations
 

@@ -42,7 +42,7 @@ _MULTI_MASTER: Final = ("cluster-enabled", "active-replica", "multi-master")
 def single_master_configs(
     inventory: Inventory, configs: Sequence[Config], *, others: bool
 ) -> list[Config]:
-    """Return the files of single-master servers. ``others`` means that Sentinels exist."""
+    """Return the files of single-master servers. ``others`` is true if there are Sentinels."""
     multi_master = {id(config): line for config in configs for line in _multi_master_lines(config)}
     for config in configs:
         if (line := multi_master.get(id(config))) and line.words[0] != "cluster-enabled":

@@ -81,7 +81,7 @@ class Acknowledgements(Entity):
         self.lag.arm(self.kernel.now + self.master.spec.min_replicas_max_lag + self._extra_lag_ns())
 
     def _extra_lag_ns(self) -> int:
-        """Draw the time by which a replica outlasts ``min-replicas-max-lag``: 0 to 2 s, in ns.
+        """Draw how long a replica still counts after ``min-replicas-max-lag``: 0 to 2 s, in ns.
 
         The phases of the master's clock (``fraction``) and of its cron are shared by all replicas
         that go silent together. The age of the last ACK differs between replicas.

@@ -129,7 +129,7 @@ class Replication(Entity):
 
     @property
     def acknowledges(self) -> bool:
-        """Whether its ACKs, one per second, reach the master."""
+        """Whether the replica's ACKs, one per second, reach the master."""
         return self._is_streaming and self.acks.carries
 
     @property
@@ -138,7 +138,7 @@ class Replication(Entity):
 
     @property
     def _is_connected(self) -> bool:
-        """Whether the master runs, and the stream between the two hosts is intact."""
+        """Whether the master is running, and the stream between the two hosts is intact."""
         master, route = self.server.master, self._route
         if self.phase != "streaming" or master is None or route is None:
             return False
@@ -183,7 +183,7 @@ class Replication(Entity):
 
     @property
     def _is_linked(self) -> bool:
-        """Whether it can serve replicas of its own, instead of replying NOMASTERLINK."""
+        """Whether the replica can serve replicas of its own, instead of replying NOMASTERLINK."""
         return self.phase == "streaming" and self._is_same_stream
 
     def settle(self) -> None:
@@ -315,7 +315,7 @@ class Replication(Entity):
             self.silence.arm(self._timeout_at_ns())
 
     def _timeout_at_ns(self) -> int:
-        """Return the time, in ns, at which the link times out if the master goes silent now.
+        """Return when the link times out if the master stops responding now, in ns.
 
         This is the first cron run at which the whole seconds since the last data exceed
         ``repl-timeout`` (``replicationCron``).

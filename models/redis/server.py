@@ -80,7 +80,7 @@ class RedisServer(ReplicatedData):
 
     @property
     def accepts_writes(self) -> bool:
-        """Whether it executes and acknowledges writes.
+        """Whether the server executes and acknowledges writes.
 
         If it was promoted with a latent fault, such as configuration drift, it rejects writes until
         that is repaired.
@@ -103,12 +103,12 @@ class RedisServer(ReplicatedData):
 
     @property
     def can_become_master(self) -> bool:
-        """Whether it is a replica that may be promoted."""
+        """Whether the server is a replica that may be promoted."""
         return self.role == "slave" and self.spec.replica_priority > 0
 
     @property
     def display_state(self) -> str:
-        """Its role, or ``loading``."""
+        """The server's role, or ``loading``."""
         return "loading" if self.loading else self.role
 
     @property
@@ -118,12 +118,12 @@ class RedisServer(ReplicatedData):
 
     @property
     def read_only(self) -> bool:
-        """Whether it rejects writes with READONLY (``replica-read-only``, the default)."""
+        """Whether the server rejects writes with READONLY (``replica-read-only``, the default)."""
         return self.role == "slave"
 
     @property
     def listening(self) -> bool:
-        """Whether its port is open, which it is even while loading."""
+        """Whether the server's port is open, which it is even while loading."""
         return self.process.alive
 
     def answer(self, question: str) -> bool | None:
@@ -131,7 +131,7 @@ class RedisServer(ReplicatedData):
         return super().answer(question) and (question != "" or not self.loading)
 
     def replication_source(self) -> RedisServer | None:
-        """Return its master."""
+        """Return the server's master."""
         return self.master
 
     def fence(self, fenced: bool) -> None:
@@ -334,7 +334,7 @@ class RedisServer(ReplicatedData):
         self.stop_timer.set(self.kernel.now + from_seconds(last_s), self.process.finished)
 
     def stopped(self) -> None:
-        """Lose the data in memory. Replicas keep what they have received."""
+        """Discard the data in memory. Replicas keep what they have received."""
         # A process that is still enabled was killed; a deliberate stop disables it.
         orderly = self.stopping or not self.process.enabled
         self.stopping = False

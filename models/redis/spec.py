@@ -85,11 +85,11 @@ class RedisSpec(StrictModel):
     """
     save: str | None = Field(default=None, pattern=r"^(\d+ \d+( \d+ \d+)*)?$")
     """When a snapshot is written to disk: pairs of seconds and changes, such as `"900 1 300 10"`,
-    or `""` for never. Default: `3600 1 300 100 60 10000`, before 6.2 `900 1 300 10 60 10000`"""
+    or `""` for never. Default: `3600 1 300 100 60 10000` (`900 1 300 10 60 10000` before 6.2)"""
     repl_timeout: PositiveDuration = from_seconds(60)
-    """How long a master may be silent before its replica drops the connection."""
+    """How long a master may be unresponsive before its replica drops the connection."""
     repl_diskless_sync: YesNo | None = None
-    """Stream a full resync without writing it to disk first. Default: yes, before 7.0 no"""
+    """Stream a full resync without writing it to disk first. Default: yes (no before 7.0)"""
     repl_diskless_sync_delay: Duration = from_seconds(5)
     """How long a diskless resync waits for more replicas."""
     repl_backlog_size: int = Field(default=1 << 20, gt=0)
@@ -134,8 +134,8 @@ class RedisGroupSpec(RedisSpec):
         "min-slaves-to-write": "min-replicas-to-write",
         "min-slaves-max-lag": "min-replicas-max-lag",
         "sentinels": "Sentinels are defined in the top-level block sentinel",
-        "replicaof": "name the hosts instead, in master and replicas",
-        "slaveof": "name the hosts instead, in master and replicas",
+        "replicaof": "list the hosts in 'master' and 'replicas' instead",
+        "slaveof": "list the hosts in 'master' and 'replicas' instead",
         "repl-backlog-ttl": "the simulated backlog never expires; remove it",
         "client-output-buffer-limit": "replicas are assumed to keep up; remove it",
         "maxmemory": "memory is assumed to suffice; remove it",
@@ -160,7 +160,7 @@ class RedisGroupSpec(RedisSpec):
 
     @property
     def hosts(self) -> tuple[str, ...]:
-        """The hosts of its servers, sorted."""
+        """The hosts of the servers, sorted."""
         return tuple(sorted((self.master, *self.replicas)))
 
     def server_on(self, host: str) -> RedisSpec:

@@ -1,4 +1,4 @@
-"""System record of a Redis server: labels and timeline lanes, and proposed changes."""
+"""System descriptor for a Redis server: labels, timeline lanes and proposed changes."""
 
 from __future__ import annotations
 
@@ -28,7 +28,7 @@ def propose_append_only(design: DesignSpec, system: System) -> Iterator[Proposed
     for name, group in design.redis.items():
         if not group.appendonly:
             path = f"redis.{name}.appendonly=yes"
-            note = "on a running server, use CONFIG SET first, or the next start finds no data"
+            note = "on a running server, use CONFIG SET first, or the server restarts without data"
             text = f"Set appendonly yes in Redis {name}"
             yield ProposedChange(text, (path,), "writes_lost", note=note)
 

@@ -134,7 +134,7 @@ class Bus(Entity):
         return incarnations, links
 
     def _on_contacts_change(self, contacts: Contacts) -> None:
-        """Handle a node that has gone silent or come back.
+        """Handle a node that has become unresponsive or has recovered.
 
         No node is suspected until a PING has waited for ``cluster-node-timeout``. A silence has no
         effect before that, and most end sooner.
@@ -155,7 +155,7 @@ class Bus(Entity):
         self._apply_contacts(contacts, self.kernel.now)
 
     def wake(self) -> None:
-        """Bring the nodes up to date before a command is sent to one."""
+        """Update the state of all nodes before a command is sent to one of them."""
         if self.suspicion_call is not None:
             self.suspicion_call.cancel()
             self._apply_pending_loss()

@@ -149,7 +149,7 @@ def _locate(inventory: Inventory) -> None:
                 "a Redis Cluster node, but no file lists the other nodes; add the script that "
                 "creates the cluster, or: redis-cli CLUSTER NODES > nodes.txt"
             )
-        report_left_out(inventory, file, line, "Redis Cluster, whose other nodes no file lists")
+        report_left_out(inventory, file, line, "Redis Cluster, but no file lists its other nodes")
 
 
 def _add(draft: Draft) -> None:

@@ -37,7 +37,7 @@ def parse_create_command(command: Command) -> Iterator[Directive]:
 
 
 def parse_bitnami_creation(container: Container) -> Iterator[Directive]:
-    """Yield the same for the container of Bitnami's ``redis-cluster`` that creates the cluster."""
+    """Yield a ``create`` line for the Bitnami ``redis-cluster`` container that creates one."""
     creator, nodes = map(container.variables.get, ("REDIS_CLUSTER_CREATOR", "REDIS_NODES"))
     if nodes and creator and is_enabled(creator):
         replicas = container.setting("REDIS_CLUSTER_REPLICAS", default="1")[0].words

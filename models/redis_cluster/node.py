@@ -130,7 +130,7 @@ class Node(Entity):
     spec: Final[RedisClusterSpec]
     won_rank: Final[int]
     draws: Final[Stream]
-    lane_state: Literal["ok", "a node may fail", "a node fails"] = state("ok")
+    opinion: Literal["ok", "a node may fail", "a node fails"] = state("ok")
     is_candidate: bool = state(False)
     shard_index: int = hidden(0)
     orphan_seen_ns: int = hidden(-1)
@@ -188,12 +188,12 @@ class Node(Entity):
 
     @property
     def is_responsive(self) -> bool:
-        """Whether it responds on the bus, which it does not while loading its data."""
+        """Whether the node responds on the bus, which it does not while loading its data."""
         return self.server.process.running and not self.server.loading
 
     @property
     def has_slots(self) -> bool:
-        """Whether it is a master with slots, as far as it knows."""
+        """Whether this node considers itself a master with slots."""
         return self.server.is_master and self.owners[self.shard_index].node is self
 
     @property
@@ -202,7 +202,7 @@ class Node(Entity):
         return len(self.owners) // 2 + 1
 
     def get_flag(self, node: Node) -> Flag:
-        """Return its flag for a node."""
+        """Return the failure flag that this node has set for another."""
         return "ok" if node is self else self.views[node].flag
 
     # Restarts and idle periods -----------------------------------------------------------------
@@ -223,7 +223,7 @@ class Node(Entity):
 
     @property
     def is_settled(self) -> bool:
-        """Whether nothing will change as long as the other nodes stay as they are."""
+        """Whether this node's state is stable as long as the other nodes do not change."""
         return (
             all(self._has_settled(view) for view in self.others)
             and all(self.coverage_and_quorum()) == self.server.covered
@@ -245,7 +245,7 @@ class Node(Entity):
 
     @property
     def _reachable_masters(self) -> Iterator[View]:
-        """The masters that it can reach."""
+        """The masters that the node can reach."""
         return (view for view in self.others if view.is_reachable and view.node.has_slots)
 
     @property
@@ -416,7 +416,7 @@ class Node(Entity):
         """Set the cluster state to ok or fail (``clusterUpdateState``)."""
         server = self.server
         flags = {view.flag for view in self.others}
-        self.lane_state = (
+        self.opinion = (
             "a node fails" if "fail" in flags else "a node may fail" if "pfail" in flags else "ok"
         )
         if server.is_master and not server.covered and now - self.started_ns < _WRITABLE_DELAY_NS:
@@ -479,7 +479,7 @@ class Node(Entity):
         return next(filter(self._is_migration_target, orphans), None)
 
     def _is_migration_target(self, shard_index: int) -> bool:
-        """Return whether an orphaned master gets a replica; not if it never had any."""
+        """Return whether an orphaned master qualifies for migration; it must have had a replica."""
         if MOVES_TO_PROMOTED.applies_to(self.spec.version):
             return len(self.spec.shards[shard_index]) > 1
         master = self.owners[shard_index].node.server
@@ -512,7 +512,7 @@ class Node(Entity):
 
     @property
     def may_campaign(self) -> bool:
-        """Whether it is the replica of a failed master, and its data is fresh enough."""
+        """Whether the node is the replica of a failed master, and its data is fresh enough."""
         owner = self.owners[self.shard_index].node
         if self.server.is_master or self.spec.cluster_replica_no_failover:
             return False
@@ -520,7 +520,7 @@ class Node(Entity):
 
     @property
     def _is_fresh(self) -> bool:
-        """Whether its data is recent enough (``cluster-replica-validity-factor``)."""
+        """Whether the node's data is recent enough (``cluster-replica-validity-factor``)."""
         factor, timeout_ns = (
             self.spec.cluster_replica_validity_factor,
             self.spec.cluster_node_timeout,

@@ -30,14 +30,14 @@ def most_masters_on_one_host(deployment: Deployment) -> Iterator[Breach]:
         if count - on_host < count // 2 + 1:
             values = f"{count} masters - {on_host} on {host} = {count - on_host} < {count // 2 + 1}"
             line = next(shard.master for shard in shards if shard.hosts[0] == host)
-            yield Breach(line.mark, values, "3 masters or more, each on a host of its own")
+            yield Breach(line.mark, values, "at least 3 masters, each on its own host")
 
 
 @rule(
     "error",
     "All nodes of a shard are on one host",
-    happens="When that host is lost, the shard is down until it returns. So are all other shards, "
-    "unless cluster-require-full-coverage is no.",
+    happens="When that host is lost, the shard is down until it returns. The other shards stop "
+    "too, unless cluster-require-full-coverage is no.",
     source=_SOURCE,
 )
 def no_replica_elsewhere(deployment: Deployment) -> Iterator[Breach]:

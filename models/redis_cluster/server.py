@@ -32,12 +32,12 @@ class ClusterServer(RedisServer):
 
     @property
     def accepts_writes(self) -> bool:
-        """Whether it executes writes, which it does not while it returns CLUSTERDOWN."""
+        """Whether the server executes writes, which it does not while it returns CLUSTERDOWN."""
         return self.covered and super().accepts_writes
 
     @property
     def answers_reads(self) -> bool:
-        """Whether it executes a read (``cluster-allow-reads-when-down``)."""
+        """Whether the server executes a read (``cluster-allow-reads-when-down``)."""
         return (self.covered or self.reads_when_down) and super().answers_reads
 
     @property
@@ -79,7 +79,7 @@ class Shard(RedisStore):
     links: Mapping[str, Replication] = state(_NO_LINKS)  # type: ignore[misc]
 
     def held_ns(self, every_ns: int) -> int:
-        """Return how long a client stays paused, if it wrote during a CLUSTER FAILOVER."""
+        """Return how long a client stays paused if it wrote during a CLUSTER FAILOVER."""
         waited_ns = self.kernel.now - self.paused_ns
         if not leaves_writers_paused(self.spec.version) or waited_ns > _PAUSE_NS:
             return 0
@@ -87,7 +87,7 @@ class Shard(RedisStore):
         return _PAUSE_NS - waited_ns if since_write_ns < _SWAP_NS else 0
 
     def track_good_replicas(self, server: RedisServer, links: tuple[Replication, ...]) -> None:
-        """Do nothing: the bus counts the replicas, because it knows all shards."""
+        """Do nothing: the bus counts the replicas of all shards."""
 
     def adopt_replica(self, address: str, other: Shard, master: RedisServer) -> None:
         """Move a replica from another shard to a master of this one."""

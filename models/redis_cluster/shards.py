@@ -37,7 +37,7 @@ class ShardManager(ManagerOf[Shard]):
 
     @computed
     def elected(self) -> Owner:
-        """The owner of the slots by the latest election."""
+        """The owner of the slots according to the latest election."""
         return max(
             (node.owners[self.shard_index] for node in self.bus.nodes), key=lambda node: node.epoch
         )
@@ -49,7 +49,7 @@ class ShardManager(ManagerOf[Shard]):
         masters = (node.server for node in self.bus.nodes if node.server.is_master)
         return sum(master.process.host is host for master in masters) > 1
 
-    # For meters --------------------------------------------------------------------------------
+    # Measurement -------------------------------------------------------------------------------
 
     def would_promote(self, replica: Server, without: str) -> bool:
         """Return whether the replica and a majority of the masters run on other hosts."""
@@ -70,7 +70,7 @@ class ShardManager(ManagerOf[Shard]):
         masters = sum(node.server.is_master for node in nodes)
         if masters <= len(self.bus.spec.shards) // 2:
             return "repair"
-        opinions = {node.lane_state for node in nodes}
+        opinions = {node.opinion for node in nodes}
         if "a node fails" in opinions:
             return "elect"
         if "a node may fail" in opinions:
@@ -99,7 +99,7 @@ class ShardManager(ManagerOf[Shard]):
     def retained_state(self) -> Mapping[str, object]:
         """Each node's view of the others, and the owner of the slots."""
         return {
-            node.server.process.path: (node.is_responsive, node.server.covered, node.lane_state)
+            node.server.process.path: (node.is_responsive, node.server.covered, node.opinion)
             for node in self.nodes.values()
         }
 
@@ -174,6 +174,6 @@ def _build_lane(node: Node) -> Lane:
             return "down"
         if node.is_candidate:
             return "election"
-        return node.lane_state if node.server.covered else "cluster down"
+        return node.opinion if node.server.covered else "cluster down"
 
     return Lane(f"bus of {node.name}", "cluster-bus", lane_state, node.shard)

@@ -64,7 +64,7 @@ class RedisClusterSpec(RedisSpec):
     The model card lists how it affects failovers.
     """
     cluster_node_timeout: PositiveDuration = from_seconds(15)
-    """How long a node may leave a PING unanswered before another node suspects it."""
+    """How long a PING may go unanswered before the node is suspected of having failed."""
     cluster_replica_validity_factor: int = Field(default=10, ge=0)
     """A replica is not promoted if it has been disconnected from its master for longer than this
     many times `cluster-node-timeout`, plus 10 s. 0 disables the check.
@@ -77,7 +77,9 @@ class RedisClusterSpec(RedisSpec):
     cluster_replica_no_failover: YesNo = False
     """Disable automatic failover."""
     cluster_migration_barrier: int = Field(default=1, ge=0)
-    """The number of replicas that must remain for one to migrate to a master that has none."""
+    """The minimum number of replicas that a master must keep when another of its replicas migrates
+    to an orphaned master.
+    """
     cluster_allow_replica_migration: YesNo = True
     """Whether replicas migrate at all. Before 6.2.2, use a high `cluster-migration-barrier`
     instead.
@@ -94,7 +96,7 @@ class RedisClusterSpec(RedisSpec):
         }
 
     def programs(self, name: str, hosts: Iterable[str]) -> Iterator[PlacedProgram]:
-        """Yield its programs, each with its host."""
+        """Yield each of its processes with the host that runs it."""
         for number, (shard, group) in enumerate(self.in_shards(name).items()):
             for place, program in enumerate(group.programs(shard, hosts)):
                 yield program._replace(place=("shards", number, place))

@@ -1,4 +1,4 @@
-"""System record of Redis Cluster: its labels."""
+"""System descriptor for Redis Cluster: display labels."""
 
 from __future__ import annotations
 
@@ -10,7 +10,7 @@ from sengu.models.base.system import System, by_name
 REDIS_CLUSTER: Final = System(
     singular="Redis Cluster",
     plural="Redis Clusters",
-    role="Redis servers that share the keys and vote for new masters",
+    role="Redis servers that shard the keys and elect new masters",
     name="redis_cluster",
     evidence=Evidence(
         "Redis Cluster",

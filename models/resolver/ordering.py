@@ -1,4 +1,4 @@
-"""The order in which a lookup returns several addresses, and how often each comes first.
+"""Address ordering in lookups, and the probability that each address is returned first.
 
 glibc's getaddrinfo sorts by rule 9 of RFC 3484: an address comes earlier the longer its common
 prefix with the client's address is. For IPv4, the prefix counts only within the client's subnet,

@@ -34,7 +34,7 @@ JVM_NEGATIVE_NS: Final = 10 * NS_PER_S
 
 
 class CachedName(Entity):
-    """A name as one process resolves it. This base class does not cache (``libc``, ``pool``)."""
+    """One process's view of a name. This base class does not cache (``libc``, ``pool``)."""
 
     process: Final[Process]
     resolver: Final[SystemResolver]
@@ -54,7 +54,7 @@ class CachedName(Entity):
 
 
 class GoName(CachedName):
-    """A name as Go's resolver caches it. ``file`` has its lines as they were last read."""
+    """A name cached by Go's resolver. ``file`` has the hosts lines from the last read."""
 
     ticker: Final[Ticker]
     file: tuple[str, ...] = state(())
@@ -85,7 +85,7 @@ class GoName(CachedName):
 
 
 class JvmName(CachedName):
-    """A name as the JVM caches it.
+    """A name cached by the JVM.
 
     ``cached`` is the answer in InetAddress's cache. Its shares are averages over many refreshes.
     """
@@ -120,7 +120,7 @@ class JvmName(CachedName):
 
 
 class NginxName(CachedName):
-    """A name as nginx caches it. ``cached`` is the answer at the last start or reload."""
+    """A name cached by nginx. ``cached`` is the answer at the last start or reload."""
 
     cached: NameAnswer = state(NOT_FOUND)
 
@@ -161,7 +161,7 @@ def cached_name(
 def _create_expiry_ticker(
     entity: CachedName, period_ns: int, guard: Callable[[], bool], action: Callable[[], None]
 ) -> Ticker:
-    """Return a ticker with a random phase, because the program was running before the run."""
+    """Return a ticker with a random phase, as the program started before the simulation."""
     kernel = entity.kernel
     phase_ns = kernel.now + kernel.stream(entity.path, "phase").between(0, period_ns)
     return Ticker(kernel, f"{entity.path}/expiry", Regular(phase_ns, period_ns), guard, action)

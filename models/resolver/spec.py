@@ -22,7 +22,7 @@ class ResolverSpec(StrictModel):
 
     kind: ClassVar[str] = "resolver"
     hosts: Literal["files dns", "dns"] = "files dns"
-    """nsswitch.conf: read the hosts file first, or query only dnsmasq."""
+    """The `hosts` line of nsswitch.conf: read the hosts file first, or query only dnsmasq."""
     multi: YesNo = False
     """The `multi` option of host.conf: return all addresses of a name in the hosts file, not only
     the first. Debian 12 and the RHEL family enable it. The first line still gets all requests,
@@ -31,9 +31,9 @@ class ResolverSpec(StrictModel):
     call: Literal["getaddrinfo", "gethostbyname"] = "getaddrinfo"
     """The function that programs call. `getaddrinfo` sorts the addresses by RFC 3484."""
     timeout: PositiveDuration = from_seconds(5)
-    """resolv.conf: the timeout of one query."""
+    """The timeout of one query, as in resolv.conf."""
     attempts: int = Field(default=2, ge=1)
-    """resolv.conf: the number of attempts."""
+    """The number of attempts, as in resolv.conf."""
     nscd: YesNo = False
     """Run nscd, which caches "not found" for 20 s."""
 
@@ -56,8 +56,9 @@ class HostsFileSpec(StrictModel):
     entries: dict[Name, Annotated[tuple[Name, ...], Field(min_length=1)]] = Field(
         min_length=1, examples=[{"api": ["a", "b"]}]
     )
-    """The hosts of each application or data store, in the order of their lines. A data store starts
-    with its master."""
+    """The hosts of each application or data store, in the order of their lines. For a data store,
+    list the master first.
+    """
     multi: YesNo = False
     """The `multi` option of host.conf: return all addresses of a name, so that a caller with
     `tries-next-address` can fail over. With `names`, set `names.resolver.multi` instead.

@@ -32,7 +32,7 @@ class MovedAddress(Entity):
 
     @property
     def host(self) -> str:
-        """The name of its host."""
+        """The name of the host."""
         return self.process.host.name
 
     def _on_power(self, on: bool) -> None:

@@ -65,18 +65,18 @@ class Code:
 
     @cached_property
     def tree(self) -> ast.Module:
-        """Its abstract syntax tree."""
+        """The code's abstract syntax tree."""
         return ast.parse(self.text or "")
 
     @cached_property
     def functions(self) -> tuple[str, ...]:
-        """The names of its public top-level functions."""
+        """The names of the code's public top-level functions."""
         names = (node.name for node in self.tree.body if isinstance(node, ast.FunctionDef))
         return tuple(name for name in names if not name.startswith("_"))
 
     @cached_property
     def may_remember_elsewhere(self) -> bool:
-        """Whether it may store state that a fingerprint does not capture."""
+        """Whether the code may store state that a fingerprint does not capture."""
         return may_remember_elsewhere(self.tree)
 
     def load(self, function: str, builtins: ModuleType = builtins) -> Callable[..., Any]:

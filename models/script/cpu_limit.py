@@ -1,4 +1,4 @@
-"""Interrupt a script that computes forever, which would otherwise block the whole run."""
+"""Interrupt a script that never yields, which would otherwise block the whole run."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ _HAS_ITIMER: Final = hasattr(signal, "setitimer")
 
 
 def run_with_cpu_limit(step: Callable[[], None]) -> None:
-    """Run a script up to its next wait, raising RuntimeError in it if that takes too long.
+    """Run a script until it next yields; raise RuntimeError in it if that takes too long.
 
     The limit needs signals, so it applies only in the main thread and not on Windows.
     """

@@ -192,7 +192,7 @@ class ScriptEnvironment(simpy.Environment):
         return ""
 
     def _try_sleep(self) -> bool:
-        """Go to sleep if the script is repeating itself, and return whether it did."""
+        """Put the script to sleep if its loop is periodic; return whether it is now asleep."""
         now_ns = self._now_ns
         planned = sorted(self._queue)
 

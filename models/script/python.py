@@ -1,4 +1,4 @@
-"""The builtins of a script, with replacements for those that would escape the simulation.
+"""The builtins of a script, with replacements for those that bypass the simulation.
 
 ``random`` draws from the script's own stream, so a seed reproduces the run. ``print`` writes to
 standard error, because standard output carries the result.

@@ -1,4 +1,4 @@
-"""Skip the rounds of a script's loop in which it only repeats itself.
+"""Detect when a script's loop is periodic, and skip its identical rounds.
 
 A watchdog sends the same request every second and gets the same reply for months. Once a script
 returns to an earlier state (``fingerprint.py``) without side effects, it will keep cycling. It then
@@ -120,7 +120,7 @@ class Rounds(Entity):
         return False
 
     def _snapshot(self, memory: Callable[[], bytes | None]) -> bytes:
-        """Return the script's fingerprint, or a value that matches none if that fails."""
+        """Return the script's fingerprint or, on failure, a value that matches no other."""
         snapshot = memory() or b"?"
         self.compared += len(snapshot)
         return snapshot

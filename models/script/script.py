@@ -89,7 +89,7 @@ class Script(Entity):
         _check_options(function, options)
         main: Any = function(environment, **options)
         if not hasattr(main, "send"):
-            raise TypeError("it never waits; add a statement such as yield host.timeout(1)")
+            raise TypeError("the script never waits; add a statement such as yield host.timeout(1)")
         environment.start_generator(main, function.__globals__).callbacks.append(self._on_return)
 
     def stopped(self) -> None:

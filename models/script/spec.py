@@ -35,11 +35,11 @@ class ScriptSpec(StrictModel):
 
     kind: ClassVar[str] = "script"
     hosts: tuple[Name, ...] = Field(min_length=1, examples=[["a", "b"]])
-    """The hosts that run it."""
+    """The hosts that run the script."""
     options: dict[Name, str | int | float | bool] = Field(default={})
-    """Keyword arguments for its function, such as `{patience: 5}`."""
+    """Keyword arguments for the script's function, such as `{patience: 5}`."""
     code: CodeHash = None
-    """The hash of its code, which sengu adds to stored designs. Pass the code itself with
+    """The hash of the script's code, which sengu adds to stored designs. Pass the code itself with
     `--script`.
     """
 

@@ -1,4 +1,4 @@
-"""System record of a user's script: labels and timeline lanes."""
+"""System descriptor for a user's script: labels and timeline lanes."""
 
 from __future__ import annotations
 

@@ -52,7 +52,7 @@ def master_cannot_log_in(deployment: Deployment) -> Iterator[Breach]:
             )
         elif _passwords_differ(requirepass, masterauth):
             values = "requirepass and masterauth differ"
-            yield Breach(masterauth.mark, values, "one password for both, on each server")
+            yield Breach(masterauth.mark, values, "the same password for both, on each server")
 
 
 @rule(
@@ -174,8 +174,8 @@ def command_renamed(deployment: Deployment) -> Iterator[Breach]:
 @rule(
     "error",
     "Sentinels monitor different servers under one name",
-    happens="Sentinels discover each other through the master, so these never meet. None of them "
-    "has a majority, and no replica is promoted.",
+    happens="Sentinels discover each other through the master, so these never find each other. "
+    "None of them has a majority, and no replica is promoted.",
     source=f"{_DOCS}/sentinel.md#sentinels-and-replicas-auto-discovery",
 )
 def sentinels_disagree(deployment: Deployment) -> Iterator[Breach]:
@@ -192,4 +192,4 @@ def sentinels_disagree(deployment: Deployment) -> Iterator[Breach]:
                 values = (
                     f"{monitor.words[2]}: {address} here, {first_address} in {first.mark.source}"
                 )
-                yield Breach(monitor.mark, values, "the address of the master in all of them")
+                yield Breach(monitor.mark, values, "the same master address in all Sentinel files")

@@ -125,7 +125,7 @@ def refused_hostnames(deployment: Deployment, sentinels: Sequence[Config]) -> It
 
 
 def renamed_commands(servers: Sequence[Config], sentinels: Sequence[Config]) -> Iterator[Blocker]:
-    """Yield the servers that rename a command needed for failover without telling Sentinel."""
+    """Yield the servers that rename a failover command while Sentinel uses the old name."""
     lines = (
         line for config in sentinels for line in config.root.each("sentinel", "rename-command")
     )
@@ -150,7 +150,7 @@ def find_blockers(
 
 
 def harmless_access_lines(deployment: Deployment, config: Config) -> Iterator[Directive]:
-    """Yield the access options whose values restrict nothing that a failover needs."""
+    """Yield the access options that do not interfere with a failover."""
     is_bound = config.root.last("bind") and deployment.older("redis", "7")
     if has_password(config) or is_bound:
         yield from config.root.each("protected-mode")

@@ -117,7 +117,7 @@ def monitored_masters(inventory: Inventory) -> list[MonitoredMaster]:
 
 
 def _insert_default_port(monitor: Directive) -> Directive:
-    """Insert the default port if one placeholder stands for both the address and the port."""
+    """Insert the default port if one placeholder covers both the address and the port."""
     words = monitor.words
     if len(words) == 5 and is_placeholder(words[3]):
         return replace(monitor, words=(*words[:4], "6379", words[4]))
@@ -141,7 +141,7 @@ def _recency(config: Config) -> tuple[int, int]:
 
 
 def _locate(inventory: Inventory) -> None:
-    """Add a group for each monitored master; without Sentinels, one for all servers."""
+    """Add a group for each monitored master, or a single group if there are no Sentinels."""
     watched = monitored_masters(inventory)
     configs = [
         *single_master_configs(
@@ -172,8 +172,8 @@ def _locate_sentinels(inventory: Inventory, watch: MonitoredMaster, servers: lis
     missing = 2 * quorum - 1 - len(machines) if len(machines) < quorum and not is_declared else 0
     if missing and has_run:
         inventory.uncertain.append(
-            f"{missing} more Sentinels than the {len(machines)} in the files (without "
-            f"them there is no failover: quorum {quorum})"
+            f"{missing} more Sentinels than the {len(machines)} in the files (without them, the "
+            f"quorum of {quorum} cannot be reached)"
         )
     peers = watch.each("known-sentinel")
     evidence = inventory.origin(*peers[:1]) or inventory.label(watch.files[0].name)
@@ -257,7 +257,7 @@ def _add_sentinels(draft: Draft, watch: MonitoredMaster) -> bool:
 
 
 def _is_blocked(draft: Draft, watch: MonitoredMaster) -> bool:
-    """Return whether a setting rules out failovers; one that may do so is reported as a guess."""
+    """Return whether a setting prevents failovers; report uncertain cases as assumptions."""
     deployment, servers = draft.deployment, draft.deployment.of(REDIS_FILES)
     blockers = find_blockers(deployment, servers, watch.files)
     if not blockers:
@@ -313,7 +313,7 @@ def _sentinel_machines(inventory: Inventory, watch: MonitoredMaster) -> list[str
 def _server_files(
     inventory: Inventory, watch: MonitoredMaster, configs: Sequence[Config]
 ) -> Iterator[Config]:
-    """Yield the files of the servers that this master's Sentinels know."""
+    """Yield the files of the servers that this master's Sentinels have discovered."""
     machines = {
         inventory.machines.find(host_aliases(line.words[3:4]))
         for line in (watch.monitor, *watch.replicas)
@@ -361,7 +361,7 @@ def _to_configs(writer: DesignFileBuilder, store: str) -> Iterator[Config]:
         ),
         writer.line(sentinel_path, "sentinel", "myid", "1"),
         writer.line(sentinel_path, "sentinel", "announce-ip", first_host),
-        # A design takes for granted that its processes can reach each other.
+        # A design assumes that its processes can reach each other.
         writer.line(sentinel_path, "sentinel", "resolve-hostnames", "yes"),
         writer.line(sentinel_path, "protected-mode", "no"),
     ]

@@ -189,7 +189,7 @@ class Failover(Entity):
         self.step_timeout.arm(self.kernel.now + self.sentinel.spec.failover_timeout)
 
     def on_promoted(self) -> None:
-        """Handle the chosen replica's report that it is master. The attempt can no longer abort."""
+        """Handle the confirmed promotion of the replica, after which the attempt cannot abort."""
         sentinel = self.sentinel
         assert self.chosen is not None
         sentinel.config_epoch = self.epoch

@@ -79,7 +79,7 @@ def _create_link(sentinel: Sentinel, prefix: str, peer: Process) -> Link:
 
 
 def _ping_phase_ns(sentinel: Sentinel, prefix: str, peer: Process) -> int:
-    """Return a link's PING phase: the initial one for the first master, otherwise a random one.
+    """Return a link's PING phase: the initial phase for the first master, otherwise random.
 
     In ``C4_hostB_down`` of ``tests/fidelity/data/redis-real``, a replica and a Sentinel on the same
     host get +sdown at the same tick in 26 of 100 trials, which matches independent phases.

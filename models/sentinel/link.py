@@ -479,7 +479,7 @@ class LateAnswers(LossyConnection):
         self.pings = pings
 
     def stall_start_ns(self, drawn_ns: int) -> int:
-        """Return the instant before the next PING, so that this PING is the one that stalls."""
+        """Return the instant just before the next PING, so that the stall affects that PING."""
         return self.pings.grid.first_tick_after(drawn_ns) - 1
 
     def length_s(self) -> float:

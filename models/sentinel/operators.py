@@ -66,7 +66,7 @@ class SentinelMover(Entity):
         return [sentinel for sentinel in self.group.members if sentinel.process.running]
 
     def _overloaded_host(self) -> str:
-        """Return the master's host if the Sentinels agree on it and most of them are placed there.
+        """Return the master's host if the Sentinels agree on it and most of them run there.
 
         A Sentinel that is down still counts, since it returns with its host.
         """

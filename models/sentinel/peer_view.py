@@ -72,7 +72,7 @@ class PeerView(Entity):
 
     @property
     def role(self) -> str:
-        """Its role in log messages."""
+        """The peer's role in log messages."""
         return "sentinel"
 
     @property
@@ -193,7 +193,7 @@ class PeerView(Entity):
         return every(ASK_NS + self._answer_lag_ns(), self.ask_phase_ns, ticks)
 
     def _answer_lag_ns(self) -> int:
-        """Return the time from the first request to the last reply, in ns. Each tick asks again."""
+        """Return the time from the first request, repeated each tick, to the last reply, in ns."""
         route = self.link.tcp.route
         round_trip_ns = route.forward.delay_ns + route.back.delay_ns
         return round_trip_ns + max(0, round_trip_ns - MEAN_WAIT_NS)

@@ -122,7 +122,7 @@ class RedisView(Entity):
 
     @property
     def role(self) -> str:
-        """Its role in log messages."""
+        """The server's role in log messages."""
         return "master" if self.is_master else "slave"
 
     @property
@@ -242,7 +242,7 @@ class RedisView(Entity):
         return self.info_ns if tick is None else max(tick, self.info_ns)
 
     def master_link_down_time(self) -> int:
-        """Return for how long its replication link had been down at the last INFO, in ns."""
+        """Return how long the replication link had been down at the last INFO, in ns."""
         since_ns = self.link_down_ns
         down_ns = 0 if since_ns is None else self._last_info_ns() - since_ns
         return max(0, down_ns // NS_PER_S * NS_PER_S)

@@ -25,8 +25,9 @@ _DOCS: Final = "https://github.com/redis/redis-doc/blob/master/docs/management"
 @rule(
     "error",
     "No failover once one host is lost",
-    happens="The remaining Sentinels are below the quorum or are no majority. If the master fails "
-    "with that host or after it, no replica is promoted, and writes fail until an operator acts.",
+    happens="The remaining Sentinels are too few for the quorum or for a majority. If the master "
+    "fails together with that host or later, no replica is promoted, and writes fail until an "
+    "operator intervenes.",
     source=f"{_DOCS}/sentinel.md#fundamental-things-to-know-about-sentinel-before-deploying",
 )
 def too_few_sentinels_left(deployment: Deployment) -> Iterator[Breach]:
@@ -51,7 +52,8 @@ def too_few_sentinels_left(deployment: Deployment) -> Iterator[Breach]:
     "error",
     "Sentinel announces a loopback address as the master",
     happens="Clients and Sentinels on other hosts connect to their own 127.0.0.1 and do not find "
-    "the master. The only Sentinels that reach it are on its host, and fail with it.",
+    "the master. Only the Sentinels on the master's host can reach it, and they fail together with "
+    "it.",
     source=f"{_DOCS}/sentinel.md#obtaining-the-address-of-the-current-master",
 )
 def master_at_localhost(deployment: Deployment) -> Iterator[Breach]:
@@ -60,7 +62,9 @@ def master_at_localhost(deployment: Deployment) -> Iterator[Breach]:
         for line in config.root.each("sentinel", "monitor"):
             if len(line.words) > 3 and is_local(line.words[3]):
                 values = f"{line.words[2]} at {line.words[3]}"
-                yield Breach(line.mark, values, "the address by which other hosts reach the master")
+                yield Breach(
+                    line.mark, values, "an address of the master that other hosts can reach"
+                )
 
 
 @rule(
@@ -71,7 +75,7 @@ def master_at_localhost(deployment: Deployment) -> Iterator[Breach]:
     source=f"{_DOCS}/sentinel.md#example-2-basic-setup-with-three-boxes",
 )
 def cut_off_master_takes_writes(deployment: Deployment) -> Iterator[Breach]:
-    """Find masters that accept writes in a partition, with only the replicas on their side."""
+    """Find masters that would keep accepting writes while partitioned with some replicas."""
     for config in deployment.of(REDIS_FILES) if deployment.of(SENTINEL_FILES) else ():
         topology = smallest_topology(deployment.inventory)
         word = "slaves" if _uses_old_names(deployment, config) else "replicas"
@@ -83,7 +87,7 @@ def cut_off_master_takes_writes(deployment: Deployment) -> Iterator[Breach]:
                 values = f"{line.words[0]} {value}" if line else f"min-{word}-{name} 0 (default)"
                 if minimum > 1:
                     site, count = topology.servers[0], topology.stranded_replicas
-                    values += f"; replicas at {site}, with the master: {count}"
+                    values += f"; replicas at the master's site, {site}: {count}"
                 yield Breach(
                     (line or config.root).mark, values, _write_quorum_advice(topology, word)
                 )
@@ -177,8 +181,8 @@ def restart_loses_everything(deployment: Deployment) -> Iterator[Breach]:
 
 
 _ENABLE_AOF: Final = (
-    "appendonly yes, but first in the running server: config set appendonly yes. A restart "
-    "with only the new line loses the data. Or Restart=no in its systemd unit"
+    "appendonly yes; first run config set appendonly yes on the live server, because a restart "
+    "with only the new line loses the data. Alternatively, Restart=no in its systemd unit"
 )
 """A server that starts with ``appendonly yes`` loads only the AOF, which does not exist yet."""
 
@@ -204,8 +208,8 @@ def save_lines_without_persistence(deployment: Deployment) -> list[Directive]:
 @rule(
     "warning",
     "Sentinel before 4.0.10 can miss a failed master",
-    happens="If a host goes silent just when INFO is due, the Sentinel sends no more PINGs and "
-    "never detects that the master is down.",
+    happens="If a host stops responding just when INFO is due, the Sentinel sends no more PINGs "
+    "and never detects that the master is down.",
     source="https://github.com/redis/redis/issues/2819",
 )
 def sentinel_forgets_to_ping(deployment: Deployment) -> Iterator[Breach]:

@@ -110,7 +110,7 @@ class Sentinel(Entity):
 
     @property
     def master_sdown(self) -> bool:
-        """Whether it considers the master subjectively down (SDOWN)."""
+        """Whether the Sentinel considers the master subjectively down (SDOWN)."""
         return self.master_view.sdown
 
     @property
@@ -132,7 +132,7 @@ class Sentinel(Entity):
 
     @property
     def current_master(self) -> str:
-        """The master that it announces, which changes as early as +promoted-slave."""
+        """The master that the Sentinel announces, which changes as early as +promoted-slave."""
         chosen = self.failover.chosen
         if chosen is not None and self.failover.stage in ("reconf-slaves", "update-config"):
             return chosen.address
@@ -255,7 +255,7 @@ class Sentinel(Entity):
 
     @computed
     def peer_names(self) -> frozenset[str]:
-        """The names of its peers."""
+        """The names of the Sentinel's peers."""
         return frozenset(peer.address for peer in self.peers)
 
     def is_subscribed_to(self, address: str) -> bool:
@@ -280,7 +280,7 @@ class Sentinel(Entity):
                 self.group.reconfig_script(self.process.host.name, master)
 
     def get_channel(self, view: RedisView | PeerView) -> HelloChannel:
-        """Return its hello channel to this instance."""
+        """Return the Sentinel's hello channel to this instance."""
         return next(channel for channel in self.channels if channel.target == view.address)
 
     def publish_hellos_soon(self) -> None:
@@ -348,7 +348,7 @@ class Sentinel(Entity):
         self._restart_timer(self.kernel.now, paused_ns)
 
     def stopped(self) -> None:
-        """Lose the in-memory state: SDOWN flags, delays and any attempt in progress.
+        """Discard the in-memory state: SDOWN flags, delays and any attempt in progress.
 
         From +promoted-slave on, the configuration file names the promoted master
         (``rewriteConfigSentinelOption`` calls ``sentinelGetCurrentMasterAddress``).

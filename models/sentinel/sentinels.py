@@ -1,4 +1,4 @@
-"""The failover manager that consists of the Sentinels of a Redis group."""
+"""The Sentinels of a Redis group, acting as its failover manager."""
 
 from __future__ import annotations
 
@@ -56,7 +56,7 @@ class Sentinels(ManagerOf[RedisStore]):
         for server in store.servers.values():
             server.hellos_per_s = len(self.group.members) * NS_PER_S / HELLO_NS
 
-    # For meters --------------------------------------------------------------------------------
+    # Measurement -------------------------------------------------------------------------------
 
     def would_promote(self, replica: Server, without: str) -> bool:
         """Return whether the Sentinels on other hosts form both a quorum and a majority.
@@ -177,7 +177,7 @@ class Sentinels(ManagerOf[RedisStore]):
         return not any(view.sdown for sentinel in running for view in sentinel.views)
 
     def reports_as_master(self, master: Server) -> bool:
-        """Return whether any Sentinel reports this master. That begins 1 s after its promotion."""
+        """Return whether any Sentinel reports this server as master, from 1 s after promotion."""
         answers = (sentinel.answer for sentinel in self.group.members if sentinel.process.running)
         return master.address in answers
 

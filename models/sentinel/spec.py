@@ -62,8 +62,8 @@ class SentinelSpec(StrictModel):
     processes: dict[Name, Name] = Field(examples=[["a", "b", "c"]])
     """The host of each Sentinel, by process name. Names must be unique on a host."""
     started_apart: Duration | None = None
-    """The interval between the starts of the Sentinels, for a freshly started cluster such as a
-    lab. Default: started long ago, so that their PINGs are independent
+    """The interval between Sentinel startups, to model a freshly started cluster, as in a lab.
+    Default: they started long ago, so their PINGs are independent
     """
     started_ago: Duration = 0
     """With `started-apart`: how long ago the Sentinels were started."""

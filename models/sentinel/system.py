@@ -1,4 +1,4 @@
-"""System record of a Redis Sentinel: labels and timeline lanes."""
+"""System descriptor for a Redis Sentinel: labels and timeline lanes."""
 
 from __future__ import annotations
 

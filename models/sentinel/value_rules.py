@@ -1,4 +1,4 @@
-"""Lint rules for lines that Redis rejects, or parses differently than they look."""
+"""Lint rules for lines that Redis rejects or parses in an unexpected way."""
 
 from __future__ import annotations
 
@@ -45,7 +45,7 @@ def _lines(deployment: Deployment) -> Iterator[Directive]:
 
 @rule(
     "error",
-    "Redis refuses this line and does not start",
+    "Redis rejects this line and does not start",
     happens="It exits on an unknown option or a wrong number of arguments. A comment needs its own "
     "line: a # after a value counts as more arguments.",
     source=f"{_SOURCE}/config.c",
@@ -79,7 +79,7 @@ def refused_line(deployment: Deployment) -> Iterator[Breach]:
     "error",
     "Sentinel truncates this number",
     happens="It reads the leading digits and ignores the rest: 5s is 5 ms, and 1e4 is 1 ms. "
-    "Masters then count as down all the time, or Sentinel does not start.",
+    "Masters are then constantly marked down, or Sentinel does not start.",
     source=f"{_SOURCE}/sentinel.c",
 )
 def number_cut_off(deployment: Deployment) -> Iterator[Breach]:

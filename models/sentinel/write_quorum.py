@@ -1,4 +1,4 @@
-"""Choose ``min-replicas-to-write`` from the topology, and describe the redundancy it costs."""
+"""Choose ``min-replicas-to-write`` for a topology, and describe its cost in redundancy."""
 
 from __future__ import annotations
 
@@ -31,7 +31,7 @@ class Topology(NamedTuple):
 
     @property
     def stranded_replicas(self) -> int:
-        """The number of replicas that stay with the master if its isolated site is failed over."""
+        """The number of replicas that are isolated with the master if its site is partitioned."""
         site = self.servers[0] if self.servers else ""
         return self.servers.count(site) - 1 if site and self._can_fail_over_without(site) else 0
 
@@ -54,7 +54,7 @@ class Topology(NamedTuple):
         ]
 
     def describe_cost(self, value: int) -> str:
-        """Return a clause on the redundancy that a value gives up; empty if it gives up none."""
+        """Describe the redundancy that is lost with this value; empty if none is."""
         sites = " or ".join(self.fatal_sites(value))
         return f". Cost: the loss of {sites} then stops all writes" if sites else ""
 

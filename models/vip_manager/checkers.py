@@ -65,17 +65,17 @@ class Checker(Protocol):
 
     @property
     def is_blocked(self) -> bool:
-        """Whether it is blocked on a request, and so sees no changes. Observable."""
+        """Whether the checker is blocked on a request, and so sees no changes. Observable."""
 
     def started(self) -> None:
         """Restart the checker with new connections."""
 
     @property
     def reading(self) -> Reading:
-        """The value that it would read now. Observable."""
+        """The value that the checker would read now. Observable."""
 
     def delay_ns(self, reading: Reading, draws: Stream) -> int | None:
-        """Return the delay until it acts on a change; None if it never does."""
+        """Return the delay until vip-manager reacts to a change; None if it never does."""
 
 
 def leader_value(items: Items) -> str:
@@ -195,7 +195,7 @@ class EtcdChecker:
 
     @property
     def is_blocked(self) -> bool:
-        """Whether it is blocked on a request."""
+        """Whether the checker is blocked on a request."""
         return self.poller is not None and self.poller.is_blocked
 
     def started(self) -> None:

@@ -70,12 +70,12 @@ class VipManager(Entity):
 
     @property
     def host(self) -> str:
-        """The name of its host."""
+        """The name of the daemon's host."""
         return self.process.host.name
 
     @property
     def reading(self) -> Reading:
-        """The value that it reads now; unchanged while it is frozen or blocked."""
+        """The current result of the leader check; unchanged while frozen or blocked."""
         is_responsive = self.process.running and not self.checker.is_blocked
         return self.checker.reading if is_responsive else self.last_reading
 
@@ -99,7 +99,7 @@ class VipManager(Entity):
             self._decide()
 
     def _start_read(self) -> None:
-        """Start the single read of the key, while no server is reachable."""
+        """Start the initial read of the key while no server is reachable."""
         timeout_ns = self.checker.read_timeout_ns
         self.read_deadline_ns = None if timeout_ns is None else self.kernel.now + timeout_ns
 
@@ -133,7 +133,7 @@ class VipManager(Entity):
             self.announce(self)
 
     def started(self) -> None:
-        """Check the leader, and remove an address that it should not have."""
+        """Check the leader, and remove the address if this host should not have it."""
         self.checker.started()
         self.last_reading, self.since_ns, self.reconnect_ns = (
             self.checker.reading,
@@ -151,4 +151,4 @@ class VipManager(Entity):
         self.has_address = self.has_address and not self.process.host.down
 
     def resumed(self, paused_ns: int) -> None:
-        """Do nothing: it acts on the latest reading."""
+        """Do nothing: the daemon acts on the latest result of its check."""

@@ -56,16 +56,18 @@ class VipManagerSpec(StrictModel):
         ("ip", "netmask", "interface"), "addresses are identified by name here, not by IP"
     )
     dcs_type: Literal["etcd", "consul", "patroni"] = "etcd"
-    """Where it checks the leader: Patroni's DCS, or the REST API of the Patroni on its own host."""
+    """Where vip-manager looks up the leader: Patroni's DCS, or the REST API of the Patroni on its
+    own host.
+    """
     dcs_endpoints: tuple[Name, ...] = Field(default=(), examples=[["a", "b", "c"]])
-    """The hosts whose etcd members it connects to. Default: its own host"""
+    """The hosts of the etcd members to connect to. Default: the local host"""
     trigger_key: str | None = Field(default=None, pattern=r"^/?[\w./-]+$", examples=["/leader"])
     """The leader key, such as `/service/pg/leader`; with `dcs-type: patroni`, a REST API path.
     Default: `/leader`
     """
     trigger_value: str | None = Field(default=None, examples=["a"])
-    """The value for which it takes the address. Default: the name of its own host, or `200` with
-    `dcs-type: patroni`
+    """The value of the key at which a host takes the address. Default: the host's own name, or
+    `200` with `dcs-type: patroni`
     """
     interval: PositiveDuration = from_seconds(1)
     """The polling interval for Consul and Patroni. It applies to etcd only before 2.3; later
@@ -80,7 +82,7 @@ class VipManagerSpec(StrictModel):
     version: Annotated[str, BeforeValidator(RELEASES.read), RELEASE_SCHEMA] = "5.0"
     """The release. Before 5.0, the address stays in place while etcd has no leader."""
     hosts: tuple[Name, ...] = Field(min_length=1, examples=[["a", "b", "c"]])
-    """The hosts that run it, which must be members of the Patroni cluster."""
+    """The hosts that run vip-manager. They must be members of the Patroni cluster."""
     restart: SupervisorDelay = None
 
     @model_validator(mode="after")
@@ -100,7 +102,7 @@ class VipManagerSpec(StrictModel):
         return self
 
     def programs(self, name: str, hosts: Iterable[str]) -> Iterator[PlacedProgram]:
-        """Yield its programs, each with its host."""
+        """Yield each of its processes with the host that runs it."""
         for number, host in enumerate(self.hosts):
             text = f"vip-manager {name}"
             yield PlacedProgram(VIP_MANAGER, ("hosts", number), "vip-manager", host, text)
@@ -108,7 +110,7 @@ class VipManagerSpec(StrictModel):
     def check_references(self, design: DesignSpec, place: Place) -> None:
         """Raise FieldError unless it can follow the leader of the design's Patroni cluster."""
         if not design.patroni:
-            raise FieldError(place, "vip-manager needs a patroni block, whose leader it follows")
+            raise FieldError(place, "vip-manager follows Patroni's leader; add a patroni block")
         (cluster,) = design.patroni
         for number, host in enumerate(self.hosts):
             host_place = (*place, "hosts", number)

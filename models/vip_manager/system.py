@@ -1,4 +1,4 @@
-"""System record of vip-manager: labels and timeline lanes."""
+"""System descriptor for vip-manager: labels and timeline lanes."""
 
 from __future__ import annotations
 
