@@ -226,8 +226,8 @@ class ConsulTemplate(Entity):
             self.fetched_ns = {**self.fetched_ns, name: self.kernel.now}
         results = self.results
         if name in current and results.get(name) != current[name]:
-            for gone in results.keys() - current.keys():
-                del results[gone]
+            for removed in results.keys() - current.keys():
+                del results[removed]
             results[name] = current[name]
             self._on_data()
 

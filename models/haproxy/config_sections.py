@@ -79,7 +79,7 @@ def build_store_section(draft: Draft, backend: Backend, store: str) -> dict[str,
     return (
         block
         | _check_options(draft, backend)
-        | _backup_servers(draft, backend, draft.iter_servers(store))
+        | _backup_servers(draft, backend, draft.servers_of(store))
     )
 
 
@@ -109,14 +109,14 @@ def _can_route_writes(draft: Draft, section: Section) -> bool:
         return False
     if backend.check.passes == "leader" or store not in draft.blocks.get("mysql", ()):
         return True
-    lacks_source = draft.iter_servers(store)[0] in _unlisted_servers(draft, backend, store)
+    lacks_source = draft.servers_of(store)[0] in _unlisted_servers(draft, backend, store)
     return not (lacks_source or draft.has_co_primaries)
 
 
 def _unlisted_servers(draft: Draft, backend: Backend, store: str) -> list[str]:
     """Return a store's servers that a section omits; empty if it lists an unknown server."""
     listed = {as_name(draft.machine(server.aliases)) for server in iter_servers(backend)}
-    servers = draft.iter_servers(store)
+    servers = draft.servers_of(store)
     matched = {host for host in servers if listed & {*map(as_name, draft.aliases(host))}}
     if len(matched) < len(listed) or "" in listed:
         return []

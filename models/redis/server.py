@@ -215,14 +215,14 @@ class RedisServer(ReplicatedData):
         """Return the position of the data in memory or, if the process is dead, on disk."""
         return self.socket.head if self.process.alive else self.saved_head
 
-    def _detach_replicas(self, own_head: Head, *, orderly: bool) -> None:
+    def _detach_replicas(self, own_head: Head, *, graceful: bool) -> None:
         """Stop streaming to the replicas. Since 7.0, a graceful shutdown lets them catch up."""
         for other in self.group:
             if other.socket.source is self:
                 other.socket.switch_to(None)
             if other.follows and other.master is self:
                 other.freeze()
-                if orderly and WAITS_FOR_REPLICAS.applies_to(self.spec.version):
+                if graceful and WAITS_FOR_REPLICAS.applies_to(self.spec.version):
                     other.head = own_head
 
     def backlog_covers(self, own_head: Head, since_ns: int) -> bool:
@@ -244,7 +244,7 @@ class RedisServer(ReplicatedData):
         if not self.spec.appendonly:
             self.saved_head, self.saved_at_ns = own_head, self.kernel.now
 
-    def _dump_has_id(self, *, orderly: bool) -> bool:
+    def _dump_has_id(self, *, graceful: bool) -> bool:
         """Return whether the dump has a replication ID that allows a partial resync.
 
         The dump stores the ID and the offset, from which a replica can resume. A master's replicas
@@ -254,16 +254,16 @@ class RedisServer(ReplicatedData):
         if self.spec.appendonly or not RESYNCS_AFTER_FAILOVER.applies_to(self.spec.version):
             return False
         if self.spec.save_rules:
-            return orderly or self.role == "slave"
+            return graceful or self.role == "slave"
         return self.saved_at_ns >= 0 and self.role == "slave"
 
-    def _save(self, own_head: Head, *, orderly: bool) -> None:
+    def _save(self, own_head: Head, *, graceful: bool) -> None:
         """Record the data on disk as the process ends. SIGTERM writes a dump first."""
-        self.saved_id = self._dump_has_id(orderly=orderly)
+        self.saved_id = self._dump_has_id(graceful=graceful)
         if not (self.spec.appendonly or self.spec.save_rules):
             return
         rate_per_s = self._incoming_writes_per_s()
-        age_s = 0.0 if orderly else self._age_on_disk_s(rate_per_s)
+        age_s = 0.0 if graceful else self._age_on_disk_s(rate_per_s)
         written = own_head.offset - rate_per_s * age_s
         # A dump that was loaded or received remains until a newer one is written.
         if written >= self.history.common(self.saved_head, own_head):
@@ -336,13 +336,13 @@ class RedisServer(ReplicatedData):
     def stopped(self) -> None:
         """Discard the data in memory. Replicas keep what they have received."""
         # A process that is still enabled was killed; a deliberate stop disables it.
-        orderly = self.stopping or not self.process.enabled
+        graceful = self.stopping or not self.process.enabled
         self.stopping = False
         self.stop_timer.clear()
         self.freeze()
         own_head = self.head
-        self._detach_replicas(own_head, orderly=orderly)
-        self._save(own_head, orderly=orderly)
+        self._detach_replicas(own_head, graceful=graceful)
+        self._save(own_head, graceful=graceful)
         # Reset the rates only now, after the accepted writes have been counted.
         self.write_rate_per_s = self.rate_before_per_s = 0.0
         self.loading = False

@@ -110,7 +110,7 @@ def own(host):
     ("code", "message"),
     [
         ("def own(host):\n    yield host.timeout(1)\n    oops", "own.py:3: NameError: name 'oops'"),
-        ("def own(host):\n    return 1", "own.py: TypeError: it never waits"),
+        ("def own(host):\n    return 1", "own.py: TypeError: the script never waits"),
         ("def own(host, x):\n    yield", "own.py: TypeError: own(): missing a required argument"),
         (
             'def own(host):\n    yield host.ask("redis@a", "PNIG")',
