@@ -85,7 +85,7 @@ class Application(Entity):
         return self.success_share_for(())
 
     def success_share_for(self, call_stack: tuple[str, ...]) -> float:
-        """Return the share of requests that succeed, given the paths of the calling instances.
+        """Return the share of requests that succeed; ``call_stack`` holds the callers' paths.
 
         This is the minimum over the dependencies, not their product, because simultaneous failures
         usually have one cause. Calls may form a cycle; the recursion stops at an instance that is
@@ -160,4 +160,4 @@ class Application(Entity):
                 pool.buffer.drop()
 
     def resumed(self, paused_ns: int) -> None:
-        """Do nothing: connections survive a pause, or are found broken at their next use."""
+        """Do nothing: a connection either survives the pause, or fails at its next use."""

@@ -1,4 +1,4 @@
-"""The design block of an application, and the checks that it can reach its dependencies."""
+"""The design block of an application, and checks that its dependencies are reachable."""
 
 from __future__ import annotations
 
@@ -73,7 +73,7 @@ def _check_store(design: DesignSpec, place: Place, store: str, use: StoreUseSpec
         known = listed(design.used_stores)
         raise FieldError(place, f"unknown data store '{store}'; available: {known}")
     if (use.resolver == "cluster") != (store in design.redis_cluster):
-        message = "resolver 'cluster' and a redis-cluster store require each other"
+        message = "resolver 'cluster' must be used for redis-cluster stores, and only for them"
         raise FieldError((*place, "resolver"), message)
     if use.resolver == "sentinel" and store not in design.sentinel:
         raise FieldError((*place, "resolver"), "resolver 'sentinel' needs a sentinel block")
@@ -95,7 +95,7 @@ def _check_store(design: DesignSpec, place: Place, store: str, use: StoreUseSpec
 def _check_lookup(
     design: DesignSpec, place: Place, name: str, use: StoreUseSpec | CallSpec
 ) -> None:
-    """Raise FieldError unless a store or application can be reached by its proxy or name."""
+    """Raise FieldError unless a store or application is reachable by proxy or by name."""
     if use.resolver == "system" and design.has_hosts_entry(use.lookup or name):
         if use.lookup not in (None, name):
             message = f"the lookup '{use.lookup}' refers to a different service than '{name}'"

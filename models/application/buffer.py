@@ -23,7 +23,7 @@ Demand = Literal["served", "unserved", "halted"]
 
 
 class OutageCost(NamedTuple):
-    """The cost of an outage so far: waiting requests, failed requests, seconds waited."""
+    """The cost of an outage so far, in waiting requests, failed requests and seconds waited."""
 
     waiting: float = 0.0
     failed_late: float = 0.0
@@ -64,7 +64,7 @@ class Buffer(Entity):
 
     @property
     def lasts_ns(self) -> int:
-        """The length of an outage at which the first request fails."""
+        """How long an outage can last before the first request fails, in ns."""
         return min(self.spec.timeout, from_seconds(self.spec.size / self.rate_per_s))
 
     @property

@@ -21,7 +21,7 @@ if TYPE_CHECKING:
 
 
 class BackendShare(NamedTuple):
-    """A backend, the probability that a request tries it first, and the proxy in between."""
+    """A backend, with the probability that a request tries it first, and its proxy if any."""
 
     backend: Application
     share: float

@@ -9,7 +9,7 @@ from sengu.models.base.spec.commands import Command
 
 
 def _get_page(application: Application, path: str) -> int:
-    """Return the status code of any page. Raises TimeoutError if the instance does not respond."""
+    """Return the HTTP status, whatever the path. Raises TimeoutError if there is no response."""
     health = application.health()
     if health == "hung":
         raise TimeoutError

@@ -33,8 +33,8 @@ _KERNEL_TIMEOUTS: Final = CLIENTS["sqlalchemy"].values
 
 
 @lru_cache(maxsize=1000)
-def _pool_spec(values: tuple[tuple[str, Any], ...]) -> StoreUseSpec:
-    """Return the pool with these values; cached, since the URLs of a file mostly share them."""
+def _build_pool_spec(values: tuple[tuple[str, Any], ...]) -> StoreUseSpec:
+    """Build a pool spec. It is cached, because the URLs in a file often have the same options."""
     from sengu.models.application.spec import StoreUseSpec
 
     return StoreUseSpec.model_validate(dict(values))
@@ -63,7 +63,7 @@ class Connection:
 
     @property
     def client(self) -> str:
-        """The name of its simulated client; empty if that is unknown or sengu has none."""
+        """The name of the simulated client; empty if the client is unknown or not simulated."""
         return self.directive.words[2]
 
     @property
@@ -98,7 +98,7 @@ class Connection:
 
     @property
     def falls_back(self) -> bool:
-        """Whether it writes to other hosts while it keeps retrying the first.
+        """Whether the driver writes to another host while it keeps retrying the first.
 
         Source: ``FailoverConnectionProxy`` of Connector/J 9.1.
         """
@@ -117,12 +117,15 @@ class Connection:
         if (self.client, self.directive.words[1]) != ("hikaricp", "Connector/J"):
             return self.driver.times
         line = self.option("connectionTimeout")
-        timeout = line and _design_value(CONNECT_MS, line.value)
+        timeout = line and _to_design_value(CONNECT_MS, line.value)
         return {"connect-timeout": str(timeout or "30s")}
 
     @property
     def is_in_code(self) -> bool:
-        """Whether it is in the code that creates its pool, where all options are visible."""
+        """Whether the connection is defined in the code that creates its pool.
+
+        All of its options are then visible.
+        """
         return self.directive.words[3] in ("OPTIONS", "connect_args")
 
     @property
@@ -153,20 +156,20 @@ class Connection:
 
     @cached_property
     def values(self) -> dict[str, tuple[Any, Directive]]:
-        """The design options that it sets, each with its directive."""
+        """The design options that the connection sets, each with the directive that sets it."""
         values = {}
         for line in self.directive.inside:
             option = self.options.get(line.words[0])
             if option is None:
                 continue
-            value = None if is_placeholder(line.value) else _design_value(option, line.value)
+            value = None if is_placeholder(line.value) else _to_design_value(option, line.value)
             if option.key and value is not None:
                 values[option.key] = (None if value == "null" else value, line)
         return values
 
     @cached_property
     def spec(self) -> StoreUseSpec:
-        """The simulated pool, with one worker."""
+        """The spec of the simulated pool, with one worker."""
         base = {
             "resolver": "fixed",
             "write-rate": "2/s",
@@ -174,7 +177,7 @@ class Connection:
             "workers": 1,
         }
         explicit = {key: value for key, (value, _) in self.values.items()}
-        return _pool_spec(tuple({**base, **self.default_timeouts, **explicit}.items()))
+        return _build_pool_spec(tuple({**base, **self.default_timeouts, **explicit}.items()))
 
     @property
     def lacks_read_timeout(self) -> bool:
@@ -208,8 +211,8 @@ def _quote(value: str) -> str:
     return value if value.isdecimal() else f'"{value}"'
 
 
-def _design_value(option: Option, text: str) -> str | int | None:
-    """Convert a value for a design: ``null`` if disabled, None if it is invalid or ignored."""
+def _to_design_value(option: Option, text: str) -> str | int | None:
+    """Convert an option to its design value: ``null`` if disabled, None if invalid or ignored."""
     if not option.unit:
         return int(text) if text.isdecimal() and int(text) else None
     value_s = -1.0 if text == "None" else read_time(text.removeprefix("-"), option.unit)
@@ -233,11 +236,11 @@ def connections(deployment: Deployment, store: str = "") -> Iterator[Connection]
 _SENTINEL_PORT: Final = ":26379"
 
 
-def _add(draft: Draft) -> None:
+def _add_to_draft(draft: Draft) -> None:
     """Set the application's client library and how it finds the primary.
 
-    A remote pooler takes the place of the client behind it. A pooler on each database server has no
-    effect.
+    A remote pooler is simulated instead of the client behind it. A pooler on each database server
+    has no effect.
     """
     for kind in draft.deployment.listening:
         all_connections = [*draft.connections(kind)]
@@ -254,13 +257,13 @@ def _add(draft: Draft) -> None:
         blocks = (kind, "group-replication", "galera") if kind == "mysql" else (kind,)
         for store in (name for block in blocks for name in draft.blocks.get(block, {}) if relevant):
             servers = {host for host in draft.servers_of(store) if draft.hosts[host] != ASSUMED}
-            draft.stores[store] |= _resolver_options(
+            draft.stores[store] |= _infer_resolver_options(
                 draft, relevant[0], servers, draft.stores[store]
             )
-            draft.stores[store] |= _client_options(draft, relevant[0])
+            draft.stores[store] |= _infer_client_options(draft, relevant[0])
 
 
-def _resolver_options(
+def _infer_resolver_options(
     draft: Draft, connection: Connection, servers: set[str], use: dict[str, Any]
 ) -> dict[str, Sourced]:
     """Return the resolver, if the connection implies one other than the default."""
@@ -273,7 +276,7 @@ def _resolver_options(
         return {}
     origin = draft.origin(connection.directive)
     if name := next((host for host in reached if host.endswith(".consul")), ""):
-        reason = "how it is registered in Consul is not simulated"
+        reason = "its Consul registration is not simulated"
         draft.guesses.append(f"that {name} ({origin}) follows the primary at once: {reason}")
         return {}
     ports = {address_of(word, "3306").port for word in connection.hosts}
@@ -300,7 +303,7 @@ def _resolver_options(
                 else "keeps trying the first host"
             )
             draft.omitted.append(
-                f"{origin}: that the driver {behaviour}. "
+                f"{origin}: the driver {behaviour}. "
                 "In the simulation, it stays with the first host that responds"
             )
         return {"resolver": Sourced("first-host", origin)}
@@ -311,8 +314,8 @@ def _resolver_options(
     return {} if finds_primary else {"resolver": Sourced("fixed", origin)}
 
 
-def _client_options(draft: Draft, connection: Connection) -> dict[str, Sourced]:
-    """Return the client, and the values that override its defaults."""
+def _infer_client_options(draft: Draft, connection: Connection) -> dict[str, Sourced]:
+    """Return the ``client`` option, and the options that override that client's defaults."""
     origin = draft.origin(connection.directive)
     options: dict[str, Sourced] = {}
     if connection.client:
@@ -325,18 +328,18 @@ def _client_options(draft: Draft, connection: Connection) -> dict[str, Sourced]:
         if connection.driver.store != "redis" or connection.driver.clients:
             draft.guesses.append("the client library and its defaults (set it with --client)")
             draft.doubts.append(
-                f"{origin} does not say which client library uses it. Specify yours, such as "
+                f"{origin} does not identify the client library. Specify yours, for example with "
                 f"--client {connection.driver.like}"
             )
         for key in ("connect_timeout", "read_timeout"):
             timeout = format_duration(getattr(connection.spec, key))
-            options[key.replace("_", "-")] = Sourced(timeout, f"{ASSUMED}, as no line sets it")
+            options[key.replace("_", "-")] = Sourced(timeout, f"{ASSUMED}, as no file sets it")
     for key, (value, line) in connection.values.items():
         options[key] = Sourced(value, draft.origin(line))
     return options
 
 
-def _locate(inventory: Inventory) -> None:
+def _locate_pgbouncer(inventory: Inventory) -> None:
     if inventory.deployment.of(PGBOUNCER):
         inventory.locate_copies(PGBOUNCER, "")
 
@@ -351,6 +354,6 @@ APPLICATION_FILES: Final = ConfiguredProgram(
     in_yaml=True,
     started_as=("pgbouncer",),
     block="applications",
-    locate=_locate,
-    add=_add,
+    locate=_locate_pgbouncer,
+    add=_add_to_draft,
 )

@@ -35,7 +35,7 @@ class Pool(Entity):
     """The connection pool of one application instance to one data store.
 
     Attributes:
-        connection: Stands for all open connections; None if there are none.
+        connection: Represents all open connections; None if there are none.
         abandoned: The connections on which requests still wait for an unresponsive server, while
         later requests use new ones.
         reads: The pool through which the same instance reads from replicas, if any.
@@ -110,7 +110,11 @@ class Pool(Entity):
         )
         if self.waiters is not None:
             Watch(
-                kernel, f"{self.path}/return", self._recovered_connection, self._switch_back, None
+                kernel,
+                f"{self.path}/return",
+                self._find_recovered_connection,
+                self._switch_back,
+                None,
             )
         Watch(
             kernel,
@@ -166,7 +170,7 @@ class Pool(Entity):
         return tuple(
             (servers[index], share)
             for index, share in enumerate(shares)
-            if self._attempt(self.resolution, index).succeeds
+            if self._predict_attempt(self.resolution, index).succeeds
         )
 
     def offered_per_s(self, server: Server) -> float:
@@ -263,15 +267,15 @@ class Pool(Entity):
         """
         shared = self.spec.pipeline > 1 and self.spec.workers != 1
         return (shared or not self.silent) and (
-            self._resolves_elsewhere() or self._could_reconnect_change_outcome()
+            self._resolves_elsewhere() or self._would_reconnect_differ()
         )
 
-    def _could_reconnect_change_outcome(self) -> bool:
+    def _would_reconnect_differ(self) -> bool:
         """Return whether a new connection could fail, or behave differently from this one."""
         server = self.reached_server
         if server is None:
             return False
-        if not self._best_attempt(self.resolution).succeeds:
+        if not self._predict_best_attempt(self.resolution).succeeds:
             return True
         if not self._is_served_by(server):
             return any(map(self._is_served_by, self.resolution.servers))
@@ -307,7 +311,7 @@ class Pool(Entity):
         """Return whether a new connection would be served while the open ones are blocked."""
         if not self.silent or not self._resolves_elsewhere():
             return False
-        return self._best_attempt(self.resolution).succeeds
+        return self._predict_best_attempt(self.resolution).succeeds
 
     def _open_new_connection(self) -> None:
         abandoned = self.connection
@@ -315,7 +319,7 @@ class Pool(Entity):
         self.abandoned = abandoned
         self.retry.regrid(Regular(self.kernel.now + 1, self.spec.retry_interval))
 
-    def _recovered_connection(self) -> Connection | None:
+    def _find_recovered_connection(self) -> Connection | None:
         """Return the abandoned connection if its server replies before the requests time out."""
         abandoned, waiters = self.abandoned, self.waiters
         if (
@@ -338,7 +342,7 @@ class Pool(Entity):
 
     # Connecting ------------------------------------------------------------------------------
 
-    def _attempt(self, resolution: Resolution, index: int) -> Attempt:
+    def _predict_attempt(self, resolution: Resolution, index: int) -> Attempt:
         """Return the outcome of connecting to one of the servers now."""
         server, timeout_ns = resolution.servers[index], self.spec.connect_timeout
         if not resolution.relays:
@@ -346,13 +350,13 @@ class Pool(Entity):
             attempt = attempt._replace(
                 takes_ns=attempt.takes_ns + resolution.silent_first * timeout_ns
             )
-            return attempt.with_login(server, timeout_ns) if self.spec.client else attempt
+            return attempt.include_login(server, timeout_ns) if self.spec.client else attempt
         relay = resolution.relays[index]
         proxy_end = End(relay.process, self.network)
         attempt = proxy_end.attempt(server, resolution.checks_role, relay.unreachable_ns)
         if not attempt.succeeds and not attempt.takes_ns and not server.listening:
             attempt = Attempt(False, relay.refusal_ns)
-        attempt = attempt.with_login(server, relay.silence_ns) if self.spec.client else attempt
+        attempt = attempt.include_login(server, relay.silence_ns) if self.spec.client else attempt
         return Attempt(attempt.succeeds, min(attempt.takes_ns, timeout_ns))
 
     @computed
@@ -367,10 +371,12 @@ class Pool(Entity):
             return NextAttempt()
         resolution = self.resolution
         closings = tuple(relay.closings for relay in resolution.relays)
-        return NextAttempt(self._best_attempt(resolution), resolution, closings)
+        return NextAttempt(self._predict_best_attempt(resolution), resolution, closings)
 
-    def _best_attempt(self, resolution: Resolution) -> Attempt:
-        attempts = [self._attempt(resolution, index) for index in range(len(resolution.servers))]
+    def _predict_best_attempt(self, resolution: Resolution) -> Attempt:
+        attempts = [
+            self._predict_attempt(resolution, index) for index in range(len(resolution.servers))
+        ]
         return max(attempts, default=Attempt(False, resolution.wait_ns))
 
     def _should_connect(self) -> bool:
@@ -380,7 +386,7 @@ class Pool(Entity):
         """Resolve the name, and connect to the first address."""
         resolution = self.resolution
         index = self._draw_server(resolution)
-        attempt = self._attempt(resolution, index)
+        attempt = self._predict_attempt(resolution, index)
         if attempt.succeeds and attempt.takes_ns and not self.passed_silent:
             self.passed_silent = True
             next_ns = self.kernel.now + attempt.takes_ns
@@ -440,7 +446,7 @@ class Pool(Entity):
             self.retry.regrid(Regular(next_ns, period_ns))
 
     def _next_attempt_at(self, previous: NextAttempt, outlook: NextAttempt, started_ns: int) -> int:
-        """Return when the attempt in progress succeeds, or else when the next one starts, ns."""
+        """Return when the current attempt succeeds, or else when the next one starts, in ns."""
         now, retry_ns = self.kernel.now, self.spec.retry_interval
         if previous.closed_since:
             return now + retry_ns
@@ -453,7 +459,7 @@ class Pool(Entity):
             )
         times_out_ns = started_ns + takes_ns
         next_attempt_ns = started_ns + self.spec.next_attempt_ns(takes_ns)
-        if outlook.attempt.takes_ns or not previous.resolution.same_destination(resolution):
+        if outlook.attempt.takes_ns or not previous.resolution.has_same_destination(resolution):
             return next_attempt_ns
         tries: Iterable[int] = (started_ns + after_ns for after_ns in self.network.syns_ns)
         if resolution.relays and relays:
@@ -468,7 +474,7 @@ class Pool(Entity):
         return max(arrives_ns, now + 1) + (0 if outlook.attempt.succeeds else retry_ns)
 
     def _reachable_since_ns(self, resolution: Resolution) -> int:
-        """Return the time, in ns, since which packets get through.
+        """Return the time since which the destination has been reachable, in ns.
 
         A route reports a healed link slightly late, so this can be earlier than now.
         """
@@ -491,7 +497,7 @@ class Pool(Entity):
                 self._await_blocked_request()
 
     def _await_blocked_request(self) -> None:
-        """Stay on the old master of a swap until it answers the request that it has blocked."""
+        """Delay reconnecting until the old master of a swap has answered the blocked request."""
         held_ns = min(self.held_ns(self.spec.request_interval_ns), self.spec.answer_timeout_ns)
         if held_ns:
             self.retry.regrid(Regular(self.kernel.now + held_ns, self.spec.retry_interval))
@@ -518,7 +524,7 @@ class Pool(Entity):
     def settle(
         self, server: Server, relay: Relay | None = None, address: Address | None = None
     ) -> None:
-        """Start connected, as in the steady state."""
+        """Initialise the pool as already connected, for the steady state."""
         self._connect(server, relay, address)
 
     def _record(self, event: str, **fields: object) -> None:

@@ -36,8 +36,8 @@ def _format_minutes(time_s: float) -> str:
     return f"{time_s / 60:.0f} min"
 
 
-def _without_read_timeout(deployment: Deployment, *, java: bool) -> Iterator[Breach]:
-    """Yield the connections that have no read timeout; identical ones are reported once."""
+def _find_missing_read_timeouts(deployment: Deployment, *, java: bool) -> Iterator[Breach]:
+    """Yield a violation for each distinct connection that has no read timeout."""
     groups: dict[tuple[str, str, str], list[Mark]] = {}
     for connection in connections(deployment):
         if (
@@ -53,7 +53,7 @@ def _without_read_timeout(deployment: Deployment, *, java: bool) -> Iterator[Bre
 
 
 def _describe_hang(connection: Connection) -> tuple[str, str, str]:
-    """Return how long a connection hangs, the option that limits it, and the source."""
+    """Return how long a connection can hang, the suggested fix, and its documentation URL."""
     driver, unset = connection.driver, ""
     if driver.code:
         instead = f"{driver.code} {driver.where}"
@@ -64,7 +64,7 @@ def _describe_hang(connection: Connection) -> tuple[str, str, str]:
     if driver.clients:
         instead = f"{instead} for {driver.clients}; for other clients, pass --client"
     if KERNEL not in instead and "tcp_user_timeout" not in instead:
-        instead += "; this also aborts slow queries, so use 3 times your longest query"
+        instead += "; this also aborts slow queries, so allow 3 times your slowest query"
     return (
         f"{connection.name}{unset}: up to {_format_minutes(connection.max_hang_s)}",
         instead,
@@ -75,24 +75,24 @@ def _describe_hang(connection: Connection) -> tuple[str, str, str]:
 @rule("error", _HANG_TITLE, happens=_HANG_CONSEQUENCE, source=KERNEL_DOCS)
 def no_socket_timeout(deployment: Deployment) -> Iterator[Breach]:
     """Find JDBC drivers without ``socketTimeout``, unless the database is on the same host."""
-    return _without_read_timeout(deployment, java=True)
+    return _find_missing_read_timeouts(deployment, java=True)
 
 
 @rule("warning", _HANG_TITLE, happens=_HANG_CONSEQUENCE, source=KERNEL_DOCS)
 def no_answer_timeout(deployment: Deployment) -> Iterator[Breach]:
     """Find other clients without a read timeout."""
-    return _without_read_timeout(deployment, java=False)
+    return _find_missing_read_timeouts(deployment, java=False)
 
 
 @rule(
     "error",
     "This timeout is in seconds, not in milliseconds",
-    happens="The application waits for hours for a silent database. Other drivers use milliseconds "
-    "here.",
+    happens="The application waits for hours if the database stops responding. Other drivers use "
+    "milliseconds here.",
     source="https://jdbc.postgresql.org/documentation/use/#connection-parameters",
 )
 def timeout_in_milliseconds(deployment: Deployment) -> Iterator[Breach]:
-    """Find timeouts in seconds that are a multiple of 1000."""
+    """Find timeouts that are in seconds but look like milliseconds (multiples of 1000)."""
     for connection in connections(deployment):
         for name, option in connection.options.items():
             line = connection.option(name)
@@ -113,7 +113,7 @@ def timeout_in_milliseconds(deployment: Deployment) -> Iterator[Breach]:
     source="https://github.com/brettwooldridge/HikariCP#gear-configuration-knobs-baby",
 )
 def timeout_in_seconds(deployment: Deployment) -> Iterator[Breach]:
-    """Find durations in milliseconds that are so short that seconds were meant."""
+    """Find durations that are in milliseconds but are so short that seconds were intended."""
     for connection in connections(deployment):
         for name, option in connection.options.items():
             line = connection.option(name)
@@ -139,7 +139,7 @@ def timeout_in_seconds(deployment: Deployment) -> Iterator[Breach]:
 def takes_any_host(deployment: Deployment) -> Iterator[Breach]:
     """Find connections to several hosts whose driver does not look for the primary.
 
-    Pools of readers that ask for load balancing are exempt, and so are proxies, which have another
+    Read pools that use load balancing are exempt, and so are proxies, which listen on a different
     port.
     """
     for connection in connections(deployment):
@@ -211,7 +211,7 @@ def balances_over_replicas(deployment: Deployment) -> Iterator[Breach]:
     source=_FAILOVER,
 )
 def retries_first_host(deployment: Deployment) -> Iterator[Breach]:
-    """Find several hosts with ``failOverReadOnly=false`` and the fallback enabled."""
+    """Find multi-host connections with ``failOverReadOnly=false`` that retry the first host."""
     for connection in connections(deployment, "mysql"):
         if connection.falls_back:
             instead = connection.format_options(dict.fromkeys(FALL_BACK, "0"))
@@ -220,7 +220,7 @@ def retries_first_host(deployment: Deployment) -> Iterator[Breach]:
 
 @rule(
     "warning",
-    "Each new connection waits for a silent host first",
+    "Each new connection waits for an unresponsive host first",
     happens="The driver tries the hosts in order. While the first is silent, every new connection "
     "takes a full connect timeout, by which time most requests have given up.",
     source=KERNEL_DOCS,
@@ -240,7 +240,9 @@ def no_connect_timeout(deployment: Deployment) -> Iterator[Breach]:
         )
         min_version = connection.driver.skips_silent_since
         if min_version == "never":
-            values = f"{count}, and {connection.name} has one timeout for all: {waits_s:.0f} s"
+            values = (
+                f"{count}, and {connection.name} has one timeout for all of them: {waits_s:.0f} s"
+            )
             yield Breach(connection.mark, values, _ONE_ADDRESS, connection.source)
             continue
         names = [
@@ -283,7 +285,7 @@ _RECYCLE_OPTION: Final = {"sqlalchemy": "pool_recycle=300", "django": '"CONN_MAX
     source="https://docs.sqlalchemy.org/en/20/core/pooling.html#setting-pool-recycle",
 )
 def keeps_connections(deployment: Deployment) -> Iterator[Breach]:
-    """Find pools without a maximum lifetime, in files that could set one."""
+    """Find pools that have no maximum lifetime, although their file could set one."""
     for connection in connections(deployment):
         if (
             connection.client in _RECYCLE_OPTION

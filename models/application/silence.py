@@ -24,7 +24,7 @@ VALIDATION_BYPASS_NS: Final = from_seconds(0.5)
 
 
 class Silence(NamedTuple):
-    """The times at which a pool times out and reconnects, in ns after its server went silent.
+    """The times at which a pool times out and reconnects, in ns after its server stops replying.
 
     ``free_slots`` is the number of requests that can connect at once while the others are blocked.
     They start ``every_ns`` apart, and each occupies its slot for ``connect_ns``.
@@ -61,7 +61,7 @@ class Silence(NamedTuple):
         )
 
     def connection_times(self, now_ns: int) -> Grid:
-        """Return when new connections are opened if the silence starts now."""
+        """Return the times at which new connections open, if the server stops replying now."""
         if self.free_slots <= 0:
             return Regular(now_ns + self.ends_ns + NS_PER_S, NS_PER_S)
         first_ns = now_ns + self.opens_ns

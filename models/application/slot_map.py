@@ -88,14 +88,14 @@ class SlotMap(Entity):
         return self.is_cluster_down and any(map(self._silence_ns, self.nodes))
 
     def _silence_ns(self, node: Server) -> int:
-        """Return how long the client waits for a node without getting a reply, ns."""
+        """Return how long the client waits for an unresponsive node, in ns."""
         pool = self.pools[0]
         wait_ns = pool.spec.connect_timeout
         attempt = End(pool.process, pool.network).attempt(node, False, wait_ns)
-        return attempt.with_login(node, wait_ns).takes_ns
+        return attempt.include_login(node, wait_ns).takes_ns
 
     def _fetch(self) -> None:
-        """Let a redirected request refresh the slot map, while the others wait for it."""
+        """Refresh the slot map after a redirect, blocking the requests that wait for it."""
         now = self.kernel.now
         if now >= self.fetch_ends_ns:
             self.fetch_ends_ns = now + self._query_nodes_ns()
@@ -110,7 +110,7 @@ class SlotMap(Entity):
         return requests >= (spec.workers or 0)
 
     def _query_nodes_ns(self) -> int:
-        """Query the nodes one by one, and return the time until one answers, ns."""
+        """Query the nodes one by one, and return the time until one answers, in ns."""
         wait_ns = 0
         draws = self.kernel.stream(self.path, "order")
         if not self.order or self.in_random_order:

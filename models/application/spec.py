@@ -94,8 +94,8 @@ def _request_interval(values: dict[str, Any]) -> str:
 class StoreUseSpec(StrictModel):
     """An instance's pool of persistent connections to the master of a data store.
 
-    Timeouts vary between clients and often decide the outcome, so set yours. `client` applies the
-    defaults of a known client library; explicit options override them.
+    Timeouts vary between clients and often determine the outcome, so set your own. `client` applies
+    the defaults of a known client library; explicit options override them.
     """
 
     short_form: ClassVar[tuple[str, ...] | None] = ("resolver",)
@@ -119,9 +119,10 @@ class StoreUseSpec(StrictModel):
     Default: the name of the store's service, or the only address
     """
     runtime: Runtime = "libc"
-    """The runtime that caches DNS answers for the resolvers `system` and `endpoint`; the values are
-    the same as for calls. Use `nginx` also for a JVM with `networkaddress.cache.ttl=-1`. Default:
-    from `client`, or a lookup for each connection
+    """The language runtime, which determines how DNS answers are cached for the resolvers `system`
+    and `endpoint`. The values are the same as for calls. For a JVM with
+    `networkaddress.cache.ttl=-1`, use `nginx`. Default: from `client`, or a lookup for each
+    connection
     """
     keeps_slots: YesNo = False
     """Whether a client with resolver `cluster` fetches the slot map only at start-up, like lettuce
@@ -136,17 +137,17 @@ class StoreUseSpec(StrictModel):
     write_rate: PerSecond = Field(gt=0)
     """The write rate of one instance."""
     connect_timeout: PositiveDuration
-    """The timeout of a connection attempt. Default: from `client`, or `1s`, assumed"""
+    """The timeout of a connection attempt. Default: from `client`, or `1s` (assumed)"""
     read_timeout: PositiveDuration
     """How long the client waits for a reply before it drops the connection. `924600ms` means that
-    the client has no such timeout. Default: from `client`, or `1s`, assumed
+    the client has no such timeout. Default: from `client`, or `1s` (assumed)
     """
     tcp_user_timeout: PositiveDuration = TCP_DEFAULT_TIMEOUT_NS
     """How long packets may stay unacknowledged before Linux drops the connection. It does not apply
-    to a hung process, whose host still acknowledges them. Default: Linux's, `924600ms`
+    to a hung process, whose host still acknowledges them. Default: `924600ms`, as in Linux
     """
     retry_interval: PositiveDuration
-    """The time between two connection attempts. Default: from `client`, or `1s`, assumed"""
+    """The time between two connection attempts. Default: from `client`, or `1s` (assumed)"""
     retry_factor: float = Field(default=1.0, ge=1.0, le=100.0)
     """The factor by which the retry interval grows after each failure (exponential backoff)."""
     longest_retry_interval: PositiveDuration | None = None
@@ -156,13 +157,13 @@ class StoreUseSpec(StrictModel):
     is shorter.
     """
     client: ClientName | None = None
-    """The client library that supplies the defaults of the timeouts, the retries, and the options
-    from here to `leaves-on-read-only`. The application model card lists the libraries.
+    """The client library. It supplies the defaults for timeouts and retries, and for the options
+    below, up to `leaves-on-read-only`. The application model card lists the libraries.
     """
     pool_size: int = Field(default=1, ge=1)
-    """The maximum number of connections per instance. Once all are blocked on a silent server, no
-    request is served. Default: from `client`, or 1, which models a pool whose connections all block
-    at once
+    """The maximum number of connections per instance. Once all are blocked on an unresponsive
+    server, no request is served. A size of 1 models a pool whose connections all block at once.
+    Default: from `client`, or 1
     """
     min_idle: int = Field(default=1, ge=1)
     """The number of idle connections that stay open. Requests try each of them before opening a new
@@ -190,7 +191,7 @@ class StoreUseSpec(StrictModel):
     """
     request_time: PositiveDuration = from_seconds(0.005)
     """How long a request occupies a connection. It matters only for `validation-timeout`, because
-    busy connections are not validated. Default: 5 ms, an assumption
+    busy connections are not validated. Default: 5 ms (assumed)
     """
     max_lifetime: PositiveDuration | None = None
     """The age at which a connection is replaced; the new one may reach another server. With `1s` or
@@ -206,9 +207,7 @@ class StoreUseSpec(StrictModel):
     again. `node-postgres` does this (`pool.query`), as does `redis-py` with resolver `sentinel`.
     """
     reads: ReadsSpec | None = None
-    """The reads that are sent to replicas. Without this block, an instance only writes, or reads
-    from the master.
-    """
+    """The reads that are sent to replicas. Without this block, all requests go to the master."""
     buffer: BufferSpec | None = None
     """A buffer in which requests wait while the store is unreachable. Without it, they fail at
     once.
@@ -258,12 +257,12 @@ class StoreUseSpec(StrictModel):
 
     @property
     def answer_timeout_ns(self) -> int:
-        """The reply timeout while the server's host still acknowledges packets, ns."""
+        """The reply timeout while the server's host still acknowledges packets, in ns."""
         return FOREVER_NS if self.read_timeout == TCP_DEFAULT_TIMEOUT_NS else self.read_timeout
 
     @property
     def request_interval_ns(self) -> int:
-        """The time between two writes, ns."""
+        """The time between two writes, in ns."""
         return from_seconds(1.0 / self.write_rate)
 
     @property
@@ -291,7 +290,7 @@ class StoreUseSpec(StrictModel):
         return self.retry_interval + takes_ns
 
     def first_retry_ns(self, reason: str) -> int:
-        """Return the time from losing the connections to opening a new one, ns.
+        """Return the time from losing the connections to opening a new one, in ns.
 
         A known client connects as soon as a request needs it; ``retry-interval`` applies only
         between failed attempts.
@@ -346,9 +345,9 @@ class CallSpec(StrictModel):
     request_rate: PerSecond = Field(gt=0)
     """The request rate of one calling instance."""
     runtime: Runtime = "libc"
-    """The runtime, which determines when a `system` name is looked up again: for each connection
-    (`libc`), when a connection breaks (`pool`), after 5 s (`go`), after 30 s (`jvm`), or only at
-    the next start (`nginx`).
+    """The language runtime, which determines when resolver `system` looks up the name again: for
+    each connection (`libc`), when a connection breaks (`pool`), after 5 s (`go`), after 30 s
+    (`jvm`), or only after a restart (`nginx`).
     """
     tries_next_address: YesNo = False
     """Whether the caller tries the next address if the first one refuses the connection or does not
@@ -380,8 +379,8 @@ class ApplicationSpec(StrictModel):
 
     kind: ClassVar[str] = "application"
     instances: dict[Name, Name] = Field(min_length=1, examples=[["a", "b"]])
-    """The host of each instance. An application that others call can have only one instance per
-    host.
+    """The hosts that run an instance. An application that is called by others can have only one
+    instance per host.
     """
     traffic: Literal["public", "internal"] = "public"
     """The source of the requests. A `public` instance gets an equal share while its host can reach

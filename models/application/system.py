@@ -28,7 +28,7 @@ def propose_master_discovery(design: DesignSpec, system: System) -> Iterator[Pro
             if use.resolver != "fixed" or use.haproxy is not None:
                 continue
             if store in design.sentinel:
-                text = f"Let the clients of {name} ask the Sentinels for the master"
+                text = f"Make the clients of {name} ask the Sentinels for the master"
                 yield ProposedChange(text, (f"{path}=sentinel",))
             elif store in design.postgresql and design.postgresql[store].replicas:
                 driver = _find_driver(design, store, use.client)
@@ -73,7 +73,7 @@ def _find_driver(design: DesignSpec, store: str, client: str | None) -> Driver |
 
 
 def _timeout_option(driver: Driver | None) -> tuple[str, str]:
-    """Return the client option that times out a silent host, and its key in a design.
+    """Return the client's option for timing out an unresponsive host, and its design key.
 
     Both are empty if the client has no such option.
     """

@@ -73,7 +73,7 @@ def is_voter(system: System) -> bool:
 
 
 def propose_voter_move(design: DesignSpec, system: System) -> Iterator[ProposedChange]:
-    """Propose moving a voter to another site, if losing one site would lose the majority.
+    """Propose moving a voter to another site, if the loss of one site would break the quorum.
 
     A host that runs only a voter is moved. Otherwise one voter moves to a new host.
     """
@@ -105,21 +105,21 @@ def propose_voter_move(design: DesignSpec, system: System) -> Iterator[ProposedC
             host, setting = new_host(free[0])
             moved = crowded[-1]
             text = f"Put the {system.singular} of {moved.host} on a new host"
-            settings = (setting, _move_setting(place, group, moved, host))
+            settings = (setting, _format_move_setting(place, group, moved, host))
             location = describe_location(design, free[0])
             yield ProposedChange(
                 f"{text} {location}", settings, "down_s", (site,), note=system.leaving
             )
 
 
-def _move_setting(
+def _format_move_setting(
     place: tuple[str | int, ...], group: list[PlacedProgram], moved: PlacedProgram, host: str
 ) -> str:
     """Return the setting that moves a voter to another host."""
     path = ".".join(map(str, place))
     if isinstance(moved.place[-1], str):
         return f"{path}.{moved.place[-1]}={host}"
-    return _list_setting(path, (host if voter is moved else voter.host for voter in group))
+    return _format_list_setting(path, (host if voter is moved else voter.host for voter in group))
 
 
 def propose_more_voters(design: DesignSpec, system: System) -> Iterator[ProposedChange]:
@@ -150,7 +150,7 @@ def propose_more_voters(design: DesignSpec, system: System) -> Iterator[Proposed
                 free = (f"s{number}" for number in count(1) if f"s{number}" not in members)
                 joined = [f"{path}.{key}.{next(free)}={member}" for member in added]
             else:
-                joined = [_list_setting(f"{path}.{key}", (*hosts, *added))]
+                joined = [_format_list_setting(f"{path}.{key}", (*hosts, *added))]
             article = "" if missing > 1 else "an " if name[0] in "aeiou" else "a "
             yield ProposedChange(f"Add {article}{name} on {location}", (*host_settings, *joined))
 
@@ -169,9 +169,9 @@ def propose_replica(design: DesignSpec, system: System) -> Iterator[ProposedChan
             continue
         sites = [site for site in design.sites if site not in used] or [unused_site_name(design)]
         for site in (*sites, *(design.hosts[host].site for host in replicas if len(replicas) == 1)):
-            host, location, host_settings = _host_for_replica(design, site)
+            host, location, host_settings = _choose_replica_host(design, site)
             text = f"Add a {kind} of {name} {location}"
-            added = _list_setting(f"{path}.{replicas_key}", (*replicas, host))
+            added = _format_list_setting(f"{path}.{replicas_key}", (*replicas, host))
             yield ProposedChange(text, (*host_settings, added), "down_s", (*used, *block.hosts))
         if not replicas:
             site = design.hosts[master].site
@@ -190,7 +190,7 @@ def _replica_term(block: Any) -> str:
 def _propose_pod_changes(
     design: DesignSpec, name: str, path: str, master: str, replicas: Sequence[str]
 ) -> Iterator[ProposedChange]:
-    """Propose what a manifest can express: more pods, and spreading them over zones."""
+    """Propose changes for a Kubernetes manifest: adding a pod, or spreading pods over zones."""
     pods, first = (master, *replicas), design.hosts[master]
     count_by_site = Counter(design.hosts[pod].site for pod in pods)
     site = (
@@ -205,7 +205,7 @@ def _propose_pod_changes(
     text = f"Set {key} of {name} to {len(pods) + 1}"
     yield ProposedChange(
         text,
-        (host_setting, _list_setting(path, (*replicas, new))),
+        (host_setting, _format_list_setting(path, (*replicas, new))),
         "down_s",
         (*count_by_site, *pods),
     )
@@ -278,11 +278,11 @@ def propose_fewer_replicas(design: DesignSpec, system: System) -> Iterator[Propo
             if design.hosts[spare[-1]].pod:
                 text = f"Set the number of pods of {name} to {len(replicas)}"
             yield ProposedChange(
-                text, (_list_setting(f"{path}.{replicas_key}", remaining),), "hosts"
+                text, (_format_list_setting(f"{path}.{replicas_key}", remaining),), "hosts"
             )
 
 
-def _host_for_replica(design: DesignSpec, site: str) -> tuple[str, str, tuple[str, ...]]:
+def _choose_replica_host(design: DesignSpec, site: str) -> tuple[str, str, tuple[str, ...]]:
     """Choose a host for a new replica at a site: one that runs only voters, or else a new one.
 
     Returns its name, its description, and the settings that add it.
@@ -327,8 +327,8 @@ def propose_local_proxies(design: DesignSpec, system: System) -> Iterator[Propos
         is_redundant = len(block.hosts) > 1 and bool(design.keepalived or design.vip_manager)
         if not hosts <= {*block.hosts} and not is_redundant:
             text = f"Run {system.singular} on each host of the application"
-            yield ProposedChange(text, (_list_setting(f"{path}.hosts", sorted(hosts)),))
+            yield ProposedChange(text, (_format_list_setting(f"{path}.hosts", sorted(hosts)),))
 
 
-def _list_setting(path: str, hosts: Iterable[str]) -> str:
+def _format_list_setting(path: str, hosts: Iterable[str]) -> str:
     return f"{path}=[{', '.join(hosts)}]"

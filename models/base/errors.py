@@ -21,7 +21,7 @@ from typing import ClassVar
 
 
 class SenguError(Exception):
-    """Base class of the errors that sengu raises on purpose.
+    """Base class of all errors that sengu raises deliberately.
 
     Attributes:
         exit_code: 2 if the user can correct the input, 1 if the work failed.

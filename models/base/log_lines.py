@@ -103,7 +103,7 @@ class LogLine(NamedTuple):
 
 
 class Notice(NamedTuple):
-    """A condition that a program observes and the trace lacks, in the trace's vocabulary.
+    """A condition that a program would log but the trace omits, expressed as a trace record.
 
     ``record`` is emitted once the condition has lasted ``after_s``, and ``ends`` when it is over.
     """
@@ -114,7 +114,7 @@ class Notice(NamedTuple):
 
 
 class LogContext(NamedTuple):
-    """The context of a log line: the values that a program adds to the trace's event.
+    """The values needed to render a log line, other than those in the trace event.
 
     ``group`` is the cluster's name, ``leader`` the host of its master, and ``address_of`` maps a
     host to its address.

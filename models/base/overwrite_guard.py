@@ -1,7 +1,7 @@
 """Overwrite guard: a call never replaces a file that it reads.
 
-A call declares its output files before it starts. Whatever reads a user's file asks here first, so
-included files and ``extends`` are covered, and the refusal comes before any simulation.
+A call declares its output files before it starts. Every reader of a user's file checks here first,
+so included files and ``extends`` are covered, and the refusal comes before any simulation.
 """
 
 from __future__ import annotations
@@ -56,7 +56,7 @@ def protect_config(path: Path) -> None:
 
 
 def _identify(path: Path) -> _Identity | None:
-    """Return device and inode of a regular file; None for anything else."""
+    """Return the device and inode of a regular file, or None for anything else."""
     try:
         return (path.stat().st_dev, path.stat().st_ino) if path.is_file() else None
     except (OSError, ValueError):

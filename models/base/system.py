@@ -56,7 +56,7 @@ Label = Callable[[str, Fields], str]
 
 
 class Lane(NamedTuple):
-    """One row of a timeline: its name, the kind that defines its states, and its state reader.
+    """One row of a timeline: its name, its kind, and a function that returns its state.
 
     Lanes of one ``group`` are shown together or not at all.
     """
@@ -68,7 +68,7 @@ class Lane(NamedTuple):
 
     @classmethod
     def of(cls, process: Process, kind: str, state: Callable[[], str], group: str = "") -> Lane:
-        """Return the lane of a program: ``state()`` while it runs, else one of ``HALTED``."""
+        """Build a program's lane, which shows ``state()`` while it runs, else a halted state."""
         return cls(process.path, kind, lambda: process.halt or state(), group)
 
 
@@ -86,7 +86,7 @@ def writes_lost(event: str, fields: Fields) -> str:
 def label_route(event: str, fields: Fields) -> str:
     """Label an event with the servers that a proxy routes to."""
     hosts = [address.partition("@")[2] for address in str(fields["servers"]).split()]
-    return f"leads to {' and '.join(hosts)}" if hosts else "leads to nobody"
+    return f"routes to {' and '.join(hosts)}" if hosts else "routes to no server"
 
 
 Harm = Literal["down_s", "split_brain_s", "writes_lost", "hosts"]
@@ -156,7 +156,7 @@ class System:
         milestones: the columns of a table of trials, each with the event that it times.
         log: the messages of the real program's log about an outage.
         changes: the changes that are tried as fixes (see ``models/base/changes.py``).
-        option_releases: the release that introduced each option; older ones are not offered it.
+        option_releases: the release that introduced each option, the minimum for proposing it.
     """
 
     singular: str

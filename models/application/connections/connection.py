@@ -1,6 +1,6 @@
 """Represent a connection as a directive, like all other settings.
 
-Its options keep the driver's name for them, and their spelling in the file.
+Each option keeps both the name that the driver uses and its spelling in the file.
 """
 
 from __future__ import annotations
@@ -9,7 +9,12 @@ from collections.abc import Iterable, Mapping
 from dataclasses import replace
 from typing import Literal, NamedTuple, cast
 
-from sengu.models.application.connections.drivers import DRIVERS, POOLS, reader_of, readers_of
+from sengu.models.application.connections.drivers import (
+    DRIVERS,
+    POOLS,
+    find_driver_names,
+    reader_of,
+)
 from sengu.models.base.files.directives import Directive
 from sengu.models.base.files.errors import Mark
 
@@ -40,7 +45,7 @@ def connection(
 
     If the client is unknown, the settings of every driver that can read such a URL are kept.
     """
-    read_by = readers_of(driver) if driver.endswith("://") else ()
+    read_by = find_driver_names(driver) if driver.endswith("://") else ()
     relevant = {name for reader in (driver, *read_by) for name in DRIVERS[reader].options}
     relevant.update(POOLS.get(client, {}))
     inside = [
@@ -69,8 +74,8 @@ def extend_connection(
     return connection(driver, client, form, hosts, [*existing, *settings], directive.mark)
 
 
-def with_client(client: str, root: Directive) -> Directive:
-    """Assign a client to the connections that do not identify theirs.
+def assign_client(client: str, root: Directive) -> Directive:
+    """Assign a client library to the connections that do not specify one.
 
     Options that the client's driver does not understand are dropped.
     """

@@ -36,10 +36,10 @@ ENDS_SILENCE: Final = ("read-timeout", "tcp-user-timeout")
 
 @dataclass(frozen=True)
 class Driver:
-    """A driver, or what a URL scheme reveals about it.
+    """A database driver, or a generic one that is known only by its URL scheme.
 
-    The advice limits the wait for a silent server. All of it was tested with the real clients:
-    ``tests/fidelity/data/clients-advised``.
+    The advised settings limit the wait for an unresponsive server. All were tested with the real
+    clients: ``tests/fidelity/data/clients-advised``.
 
     Attributes:
         store: the kind of data store.
@@ -47,8 +47,8 @@ class Driver:
         source: the URL that documents its options.
         options: the relevant options of its file or URL, by name.
         write: the advised values of these options.
-        code: the advised setting elsewhere, if none of these options limits the wait.
-        where: the place for ``code``, and the versions that support it.
+        code: the setting to advise if none of these options limits the wait.
+        where: where to put ``code``, and the versions that support it.
         times: its default timeouts, where they differ from those of ``like``.
         role: the option and value that select the primary among several hosts.
         clients: the clients that understand ``write``, if the URL does not identify one.
@@ -77,18 +77,18 @@ KERNEL: Final = "net.ipv4.tcp_retries2 = 8"
 KERNEL_DOCS: Final = "https://docs.kernel.org/networking/ip-sysctl.html"
 
 
-def without_option(
+def driver_without_timeout(
     store: Store,
     client: str,
     options: Mapping[str, Option] | None = None,
 ) -> Driver:
-    """Describe a client that has no read timeout, so that only Linux ends the wait."""
+    """Build the driver of a client that has no read timeout and relies on the TCP timeout."""
     return Driver(
         store,
         client,
         KERNEL_DOCS,
         options or {},
         code=KERNEL,
-        where=f"in the sysctl of the application's host or container, as {client} has no option "
-        "for it: 2 min",
+        where="in the sysctl settings of the application's host or container, which limits the "
+        f"wait to 2 min ({client} has no such option)",
     )

@@ -18,7 +18,7 @@ from sengu.models.application.connections.driver import (
     TCP_MS,
     Driver,
     Option,
-    without_option,
+    driver_without_timeout,
 )
 
 _LIBPQ: Final = {
@@ -150,7 +150,7 @@ DRIVERS: Final[Mapping[str, Driver]] = {
     # A command timeout fails the command but keeps the connection. tcpUserTimeout
     # (SocketOptions.java) needs a netty module that Spring Boot lacks: without it, lettuce 7
     # refuses to connect, and older versions ignore the option (ConnectionBuilder.java).
-    "Lettuce": without_option(
+    "Lettuce": driver_without_timeout(
         "redis", "lettuce", {"timeout": Option("ms"), "connectTimeout": CONNECT_MS}
     ),
     "Jedis": Driver(
@@ -196,7 +196,7 @@ DRIVERS: Final[Mapping[str, Driver]] = {
         "https://magicstack.github.io/asyncpg/current/api/index.html",
         _ROLE,
         code="command_timeout=30",
-        where="among the arguments of create_pool",
+        where="in the arguments of create_pool",
         role=_READ_WRITE,
         skips_silent_since="never",
     ),
@@ -234,9 +234,9 @@ DRIVERS: Final[Mapping[str, Driver]] = {
         "knex",
         "https://knexjs.org/guide/query-builder.html#timeout",
         code=".timeout(30000)",
-        where="behind each query",
+        where="after each query",
     ),
-    "typeorm": without_option("postgresql", "typeorm"),
+    "typeorm": driver_without_timeout("postgresql", "typeorm"),
     "prisma": Driver(
         "postgresql",
         "prisma",
@@ -274,7 +274,7 @@ DRIVERS: Final[Mapping[str, Driver]] = {
     # conn.go, watchCancel: a deadline sends a cancel request and keeps waiting. CHANGELOG.md:
     # several hosts and their roles are supported since 1.11.
     "lib-pq": replace(
-        without_option("postgresql", "lib-pq", {"connect_timeout": CONNECT_S, **_ROLE}),
+        driver_without_timeout("postgresql", "lib-pq", {"connect_timeout": CONNECT_S, **_ROLE}),
         role=_READ_WRITE,
         skips_silent_since="lib/pq 1.11",
     ),
@@ -287,7 +287,7 @@ DRIVERS: Final[Mapping[str, Driver]] = {
         {"timeout": "5s", "readTimeout": "30s"},
     ),
     # lib/commands/query.js, _handleTimeoutError: the connection stays busy, and in the pool.
-    "mysql2": without_option("mysql", "mysql2", {"connectTimeout": CONNECT_MS}),
+    "mysql2": driver_without_timeout("mysql", "mysql2", {"connectTimeout": CONNECT_MS}),
     # lib/Redis.ts, setSocketTimeout; before 5.4.2 it closed healthy connections (CHANGELOG.md)
     "ioredis": Driver(
         "redis",
@@ -297,7 +297,7 @@ DRIVERS: Final[Mapping[str, Driver]] = {
         where="in the options of Redis, version 5.4.2 or later",
     ),
     # client/socket.ts: every new command resets socketTimeout.
-    "node-redis": without_option("redis", "node-redis"),
+    "node-redis": driver_without_timeout("redis", "node-redis"),
     "go-redis": Driver("redis", "go-redis", "https://redis.io/docs/latest/develop/clients/go/"),
     "redis-rb": Driver("redis", "redis-rb", "https://github.com/redis/redis-rb#timeouts"),
 }
@@ -328,6 +328,6 @@ def reader_of(url: str, client: str) -> str | None:
     return CLIENTS[client].drivers.get(url.removesuffix("://"))
 
 
-def readers_of(url: str) -> set[str]:
+def find_driver_names(url: str) -> set[str]:
     """Return all drivers that can read a URL scheme."""
     return {driver for client in CLIENTS if (driver := reader_of(url, client))}

@@ -1,7 +1,7 @@
 """Read connection URLs and pool settings from properties, environment and YAML files.
 
 Spring Boot treats ``max-lifetime``, ``maxLifetime`` and ``MAXLIFETIME`` alike ("Relaxed Binding").
-HikariCP passes unknown options to the driver (its README), and Tomcat has them in
+HikariCP passes unknown options to the driver (its README), and Tomcat takes them from
 ``connectionProperties``.
 """
 
@@ -13,7 +13,7 @@ from typing import Final
 
 from sengu.models.application.connections.connection import Setting, connection
 from sengu.models.application.connections.drivers import DRIVERS, POOLS
-from sengu.models.application.connections.urls import strings_in, urls_in
+from sengu.models.application.connections.urls import parse_libpq_strings, parse_urls
 from sengu.models.base.files.directives import Directive
 from sengu.models.base.files.errors import Mark
 
@@ -46,7 +46,7 @@ _POOL_CONTEXT: Final = re.compile(r"hikari|data-?source|connection-?properties",
 """Words that mark a line as a setting of a pool or its driver, not of another client."""
 
 _MAX_PREFIX: Final = 100
-"""The characters examined before an option; a line may have thousands of options."""
+"""The number of characters examined before an option; a line may have thousands of options."""
 
 _HIKARI: Final = re.compile(r"hikari|spring[._]datasource", re.IGNORECASE)
 _OTHER_POOL: Final = re.compile(r"druid|dbcp|c3p0|agroal|tomcat\.jdbc", re.IGNORECASE)
@@ -60,7 +60,7 @@ _REDIS: Final = re.compile(
 _REDIS_TIMEOUTS: Final = {"timeout": "timeout", "connecttimeout": "connectTimeout"}
 
 
-def lines_of(text: str, name: str) -> Iterator[Line]:
+def iter_lines(text: str, name: str) -> Iterator[Line]:
     """Yield the lines that are not comments."""
     for number, line in enumerate(text.split("\n"), 1):
         stripped = line.strip()
@@ -68,16 +68,16 @@ def lines_of(text: str, name: str) -> Iterator[Line]:
             yield Mark(name, number, len(line) - len(line.lstrip()) + 1), stripped
 
 
-def leaves_of(root: Directive, prefix: str = "") -> Iterator[Line]:
+def flatten_yaml(root: Directive, prefix: str = "") -> Iterator[Line]:
     """Flatten YAML to one line per value, such as ``spring.url: value``."""
     for child in root.inside:
         path = f"{prefix}{child.words[0]}"
         if child.value:
             yield child.mark, f"{path}: {child.value}"
-        yield from leaves_of(child, f"{path}.")
+        yield from flatten_yaml(child, f"{path}.")
 
 
-def _with_defaults(line: str) -> str:
+def _substitute_defaults(line: str) -> str:
     """Replace variables with their defaults, which may be nested one level deep."""
     return _DEFAULT.sub(r"\1", _DEFAULT.sub(r"\1", line))
 
@@ -87,13 +87,15 @@ def is_auxiliary(words: str) -> bool:
     return _NO_APPLICATION.search(words) is not None
 
 
-def connections_in(lines: Iterable[Line]) -> list[Directive]:
+def find_connections(lines: Iterable[Line]) -> list[Directive]:
     """Return the connections in a group of related lines."""
-    relevant = [(mark, _with_defaults(line)) for mark, line in lines if not is_auxiliary(line)]
+    relevant = [
+        (mark, _substitute_defaults(line)) for mark, line in lines if not is_auxiliary(line)
+    ]
     pooled: dict[str, dict[str, Setting]] = {}
     for mark, line in relevant:
-        for setting in _settings(mark, line):
-            pooled.setdefault(_scope(line), {})[setting.name] = setting
+        for setting in _parse_settings(mark, line):
+            pooled.setdefault(_data_source_name(line), {})[setting.name] = setting
     # A URL gets the settings of its own data source, or all settings if that has none.
     all_settings = {name: value for scope in pooled.values() for name, value in scope.items()}
     text = "\n".join(line for _, line in relevant)
@@ -103,21 +105,23 @@ def connections_in(lines: Iterable[Line]) -> list[Directive]:
         for mark, line in relevant
         if "=" in line or "://" in line
         for directive in (
-            *urls_in(line, mark, pool, [*pooled.get(_scope(line), all_settings).values()]),
-            *strings_in(line, mark),
+            *parse_urls(
+                line, mark, pool, [*pooled.get(_data_source_name(line), all_settings).values()]
+            ),
+            *parse_libpq_strings(line, mark),
         )
     ]
     return [*connections, *_spring_redis(relevant)]
 
 
-def _scope(line: str) -> str:
+def _data_source_name(line: str) -> str:
     """Return the data source of a setting: ``a.b`` for ``a.b.hikari.max-lifetime``."""
     path = re.match(r"(?:[\w-]+\.)*", line)
     return re.sub(r"hikari\..*", "", path[0] if path else "", flags=re.IGNORECASE)
 
 
-def _settings(mark: Mark, line: str) -> Iterator[Setting]:
-    """Yield the settings of a Java pool and its driver in a line."""
+def _parse_settings(mark: Mark, line: str) -> Iterator[Setting]:
+    """Yield the Java pool and driver settings found in a line."""
     in_pool = _POOL_CONTEXT.search(line)
     for match in _POOLED.finditer(line):
         name = _JAVA[_normalise(match["key"])]

@@ -11,9 +11,9 @@ from collections.abc import Iterator, Mapping
 from typing import Final
 
 from sengu.models.application.connections.connection import Setting, connection, extend_connection
-from sengu.models.application.connections.lines import connections_in, lines_of
-from sengu.models.application.connections.urls import hosts_of, urls_in
-from sengu.models.application.connections.values import Values, called, parsed
+from sengu.models.application.connections.lines import find_connections, iter_lines
+from sengu.models.application.connections.urls import parse_urls, split_hosts
+from sengu.models.application.connections.values import Values, last_name, parse_module
 from sengu.models.base.files.directives import Directive
 from sengu.models.base.files.errors import Mark
 
@@ -29,10 +29,10 @@ _OVERFLOW: Final = 10
 
 def read_python(text: str, name: str) -> list[Directive]:
     """Return the connections in a module; raise SpecError if it is not valid Python."""
-    source = _Source(name, parsed(text, name))
+    source = _Source(name, parse_module(text, name))
     connections = [*source.django_connections(), *source.sqlalchemy_connections()]
-    rest = (line for line in lines_of(text, name) if line[0].line not in source.values.lines)
-    return [*connections, *connections_in(rest)]
+    rest = (line for line in iter_lines(text, name) if line[0].line not in source.values.lines)
+    return [*connections, *find_connections(rest)]
 
 
 class _Source:
@@ -56,14 +56,15 @@ class _Source:
 
     def django_connections(self) -> Iterator[Directive]:
         """Yield the connections in ``DATABASES`` and ``CACHES``."""
-        for setting, read in (("DATABASES", self._database), ("CACHES", self._cache)):
+        for setting, read in (("DATABASES", self._read_database), ("CACHES", self._read_cache)):
             node = self.values.named.get(setting)
             for alias, value in self.values.entries(node).items():
                 yield from read(
-                    value, dict(self.values.entries(value)) | self._assigned_later(setting, alias)
+                    value,
+                    dict(self.values.entries(value)) | self._find_later_assignments(setting, alias),
                 )
 
-    def _assigned_later(self, setting: str, alias: str) -> dict[str, ast.expr]:
+    def _find_later_assignments(self, setting: str, alias: str) -> dict[str, ast.expr]:
         """Return later assignments such as ``DATABASES["default"]["CONN_MAX_AGE"] = 60``."""
         entries = {}
         for node in ast.walk(self.program):
@@ -82,35 +83,39 @@ class _Source:
                     entries[key] = value
         return entries
 
-    def _database(self, node: ast.expr, entries: dict[str, ast.expr]) -> Iterator[Directive]:
+    def _read_database(self, node: ast.expr, entries: dict[str, ast.expr]) -> Iterator[Directive]:
         settings = self.settings(self.values.entries(entries.get("OPTIONS")), '"{}": ')
-        if isinstance(node, ast.Call) and called(node) != "dict":
+        if isinstance(node, ast.Call) and last_name(node) != "dict":
             # env.db("URL", default="postgres://..."), dj_database_url.config(conn_max_age=60)
             keywords = {word.arg.upper(): word.value for word in node.keywords if word.arg}
-            settings += self._max_age(entries, '"{}": ') or self._max_age(keywords, "conn_max_age=")
-            for url in urls_in(self.values.text(node), self.mark(node)):
+            settings += self._read_max_age(entries, '"{}": ') or self._read_max_age(
+                keywords, "conn_max_age="
+            )
+            for url in parse_urls(self.values.text(node), self.mark(node)):
                 yield extend_connection(url, _DEFAULT, "django", "OPTIONS", settings)
             return
-        settings += self._max_age(entries, '"{}": ')
+        settings += self._read_max_age(entries, '"{}": ')
         engine = self.values.text(entries.get("ENGINE"))
         driver = next((name for word, name in _ENGINES.items() if word in engine), None)
         if driver is not None:
-            hosts = hosts_of(self.values.text(entries.get("HOST")))
+            hosts = split_hosts(self.values.text(entries.get("HOST")))
             yield connection(driver, "django", "OPTIONS", hosts, settings, self.mark(node))
 
-    def _max_age(self, entries: Mapping[str, ast.expr], form: str) -> list[Setting]:
+    def _read_max_age(self, entries: Mapping[str, ast.expr], form: str) -> list[Setting]:
         key = "CONN_MAX_AGE"
         settings = self.settings({key: entries[key]} if key in entries else {}, form)
         return [setting._replace(name=key) for setting in settings]
 
-    def _cache(self, node: ast.expr, entries: dict[str, ast.expr]) -> Iterator[Directive]:
+    def _read_cache(self, node: ast.expr, entries: dict[str, ast.expr]) -> Iterator[Directive]:
         location = entries.get("LOCATION")
         if "redis" not in self.values.text(entries.get("BACKEND")).lower():
             return
         locations = location.elts if isinstance(location, (ast.List, ast.Tuple)) else [location]
         settings = self.settings(self.values.entries(entries.get("OPTIONS")), '"{}": ')
         for first_url in [
-            url for entry in locations for url in urls_in(self.values.text(entry), self.mark(node))
+            url
+            for entry in locations
+            for url in parse_urls(self.values.text(entry), self.mark(node))
         ][:1]:
             # Django and django-redis name their options differently, and pass the URL on.
             yield extend_connection(first_url, {"redis://": "redis-py"}, "", "URL", settings)
@@ -118,18 +123,18 @@ class _Source:
     def sqlalchemy_connections(self) -> Iterator[Directive]:
         """Yield the connections of ``create_engine`` calls and of Flask-SQLAlchemy."""
         for node in ast.walk(self.program):
-            if isinstance(node, ast.Call) and called(node) in (
+            if isinstance(node, ast.Call) and last_name(node) in (
                 "create_engine",
                 "create_async_engine",
             ):
                 keywords = {keyword.arg: keyword.value for keyword in node.keywords if keyword.arg}
-                yield from self._engine(
+                yield from self._read_engine(
                     node.args[0] if node.args else keywords.get("url"), keywords
                 )
         options = self.values.entries(self.values.named.get("SQLALCHEMY_ENGINE_OPTIONS"))
-        yield from self._engine(self.values.named.get("SQLALCHEMY_DATABASE_URI"), options)
+        yield from self._read_engine(self.values.named.get("SQLALCHEMY_DATABASE_URI"), options)
 
-    def _engine(
+    def _read_engine(
         self, url: ast.expr | None, keywords: Mapping[str, ast.expr]
     ) -> Iterator[Directive]:
         arguments = self.settings(self.values.entries(keywords.get("connect_args")), '"{}": ')
@@ -144,6 +149,6 @@ class _Source:
             for setting in settings
         ]
         if url is not None:
-            for directive in urls_in(self.values.text(url), self.mark(url)):
+            for directive in parse_urls(self.values.text(url), self.mark(url)):
                 options = [*settings, *arguments]
                 yield extend_connection(directive, _DEFAULT, "sqlalchemy", "connect_args", options)

@@ -5,7 +5,7 @@ from __future__ import annotations
 import re
 from typing import Final
 
-from sengu.models.application.connections.lines import connections_in, leaves_of, lines_of
+from sengu.models.application.connections.lines import find_connections, flatten_yaml, iter_lines
 from sengu.models.application.connections.python import read_python
 from sengu.models.application.connections.sections import POOLER, read_pgbouncer, read_rails
 from sengu.models.base.files.directives import Directive
@@ -27,7 +27,7 @@ _SOURCE: Final = re.compile(r"^(?:from [\w.]+ )?import [\w.*(]|^SQLALCHEMY_\w+\s
 _PYTHON: Final = re.compile(r"^DATABASES\s*=|\bcreate_(?:async_)?engine\(", re.MULTILINE)
 
 _NO_APPLICATION: Final = re.compile(r"^\s+(?:runs-on|script):|^scrape_configs:", re.MULTILINE)
-"""CI jobs of GitHub or GitLab, whose databases serve tests, and Prometheus targets."""
+"""Files to ignore: GitHub and GitLab CI jobs, which use test databases, and Prometheus targets."""
 
 
 def read_connections(text: str, name: str) -> Directive:
@@ -43,20 +43,20 @@ def _read(text: str, name: str) -> list[Directive]:
         try:
             return read_python(text, name)
         except SpecError:
-            connections = connections_in(lines_of(text, name))
+            connections = find_connections(iter_lines(text, name))
             if is_python and not connections and not name.endswith(".sh"):
                 raise
             return connections
     if POOLER.search(text):
         return [*read_pgbouncer(text, name)]
-    roots = _structured(text, name)
+    roots = _parse_documents(text, name)
     if rails := [directive for root in roots for directive in read_rails(root)]:
         return rails
-    lines = [line for root in roots for line in leaves_of(root)]
-    return connections_in(lines or lines_of(text, name))
+    lines = [line for root in roots for line in flatten_yaml(root)]
+    return find_connections(lines or iter_lines(text, name))
 
 
-def _structured(text: str, name: str) -> list[Directive]:
+def _parse_documents(text: str, name: str) -> list[Directive]:
     """Return the documents of a YAML or JSON file; none for other or invalid files."""
     if not is_yaml(name) and not text.lstrip().startswith("{"):
         return []

@@ -11,7 +11,7 @@ from collections.abc import Iterator
 from typing import Final
 
 from sengu.models.application.connections.connection import Setting, connection, extend_connection
-from sengu.models.application.connections.urls import hosts_of, urls_in
+from sengu.models.application.connections.urls import parse_urls, split_hosts
 from sengu.models.base.files.directives import Directive
 from sengu.models.base.files.errors import Mark
 from sengu.models.base.files.formats.lines import numbered_lines
@@ -44,7 +44,7 @@ def read_pgbouncer(text: str, file: str) -> Iterator[Directive]:
         elif section == "pgbouncer":
             settings.append(Setting(name, f"{name} = ", value, mark))
     for hosts, mark in databases.items():
-        yield connection("PgBouncer", "pgbouncer", "ini", hosts_of(hosts), settings, mark)
+        yield connection("PgBouncer", "pgbouncer", "ini", split_hosts(hosts), settings, mark)
 
 
 def read_rails(root: Directive) -> Iterator[Directive]:
@@ -60,11 +60,11 @@ def read_rails(root: Directive) -> Iterator[Directive]:
             for entry in section.inside
         ]
         if url:
-            for entry in urls_in(url.value, url.mark):
+            for entry in parse_urls(url.value, url.mark):
                 yield extend_connection(
                     entry, {entry.words[1]: driver}, "activerecord", "yaml", settings
                 )
         elif host:
             yield connection(
-                driver, "activerecord", "yaml", hosts_of(host.value), settings, host.mark
+                driver, "activerecord", "yaml", split_hosts(host.value), settings, host.mark
             )

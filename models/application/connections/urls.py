@@ -59,7 +59,7 @@ _LIBPQ: Final = re.compile(
 _PAIR: Final = re.compile(rf"(\w+)=({_WORD})")
 
 
-def urls_in(
+def parse_urls(
     text: str, mark: Mark, java_pool: str = "", pooled: Sequence[Setting] = ()
 ) -> Iterator[Directive]:
     """Yield the connection of each URL in a line.
@@ -70,7 +70,11 @@ def urls_in(
         scheme = url["scheme"]
         base, _, dialect_driver = scheme.partition("+")
         kind = "redis" if base.startswith("redis") else base.replace("postgres:", "postgresql:")
-        driver = _DRIVERS.get(dialect_driver) or _DRIVERS.get(kind) or f"{_store(kind)}://"
+        driver = (
+            _DRIVERS.get(dialect_driver)
+            or _DRIVERS.get(kind)
+            or f"{_normalise_store_kind(kind)}://"
+        )
         pairs = (pair.partition("=") for pair in re.split("&(?:amp;)?", url["options"]))
         settings = [Setting(name, f"{name}=", value, mark) for name, _, value in pairs]
         client = "sqlalchemy" if dialect_driver and kind != "redis" else ""
@@ -80,23 +84,23 @@ def urls_in(
             settings.append(Setting(MULTI_HOST_MODE, ":", url["way"], mark))
         if kind.startswith("jdbc:"):
             client, settings = java_pool, [*pooled, *settings]
-        yield connection(driver, client, "URL", hosts_of(url["hosts"]), settings, mark)
+        yield connection(driver, client, "URL", split_hosts(url["hosts"]), settings, mark)
 
 
-def _store(kind: str) -> str:
+def _normalise_store_kind(kind: str) -> str:
     return {"postgres": "postgresql", "mariadb": "mysql"}.get(kind, kind)
 
 
-def hosts_of(text: str) -> list[str]:
+def split_hosts(text: str) -> list[str]:
     """Split a list of hosts, dropping entries that could be part of a password."""
     return [host for host in text.split(",") if _HOST.fullmatch(host)]
 
 
-def strings_in(text: str, mark: Mark) -> Iterator[Directive]:
+def parse_libpq_strings(text: str, mark: Mark) -> Iterator[Directive]:
     """Yield the connection of each libpq string in a line."""
     for string in _LIBPQ.finditer(text):
         pairs = {name: value.strip("'") for name, value in _PAIR.findall(string[0])}
-        if hosts := hosts_of(pairs.get("host") or pairs.get("hostaddr", "")):
+        if hosts := split_hosts(pairs.get("host") or pairs.get("hostaddr", "")):
             settings = [
                 Setting(name, f"{name}=", value, mark)
                 for name, value in pairs.items()

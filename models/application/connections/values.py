@@ -29,7 +29,7 @@ _ENV_LOOKUPS: Final = (
 """The functions of ``os``, django-environ and python-decouple that read a variable."""
 
 
-def parsed(text: str, name: str) -> ast.Module:
+def parse_module(text: str, name: str) -> ast.Module:
     """Parse a module; raise SpecError if it is not valid Python."""
     try:
         with warnings.catch_warnings():
@@ -40,18 +40,18 @@ def parsed(text: str, name: str) -> ast.Module:
         raise Mark(name, line, 1).error("not valid Python here") from None
 
 
-def called(node: ast.AST) -> str:
-    """Return the last name of a call or attribute: ``getenv`` for ``os.getenv("X")``."""
+def last_name(node: ast.AST) -> str:
+    """Return the last component of a dotted name: ``getenv`` for ``os.getenv("X")``."""
     match node:
         case ast.Call(func=inner):
-            return called(inner)
+            return last_name(inner)
         case ast.Name(id=name) | ast.Attribute(attr=name):
             return name
     return ""
 
 
 class Values:
-    """The assignments of a module, by name.
+    """A static evaluator for the variables that a module assigns.
 
     ``lines`` holds the numbers of the lines that were evaluated or are docstrings.
     """
@@ -90,11 +90,11 @@ class Values:
                 return self.text(last, depth + 1)
             case ast.Name(id=name) if name in self.named:
                 return self.text(self.named[name], depth + 1)
-            case ast.Call(args=[first]) if called(node) in _CASTS and not node.keywords:
+            case ast.Call(args=[first]) if last_name(node) in _CASTS and not node.keywords:
                 return self.text(first, depth + 1)
-            case ast.Call(args=[_, default]) if called(node) in _ENV_LOOKUPS:
+            case ast.Call(args=[_, default]) if last_name(node) in _ENV_LOOKUPS:
                 return self.text(default, depth + 1)
-            case ast.Call(keywords=keywords) if called(node) in _ENV_LOOKUPS:
+            case ast.Call(keywords=keywords) if last_name(node) in _ENV_LOOKUPS:
                 fallback = next(
                     (keyword.value for keyword in keywords if keyword.arg == "default"), None
                 )
@@ -109,7 +109,7 @@ class Values:
                 return self.entries(self.named.pop(name))  # popped, in case it refers to itself
             case ast.Dict(keys=keys, values=values):
                 return dict(self._dict_items(keys, values))
-            case ast.Call(keywords=keywords) if called(node) == "dict":
+            case ast.Call(keywords=keywords) if last_name(node) == "dict":
                 return {keyword.arg: keyword.value for keyword in keywords if keyword.arg}
         return {}
 

@@ -16,14 +16,18 @@ from typing import Final
 from sengu.models.assembly.configs.compose_file import ComposeFile, network_values
 from sengu.models.assembly.configs.config import Config, Instance
 from sengu.models.assembly.configs.dockerfile import Image, read_dockerfile
-from sengu.models.assembly.configs.embedded import connections_of, environment_of, scalar_lines
+from sengu.models.assembly.configs.embedded import (
+    extract_connections,
+    read_environment,
+    scalar_lines,
+)
 from sengu.models.assembly.configs.interpolation import read_env_file
 from sengu.models.assembly.configs.processes import (
     CONFIG_NAME,
     TOOLS,
     ContainerPrograms,
     configs_from_commands,
-    release_of,
+    parse_image_release,
     split_image,
 )
 from sengu.models.assembly.configs.programs import MANAGERS
@@ -55,7 +59,7 @@ def read_compose(
 ) -> list[Config]:
     """Return the configuration of each container, followed by those of scripts and applications.
 
-    If a data store has only one container, that is a development database or one host's part of a
+    A data store with only one container is either a development database or one host's part of a
     cluster, so it does not count as a host. The arguments are those of `ComposeFile`.
     """
     project = ComposeFile(documents, lines, files or {}, overrides)
@@ -69,7 +73,9 @@ def read_compose(
     } != {1}
     if is_cluster:
         servers = {name for config in configs if config.program.store for name in config.hosts}
-        unread = tuple(service.label for service in services if service.is_unread_part(servers))
+        unread = tuple(
+            service.label for service in services if service.is_unsupported_component(servers)
+        )
         configs = [
             replace(config, instance=config.instance and replace(config.instance, unread=unread))
             for config in configs
@@ -79,7 +85,9 @@ def read_compose(
     commands = [command for service in services for command in service.container.commands]
     local_names = {name for service in services for name in service.names if not is_cluster}
     connections = (
-        embedded for s in services for embedded in connections_of(s.container.service, local_names)
+        embedded
+        for s in services
+        for embedded in extract_connections(s.container.service, local_names)
     )
     return [
         *configs,
@@ -115,16 +123,16 @@ class _Service(ContainerPrograms):
             values = {name: variable.value for name, variable in variables.items()}
             variables |= read_env_file(file, project.values | values)
             if not os.path.isfile(file) and line.text("required") != "false":
-                self._skipped.append((f"{file.name}, which is not here", line.mark))
-        image = self._image(entry)
+                self._skipped.append((f"{file.name}, which was not found", line.mark))
+        image = self._resolve_image(entry)
         self._skipped += image.skipped
         self.reference = image.base or entry.text("image")
         name = entry.words[0]
         hostname = Directive(("HOSTNAME", entry.text("hostname") or name), entry.mark)
         variables = (
-            {"HOSTNAME": hostname} | image.variables | variables | dict(environment_of(entry))
+            {"HOSTNAME": hostname} | image.variables | variables | dict(read_environment(entry))
         )
-        self._mount(entry, image)
+        self._mount_volumes(entry, image)
         start = start_command(entry, "entrypoint", "command")
         if not entry.last("entrypoint"):
             start = [*image.entrypoint, *(start or image.command)]
@@ -143,14 +151,14 @@ class _Service(ContainerPrograms):
         container = Container(entry, base, variables, image.files, directory, start)
         super().__init__(container, names, project.lines)
 
-    def _image(self, entry: Directive) -> Image:
-        """Return the image that this service builds, or that another builds under the same name."""
+    def _resolve_image(self, entry: Directive) -> Image:
+        """Return the service's image, which may be built by this or by another service."""
         build = entry.last("build") or self.project.builds.get(entry.text("image") or "?")
         if build is None:
             return self._find_local_image(split_image(entry.text("image"))[0])
         context = self.project.directory / (build.value or build.text("context"))
         self.inputs.append(file := context / (build.text("dockerfile") or "Dockerfile"))
-        arguments = {name: line.value for name, line in environment_of(build, "args")}
+        arguments = {name: line.value for name, line in read_environment(build, "args")}
         return read_dockerfile(file, context, arguments)
 
     def _find_local_image(self, name: str) -> Image:
@@ -173,7 +181,7 @@ class _Service(ContainerPrograms):
         named = images.get(short_name) or (similar[0] if len(similar) == 1 else Image())
         return Image() if split_image(named.base)[0] == name else named
 
-    def _mount(self, entry: Directive, image: Image) -> None:
+    def _mount_volumes(self, entry: Directive, image: Image) -> None:
         mounts = [
             (line.text("source"), line.text("target")) if line.inside else line.value.split(":")[:2]
             for line in entry.each("volumes")
@@ -185,7 +193,7 @@ class _Service(ContainerPrograms):
             target = os.path.join(default_directory, line.text("target") or name)
             mounts.append((config.text("file") and f"./{config.text('file')}", target))
             if variable := config.last("environment") if line.words[0] == "configs" else None:
-                self._skipped.append(("a config from a variable", variable.mark))
+                self._skipped.append(("a config that is read from a variable", variable.mark))
             if content := config.last("content"):
                 lines = scalar_lines(content.value, content.mark, self.project.lines)
                 image.files.written[target] = lines
@@ -197,7 +205,7 @@ class _Service(ContainerPrograms):
                     image.files.written[path.replace(source.rstrip("/"), target, 1)] = text
             is_exact = self.project.is_rendered and os.path.isabs(source) and os.path.exists(source)
             if (
-                real := _relative(source)
+                real := _make_relative(source)
                 if is_exact
                 else _resolve_source(source, self.project.directory)
             ):
@@ -205,9 +213,9 @@ class _Service(ContainerPrograms):
             elif CONFIG_NAME.search(source) and target not in image.files.written:
                 file, mark = os.path.normpath(self.project.directory / source), entry.mark
                 self.missing.append(
-                    f"{mark.source}:{mark.line}: not read: {file}, which is not here"
+                    f"{mark.source}:{mark.line}: not read: {file}, which was not found"
                 )
-                self._skipped.append((f"{file}, which is not here", mark))
+                self._skipped.append((f"{file}, which was not found", mark))
 
     @property
     def idle_reason(self) -> str:
@@ -219,7 +227,7 @@ class _Service(ContainerPrograms):
         return "0 replicas" if count == "0" and entry.words[0] not in self.project.scaled else ""
 
     def report_gaps(self) -> None:
-        """Report what was not evaluated, if the service runs a known program."""
+        """Report the constructs that were not evaluated, if the service runs a known program."""
         if self.programs:
             entry = self.container.service
             self.project.report_unknown_keys(entry)
@@ -237,7 +245,7 @@ class _Service(ContainerPrograms):
         name, image = self.names[0], self.container.image.rpartition("/")[2]
         return name if image in name else f"{name} ({image})"
 
-    def is_unread_part(self, servers: set[str]) -> bool:
+    def is_unsupported_component(self, servers: set[str]) -> bool:
         """Return whether the service is a proxy or failover manager that sengu cannot read."""
         words, files = f"{self.names[0]} {self.container.image}", self.container.files
         if (
@@ -253,11 +261,11 @@ class _Service(ContainerPrograms):
         content = " ".join((*values, *(line.text for text in texts for line in text)))
         return bool(servers & {*re.findall(r"[\w.-]+", content)})
 
-    def _instance(self) -> Instance:
+    def _build_instance(self) -> Instance:
         entry, container = self.container.service, self.container
         scripts = (command.mark.source for command in container.commands)
         inputs = (*map(os.path.normpath, (*self.inputs, *self.project.inputs)), *scripts)
-        release = release_of(self.reference, entry.last("image") or entry)
+        release = parse_image_release(self.reference, entry.last("image") or entry)
         return Instance(
             entry.mark, (), release, is_container=True, inputs=(*dict.fromkeys(inputs),)
         )
@@ -272,7 +280,7 @@ class _Service(ContainerPrograms):
         if count in ("", "0", "1") and (scaled := self.project.scaled.get(entry.words[0])):
             count = scaled[0]
             guesses.append(f"that {entry.words[0]} is scaled as in {scaled[1]}")
-        instance = replace(instance or self._instance(), guesses=(*guesses,))
+        instance = replace(instance or self._build_instance(), guesses=(*guesses,))
         configs = [
             replace(config, unread=(*self.missing, *config.unread))
             for config in super().configs(instance)
@@ -280,7 +288,7 @@ class _Service(ContainerPrograms):
         if not count.isdecimal() or count in ("0", "1"):
             return configs
         if len(count) > 9 or int(count) > MAX_HOSTS:
-            raise entry.mark.error(f"has {count} replicas; at most {MAX_HOSTS} are simulated")
+            raise entry.mark.error(f"has {count} replicas; the limit is {MAX_HOSTS}")
         names = [f"{self.names[0]}-{number}" for number in range(1, int(count) + 1)]
         return [replace(config, hosts=(name,)) for name in names for config in configs]
 
@@ -296,8 +304,8 @@ class _Service(ContainerPrograms):
         return [*stores, *others]
 
 
-def _relative(path: str) -> str:
-    """Return a path relative to the current directory, if it lies below that."""
+def _make_relative(path: str) -> str:
+    """Make a path relative to the current directory, if it is inside that directory."""
     return os.path.relpath(path) if Path(path).is_relative_to(Path.cwd()) else path
 
 

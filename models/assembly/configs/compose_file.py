@@ -29,7 +29,7 @@ from sengu.models.base.files.contents import is_stream
 from sengu.models.base.files.directives import Directive
 from sengu.models.base.files.errors import Mark, SpecError
 from sengu.models.base.files.formats.mappings import read_documents
-from sengu.models.base.files.gaps import Gap, report_gap, unevaluated_gap, with_gap
+from sengu.models.base.files.gaps import Gap, attach_gap, report_gap, unevaluated_gap
 from sengu.models.base.files.shell.files import Text
 
 _SCALE: Final = re.compile(r"(?:--scale[ =]|compose scale |(?<=\d ))([\w-]+)=(\d{1,2})\b")
@@ -84,7 +84,7 @@ def is_rendered(text: str) -> bool:
 
 
 def default_overrides(file: str) -> list[str]:
-    """Return the override file that Compose applies to a file by itself, if it exists."""
+    """Return the override file that Compose would apply automatically, if it exists."""
     path = Path(file)
     names = _OVERRIDE_NAMES if _DEFAULT_NAME.fullmatch(path.name) else ()
     candidates = (path.parent / name for name in (*names, f"{path.stem}.override{path.suffix}"))
@@ -107,7 +107,7 @@ class ComposeFile:
     Attributes:
         document: all files, merged and interpolated.
         entries: its services.
-        variables: those of ``.env``; ``values`` has their values.
+        variables: the directives in ``.env``; ``values`` has their values.
         files: in-memory files of the Docker host.
         inputs: the other Compose files that were read.
         builds: the ``build`` section of each image that a service builds.
@@ -174,7 +174,9 @@ class ComposeFile:
                 if not (keys.fullmatch(line.words[0]) or keys.fullmatch(" ".join(line.words))):
                     self.report_unevaluated(f"{section}.{line.words[0]}".lstrip("."), line.mark)
         if foreign := service.last("x-extends-elsewhere"):
-            self.report_unevaluated("paths that extends takes from another directory", foreign.mark)
+            self.report_unevaluated(
+                "paths inherited from another directory (extends)", foreign.mark
+            )
 
     def is_active(self, service: Directive) -> bool:
         """Return whether ``docker compose up`` starts a service, given the profiles in ``.env``."""
@@ -184,8 +186,9 @@ class ComposeFile:
 
     @cached_property
     def scaled(self) -> dict[str, tuple[str, str]]:
-        """For each scaled service, the first count in a Makefile or script, and the name of that
-        file.
+        """The services that a Makefile or script scales, each with the count and the file name.
+
+        If there are several counts, the first one is used.
         """
         patterns = ("[Mm]akefile", "*.sh")
         files = (file for pattern in patterns for file in sorted(self.directory.glob(pattern)))
@@ -214,7 +217,7 @@ class ComposeFile:
             if (variable := self._examples.get(reference[1] or reference[2])) is None:
                 return reference[0]
             guess = "that the example values are used"
-            mark = with_gap(mark, Gap(guess, variable.mark.source, "copy it to .env"))
+            mark = attach_gap(mark, Gap(guess, variable.mark.source, "copy it to .env"))
             return variable.value
 
         words = tuple(re.sub(r"\$\{(\w+)\}|\$(\w+)", example, word) for word in line.words)
@@ -231,7 +234,7 @@ class ComposeFile:
         return documents
 
     def _prepare(self, document: Directive) -> Directive:
-        """Interpolate a document and resolve its ``extends``, as Compose does before it merges."""
+        """Interpolate a document and resolve its ``extends``, as Compose does before merging."""
         document = interpolate_directive(document, self.values)
         for line in (
             line for entry in _services(document) for line in entry.inside_of("environment")

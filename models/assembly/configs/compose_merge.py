@@ -21,7 +21,7 @@ _LISTS: Final = ("env_file", "links", "aliases", "profiles", *_MOUNTS)
 
 
 def normalise_service(service: Directive) -> Directive:
-    """Rewrite the short forms of a service, so that equal settings have equal shapes."""
+    """Expand the short syntax in a service, so that equivalent settings look the same."""
     return replace(service, inside=tuple(_normalise_entry(line) for line in service.inside))
 
 
@@ -39,7 +39,7 @@ def _normalise_entry(line: Directive) -> Directive:
 
 
 def merge(base: Directive, override: Directive, *, is_service: bool = False) -> Directive:
-    """Return a mapping with a later one merged into it."""
+    """Merge ``override`` into ``base``, following Compose's rules."""
     inside = [*base.inside]
     for key in dict.fromkeys(line.words[0] for line in override.inside):
         old, new = [*base.each(key)], [*override.each(key)]
@@ -80,18 +80,18 @@ def join_variables(service: Directive) -> Directive:
 
 
 def resolve(section: Directive, variables: Mapping[str, Directive]) -> Directive:
-    """Remove nulls and merge markers. A variable without a value takes that of ``variables``."""
+    """Remove nulls and merge markers, and fill in valueless variables from ``variables``."""
 
     def children() -> Iterator[Directive]:
-        is_reset = {line.words[0] for line in section.inside if line.value == "!reset"}
-        for line in (line for line in section.inside if line.words[0] not in is_reset):
+        reset_keys = {line.words[0] for line in section.inside if line.value == "!reset"}
+        for line in (line for line in section.inside if line.words[0] not in reset_keys):
             if line.value not in _EMPTY:
                 yield resolve(line, variables)
             elif (
                 section.words[:1] and section.words[0] in _VARIABLES and line.words[0] in variables
             ):
                 yield variables[line.words[0]]
-            elif line.words == ("entrypoint", "[]"):  # it disables that of the image
+            elif line.words == ("entrypoint", "[]"):  # disables the image's entrypoint
                 yield Directive(("entrypoint",), line.mark)
 
     return replace(section, inside=tuple(children()))

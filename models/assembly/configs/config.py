@@ -78,8 +78,8 @@ class Config:
     instance: Instance | None = None
 
 
-def with_notes(configs: list[Config], notes: Iterable[str]) -> list[Config]:
-    """Attach notes on what was not read to the first configuration."""
+def attach_notes(configs: list[Config], notes: Iterable[str]) -> list[Config]:
+    """Attach notes about skipped input to the first configuration."""
     added = tuple(notes)
     if not added:
         return configs

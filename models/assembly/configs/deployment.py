@@ -27,7 +27,7 @@ from sengu.models.base.files.programs import ConfiguredProgram
 
 _SKIPPED_FILE: Final = re.compile(
     r"(?:.*: not read|left out): (?P<file>\S+)"
-    r"(?:, which is (?P<missing>not here)| \((?P<other>another deployment) .*)"
+    r"(?:, which was (?P<missing>not found)| \((?P<other>another deployment) .*)"
 )
 """A note on a missing include or mount, or on a file of a second deployment."""
 
@@ -72,11 +72,11 @@ class Deployment:
             for gap in self.gaps
             if not gap.scope or any(is_within(source, gap.scope) for source in sources)
         ]
-        gaps += (gap for config in configs for gap in _conditional_lines(config))
+        gaps += (gap for config in configs for gap in _find_conditional_gaps(config))
         for note in filter(None, map(_SKIPPED_FILE.fullmatch, self.notes)):
             if not any(note["file"] in gap.guess for gap in gaps):
                 reason = note["missing"] or note["other"]
-                gaps.append(Gap(f"that {note['file']} plays no part", reason, is_minor=True))
+                gaps.append(Gap(f"that {note['file']} is irrelevant", reason, is_minor=True))
         return [
             *dict.fromkeys(gaps + [mark.gap for mark in marks if mark.gap and mark.gap.hides_lines])
         ]
@@ -102,12 +102,12 @@ class Deployment:
 
     @property
     def notes(self) -> list[str]:
-        """Notes on the parts of files that were not read. Notes on many templates are combined."""
+        """Notes about skipped parts of files. Notes about many templates are combined into one."""
         notes = dict.fromkeys(line for config in self.configs for line in config.unread)
         templates = [note for note in notes if note.endswith(TEMPLATE_NOTE)]
         if len(templates) > 3:
             first = templates[0].removesuffix(f": {TEMPLATE_NOTE}")
-            templates = [f"{first} and {len(templates) - 1} more files: each {TEMPLATE_NOTE}"]
+            templates = [f"{first} and {len(templates) - 1} more files: each is {TEMPLATE_NOTE}"]
         return [*templates, *(note for note in notes if not note.endswith(TEMPLATE_NOTE))]
 
     def of(self, program: ConfiguredProgram) -> list[Config]:
@@ -134,7 +134,7 @@ class Deployment:
         return next((site for hosts, site in self.sites.items() if fnmatchcase(host, hosts)), None)
 
     def release(self, program: str) -> Release | None:
-        """Return a program's version: from ``--version``, else its own output, else its image."""
+        """Return a program's version, from ``--version``, its own output or its image tag."""
         return self._releases.get(program)
 
     @cached_property
@@ -201,12 +201,12 @@ class Deployment:
 
     @cached_property
     def needs(self) -> Mapping[str, MinimumRelease]:
-        """The minimum version of each program that its option names imply."""
-        return minimum_releases(self.configs)
+        """The minimum version of each program, as implied by the options that it uses."""
+        return infer_minimum_releases(self.configs)
 
 
-def _conditional_lines(config: Config) -> Iterator[Gap]:
-    """Yield a gap if a template sets significant options under conditions that are unknown."""
+def _find_conditional_gaps(config: Config) -> Iterator[Gap]:
+    """Yield a gap if a template sets significant options under unknown conditions."""
     if config.perhaps and (known := config.program.known_options):
         certain = {line.mark for line in config.root.everywhere()}
         if names := dict.fromkeys(name for _, name in known.unaccounted(config.perhaps, certain)):
@@ -274,8 +274,8 @@ class MinimumRelease(NamedTuple):
     line: Directive
 
 
-def minimum_releases(configs: Iterable[Config]) -> dict[str, MinimumRelease]:
-    """Return the minimum version of each program that the option names in its files imply."""
+def infer_minimum_releases(configs: Iterable[Config]) -> dict[str, MinimumRelease]:
+    """Infer the minimum version of each program from the option names in its files."""
     releases: dict[str, MinimumRelease] = {}
     for config in configs:
         if config.program.new_words is not None:
@@ -288,5 +288,5 @@ def minimum_releases(configs: Iterable[Config]) -> dict[str, MinimumRelease]:
 
 
 def _option_name(line: Directive) -> str:
-    """Return the name of an option; for ``sentinel``, that of its subcommand."""
+    """Return the name of an option, skipping the prefix ``sentinel``."""
     return next((word for word in line.words if word != "sentinel"), "")

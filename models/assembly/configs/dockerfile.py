@@ -63,7 +63,7 @@ def read_dockerfile(file: Path, context: Path, arguments: dict[str, str]) -> Ima
     """Return the image of the last stage; ``arguments`` override the defaults of ``ARG``."""
     image, stages = Image(), dict[str, Image]()
     shell = Shell(arguments, image.files)
-    for keyword, rest, mark in _instructions(file):
+    for keyword, rest, mark in _parse_instructions(file):
         words = [word for part in _WORD.findall(rest) for word in shell.expander.expand_words(part)]
         operands = [word for word in words if not word.startswith("--")]
         if keyword not in (*_EVALUATED, *_HARMLESS) or _OPAQUE.search(rest):
@@ -73,25 +73,25 @@ def read_dockerfile(file: Path, context: Path, arguments: dict[str, str]) -> Ima
             image = stages[stage] = stages.get(base) or Image(base)
             shell.files = image.files
         elif keyword == "ENV" and words:
-            for name, value in _assignments(words):
+            for name, value in _parse_assignments(words):
                 shell.assign(name, [value])
                 shell.export(name)
                 image.variables[name] = Directive((name, value), mark)
         elif keyword == "ARG" and words:
-            for name, value in _assignments(words):
+            for name, value in _parse_assignments(words):
                 if name not in arguments and (value or name not in shell.variables):
                     shell.assign(name, [value])
                     shell.export(name)
         elif keyword == "WORKDIR" and words:
             image.directory = posixpath.normpath(posixpath.join(image.directory, words[0]))
         elif keyword in ("COPY", "ADD") and "--from" not in rest:
-            _copy(image, context, _exec_form(rest) or operands)
+            _copy(image, context, _parse_exec_form(rest) or operands)
         elif keyword == "RUN":
             shell.directory = image.directory
             with shell.subshell():
                 shell.run(lines_at(rest, mark))
         elif keyword in ("ENTRYPOINT", "CMD"):
-            start = [Span(word, mark) for word in _exec_form(rest) or ("sh", "-c", rest)]
+            start = [Span(word, mark) for word in _parse_exec_form(rest) or ("sh", "-c", rest)]
             if keyword == "CMD":
                 image.command = start
             else:
@@ -99,7 +99,7 @@ def read_dockerfile(file: Path, context: Path, arguments: dict[str, str]) -> Ima
     return image
 
 
-def _instructions(file: Path) -> Iterator[tuple[str, str, Mark]]:
+def _parse_instructions(file: Path) -> Iterator[tuple[str, str, Mark]]:
     """Yield the keyword, arguments and position of each instruction."""
     # Replace each comment with a continuation: it may be inside an instruction, and line numbers
     # must not change.
@@ -109,7 +109,7 @@ def _instructions(file: Path) -> Iterator[tuple[str, str, Mark]]:
         yield match["keyword"].upper(), _CONTINUATION.sub("", match["rest"]).strip(), mark
 
 
-def _assignments(words: list[str]) -> Iterator[tuple[str, str]]:
+def _parse_assignments(words: list[str]) -> Iterator[tuple[str, str]]:
     """Yield the names and values of ``A=1 B=2``, or of the legacy form ``A 1``."""
     if "=" not in words[0]:
         yield words[0], " ".join(words[1:])
@@ -119,7 +119,7 @@ def _assignments(words: list[str]) -> Iterator[tuple[str, str]]:
         yield name, value
 
 
-def _exec_form(text: str) -> list[str]:
+def _parse_exec_form(text: str) -> list[str]:
     """Return the words of ``["a", "b"]``; empty for the shell form."""
     try:
         return [*map(str, json.loads(text))] if text.startswith("[") else []

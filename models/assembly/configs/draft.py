@@ -13,7 +13,7 @@ from typing import TYPE_CHECKING, Any
 from sengu.models.assembly.configs.host_assignment import require_known_programs
 from sengu.models.assembly.configs.inventory import Inventory
 from sengu.models.assembly.configs.programs import PROGRAMS_IN_DESIGN_ORDER
-from sengu.models.assembly.configs.units import supervises_itself
+from sengu.models.assembly.configs.units import restarts_itself
 from sengu.models.base.files.directives import Directive
 from sengu.models.base.files.gaps import Gap, is_within
 from sengu.models.base.files.options import Options
@@ -58,9 +58,7 @@ class Draft(Inventory):
         for program, version in deployment.versions.items():
             minimum = deployment.needs.get(program)
             if minimum and deployment.older(program, minimum.release):
-                conflict = (
-                    f"needs {program} {minimum.release} or later, and --version says {version}"
-                )
+                conflict = f"needs {program} {minimum.release} or later, but --version is {version}"
                 self.doubts.append(
                     f"{self.place(minimum.line)}: '{minimum.line.words[0]}' {conflict}"
                 )
@@ -139,7 +137,7 @@ class Draft(Inventory):
         }
 
     def options(self, options: Options, directives: Iterable[Directive]) -> dict[str, Sourced]:
-        """Convert directives to options of the design. The last occurrence wins."""
+        """Convert directives to design options. The last occurrence wins."""
         values = {}
         for line in () if self.outline else directives:
             if option := options.get(line.words[0]):
@@ -154,9 +152,7 @@ class Draft(Inventory):
         return values
 
     def version_option(self, program: str, otherwise: str = "") -> dict[str, Sourced]:
-        """Return the ``version`` of a program: from ``--version``, its files, or else
-        ``otherwise``.
-        """
+        """Return the ``version`` option, from ``--version``, the files, or else ``otherwise``."""
         known = self.deployment.versions.get(program)
         if program == "redis" and (valkey := self.deployment.versions.get("valkey")):
             known = f"valkey-{valkey}"
@@ -171,7 +167,7 @@ class Draft(Inventory):
         unit = self.deployment.unit_of(program)
         if unit is None:
             return {"restart": Sourced(RESTART, ASSUMED)}
-        if supervises_itself(unit):
+        if restarts_itself(unit):
             return {"restart": Sourced("0s", f"{program} restarts itself")}
         restart, wait = unit.at("service", "restart"), unit.at("service", "restartsec")
         if restart is None or restart.value == "no":
@@ -181,7 +177,7 @@ class Draft(Inventory):
         return {"restart": Sourced(delay or "100ms", self.origin(*filter(None, (restart, wait))))}
 
     def add_operator(self, store: str, monitor: str) -> None:
-        """Assume operators who restore redundancy, and promote a replica if there is no monitor."""
+        """Add an assumed operator, who restores redundancy and, without a monitor, fails over."""
         operator = self.blocks.setdefault("operator", {"alert-after": Sourced("2min", ASSUMED)})
         if monitor not in self.blocks:
             origin = f"{ASSUMED}, as no file configures {monitor}"

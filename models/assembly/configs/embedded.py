@@ -14,7 +14,7 @@ from collections.abc import Collection, Iterable, Iterator, Sequence
 from dataclasses import dataclass, replace
 
 from sengu.models.application.config import APPLICATION_FILES
-from sengu.models.application.connections.lines import connections_in, is_auxiliary
+from sengu.models.application.connections.lines import find_connections, is_auxiliary
 from sengu.models.assembly.configs.config import Config
 from sengu.models.assembly.configs.parsing import Parser, parse_lines, parse_plain
 from sengu.models.assembly.configs.programs import PROGRAMS_BY_PRECEDENCE
@@ -46,7 +46,7 @@ class EmbeddedConfig:
     hosts: tuple[str, ...] = ()
 
     def parse(self, lines: Sequence[str], parse: Parser = parse_plain) -> list[Config]:
-        """Return its configurations; ``lines`` are the lines of the enclosing file."""
+        """Parse the embedded configuration; ``lines`` are the lines of the enclosing file."""
         if self.program and self.root:
             return [Config(self.program, self.mark.source, self.root, (), self.hosts)]
         configs = parse_lines(scalar_lines(self.text, self.mark, lines), self.name, parse)
@@ -67,9 +67,9 @@ def is_manifest(document: Directive) -> bool:
 
 def find_embedded(document: Directive) -> Iterator[EmbeddedConfig]:
     """Yield the files and the containers in a manifest."""
-    entries = entries_of(document)
+    entries = read_entries(document)
     variables = [(line.words[0], line) for line in entries if "\n" not in line.value.strip()]
-    connections = [*_connections(variables, document)]
+    connections = [*_parse_connections(variables, document)]
     yield from connections
     used = {line.mark for embedded in connections if embedded.root for line in embedded.root.inside}
     yield from (
@@ -79,11 +79,11 @@ def find_embedded(document: Directive) -> Iterator[EmbeddedConfig]:
     )
     for line in document.everywhere():
         if line.words == ("containers",):
-            yield from settings_of(Container(line, "", dict(environment_of(line))), ())
-            yield from connections_of(line)
+            yield from extract_settings(Container(line, "", dict(read_environment(line))), ())
+            yield from extract_connections(line)
 
 
-def entries_of(document: Directive) -> list[Directive]:
+def read_entries(document: Directive) -> list[Directive]:
     """Return the keys and values of a ConfigMap or a Secret."""
     decode = _decode_base64 if document.text("kind") == "Secret" else str
     data = (
@@ -100,7 +100,7 @@ def _decode_base64(encoded: str) -> str:
         return ""
 
 
-def settings_of(container: Container, hosts: tuple[str, ...]) -> Iterator[EmbeddedConfig]:
+def extract_settings(container: Container, hosts: tuple[str, ...]) -> Iterator[EmbeddedConfig]:
     """Yield the settings in a container's command and environment, for each program."""
     name = hosts[0] if hosts else "container"
     for program in PROGRAMS_BY_PRECEDENCE:
@@ -111,7 +111,7 @@ def settings_of(container: Container, hosts: tuple[str, ...]) -> Iterator[Embedd
                 yield EmbeddedConfig(name, root.mark, program=program, root=root, hosts=hosts)
 
 
-def connections_of(
+def extract_connections(
     container: Directive, local_hosts: Collection[str] = ()
 ) -> Iterator[EmbeddedConfig]:
     """Yield the database connections in a container's environment and command.
@@ -119,16 +119,16 @@ def connections_of(
     ``local_hosts`` are the names of other containers on the same machine.
     """
     words = ((key, line) for key in ("command", "args") for line in container.each(key))
-    return _connections((*environment_of(container), *words), container, local_hosts)
+    return _parse_connections((*read_environment(container), *words), container, local_hosts)
 
 
-def _connections(
+def _parse_connections(
     variables: Iterable[tuple[str, Directive]], owner: Directive, local_hosts: Collection[str] = ()
 ) -> Iterator[EmbeddedConfig]:
-    """Yield the database connections in variables."""
+    """Yield the database connections found in these variables."""
     if is_auxiliary("".join(owner.words[:1])):
         return
-    connections = connections_in((line.mark, f"{name}={line.value}") for name, line in variables)
+    connections = find_connections((line.mark, f"{name}={line.value}") for name, line in variables)
     if connections:
         root = Directive(
             (), owner.mark, tuple(_mark_local(line, local_hosts) for line in connections)
@@ -145,7 +145,7 @@ def _mark_local(line: Directive, local_hosts: Collection[str]) -> Directive:
     )
 
 
-def environment_of(
+def read_environment(
     container: Directive, key: str = "environment"
 ) -> Iterator[tuple[str, Directive]]:
     """Yield the variables of a mapping, of ``NAME=value`` items, or of ``name``/``value`` pairs."""

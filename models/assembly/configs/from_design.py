@@ -26,7 +26,7 @@ Locator = Callable[[Sequence[str]], Mark]
 
 
 def deployments_of(design: DesignSpec, find: Locator) -> Iterator[Deployment]:
-    """Yield a deployment for each data store and its managers, then one for all other programs."""
+    """Convert a design to one deployment per data store, plus one for all other programs."""
     files = DesignFileBuilder(design, find)
     sites = {name: host.site for name, host in design.hosts.items()}
     stores = (*design.redis, *design.redis_cluster, *design.postgresql, *design.mysql)
@@ -48,14 +48,14 @@ class DesignFileBuilder:
     def config(
         self, program: ConfiguredProgram, path: Sequence[str], lines: Sequence[Directive]
     ) -> Config:
-        """Return a file with these lines, positioned at a path of the design."""
+        """Build a configuration from these lines, with the position of ``path`` in the design."""
         mark = self.find(path)
         return Config(program, mark.source, Directive((), mark, tuple(lines)))
 
     def line(
         self, path: Sequence[str], *words: object, inside: Sequence[Directive] = ()
     ) -> Directive:
-        """Return a directive, positioned at its source in the design."""
+        """Build a directive with the position of ``path`` in the design."""
         return Directive(tuple(map(str, words)), self.find(path), tuple(inside))
 
     def options(self, spec: StrictModel, path: Sequence[str], table: Options) -> list[Directive]:

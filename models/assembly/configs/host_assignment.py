@@ -20,18 +20,18 @@ _SHARES_HOSTS: Final = ("sentinel", "app")
 
 
 def placed_hosts(inventory: Inventory, program: str) -> list[str]:
-    """Register and return the hosts that ``--place`` gives a program; empty if it gives none."""
+    """Register and return the hosts that ``--place`` assigns to a program, if any."""
     inventory.placeable.add(program)
     hosts = [inventory.host(name, PLACED) for name in inventory.deployment.places.get(program, ())]
     if len({*hosts}) < len(hosts) and program not in _SHARES_HOSTS:
-        raise SpecError(f"{PLACED} {program}", 0, 0, "a host is named twice")
+        raise SpecError(f"{PLACED} {program}", 0, 0, "a host is listed twice")
     if len(hosts) > 1 and program == "mysqlfailover":
         raise SpecError(f"{PLACED} {program}", 0, 0, "expected one host")
     return hosts
 
 
 def place_group(inventory: Inventory, group: Group) -> Group:
-    """Move a group to the hosts of ``--place``, if that names it.
+    """Move a group to the hosts given with ``--place``, if there are any for this group.
 
     A member that is already on one of these hosts keeps its settings. The settings of the other
     members go to the remaining hosts, in order. A Redis Cluster cannot be placed, because a list of
@@ -55,7 +55,7 @@ def require_known_programs(inventory: Inventory) -> None:
     """Raise SpecError if ``--place`` names a program that the deployment does not have."""
     for program in sorted(inventory.deployment.places.keys() - inventory.placeable):
         choices = ", ".join(sorted(inventory.placeable))
-        message = f"these files have no such program; choose from {choices}"
+        message = f"no such program in these files; choose from {choices}"
         raise SpecError(f"{PLACED} {program}", 0, 0, message)
 
 

@@ -19,7 +19,7 @@ _MAX_INCLUDES: Final = 100
 
 @dataclass
 class Includes:
-    """The state of inlining the includes of one file.
+    """An expander for the ``include`` directives of one file.
 
     Attributes:
         program: the program that reads the files.
@@ -34,7 +34,7 @@ class Includes:
     unread: list[str] = field(default_factory=list)
 
     def inline(self, root: Directive, directory: Path) -> Directive:
-        """Return the root with the directives of its included files."""
+        """Return the root with each include replaced by the contents of the included files."""
         if not self.program.include:
             return root
         return replace(root, inside=tuple(self._expand(root.inside, directory)))
@@ -50,7 +50,7 @@ class Includes:
 
     def _read_include(self, line: Directive, directory: Path) -> Iterator[Directive]:
         files = _resolve(line.value, directory)
-        problem = "" if files else "which is not here"
+        problem = "" if files else "which was not found"
         for file in files:
             if any(file.samefile(ancestor) for ancestor in self.stack if ancestor.exists()):
                 problem = "which includes this file"
@@ -69,7 +69,7 @@ class Includes:
 
 
 def _resolve(word: str, directory: Path) -> list[Path]:
-    """Resolve an include at its own path, or else beside the including file.
+    """Find the files of an include at the given path, or else next to the including file.
 
     A glob is resolved only at its own path, because beside the file it could match other programs'
     files.
@@ -93,7 +93,7 @@ def _locate(word: str, directory: Path) -> Path:
         return directory / target
     top = target.parts[1:2]
     roots = [root for root in absolute.parents if absolute.relative_to(root).parts[:1] == top]
-    if not roots and (directory / target.name).is_dir():  # copied without the directories above
+    if not roots and (directory / target.name).is_dir():  # copied without its parent directories
         return directory / target.name
     if not roots:
         return target

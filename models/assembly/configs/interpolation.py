@@ -27,10 +27,10 @@ _MAX_LENGTH: Final = 100_000
 
 
 def interpolate(text: str, values: Mapping[str, str], depth: int = 0) -> str:
-    """Substitute the variables in a text. An unset one without a default stays a placeholder."""
+    """Substitute variables. An unset variable without a default is left as a placeholder."""
     result, position = "", 0
     while (match := _REFERENCE.search(text, position)) and len(result) < _MAX_LENGTH:
-        end = _closing_brace(text, match.end()) if match["name"] else match.end()
+        end = _find_closing_brace(text, match.end()) if match["name"] else match.end()
         if end is None or depth > _MAX_DEPTH:
             break
         value, sign = values.get(match["bare"] or match["name"] or ""), match["sign"] or ""
@@ -48,7 +48,7 @@ def interpolate(text: str, values: Mapping[str, str], depth: int = 0) -> str:
     return result + text[position:]
 
 
-def _closing_brace(text: str, start: int) -> int | None:
+def _find_closing_brace(text: str, start: int) -> int | None:
     """Return the position after the brace that closes a reference; None if there is none."""
     depth = 1
     for brace in re.compile("[{}]").finditer(text, start):
@@ -59,7 +59,7 @@ def _closing_brace(text: str, start: int) -> int | None:
 
 
 def interpolate_directive(line: Directive, values: Mapping[str, str]) -> Directive:
-    """Return a directive with the variables in it and in its children substituted."""
+    """Substitute the variables in a directive and in its children."""
     words = tuple(interpolate(word, values) if "$" in word else word for word in line.words)
     return Directive(
         words, line.mark, tuple(interpolate_directive(child, values) for child in line.inside)

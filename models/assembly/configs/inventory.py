@@ -18,7 +18,7 @@ from typing import TYPE_CHECKING, Final, Self
 
 from sengu.models.application.config import Connection, connections
 from sengu.models.assembly.configs.host_assignment import host_of_file, place_group, placed_hosts
-from sengu.models.assembly.configs.kubernetes.workloads import first_clusters
+from sengu.models.assembly.configs.kubernetes.workloads import select_first_clusters
 from sengu.models.assembly.configs.machines import Machines, hosts_by_path
 from sengu.models.assembly.configs.programs import (
     PROGRAMS,
@@ -49,12 +49,12 @@ class Inventory:
     """The hosts and programs of a deployment.
 
     Attributes:
-        deployment: its files, without those of further Kubernetes clusters.
+        deployment: its files, excluding those of additional Kubernetes clusters.
         groups: the instances of each program, by block and name.
         hosts: each host, with the file and line that name it.
         machines: the names and addresses of each host.
         instances: the containers and hosts that Compose or Ansible declares, by each name.
-        pods: the hosts that are Kubernetes pods, each with its switchover before a stop.
+        pods: the hosts that are Kubernetes pods, each with its kind of pre-stop switchover.
         shared: the hosts that each run a copy of one Compose file, by that file.
         files: the configuration file of each host that the file itself does not name.
         has_co_primaries: whether several servers take writes where the design has one primary.
@@ -63,7 +63,7 @@ class Inventory:
         used: the positions of the directives that were used.
         gaps: the parts of the input that were skipped or guessed, and affect the design.
         uncertain: guesses about the kind or size of a data store; ``guesses`` has all others.
-        doubts: open questions about the files, and how to settle them.
+        doubts: open questions about the files, and how to resolve them.
         omitted: parts of the deployment that are not simulated.
         placeable: the programs that ``--place`` can name in this deployment.
         errors: the reasons why systems refused their files.
@@ -71,7 +71,7 @@ class Inventory:
 
     def __init__(self, deployment: Deployment) -> None:
         # HAProxy templates list their servers inside conditions, so all lines count.
-        configs, further_clusters = first_clusters([
+        configs, other_clusters = select_first_clusters([
             replace(config, root=config.perhaps)
             if config.program is HAPROXY_FILES and config.perhaps
             else config
@@ -92,11 +92,11 @@ class Inventory:
         self.placeable: set[str] = set()
         self.guesses = [
             f"that the first cluster is the intended one, not {pods.group} ({pods.mark.source})"
-            for pods in further_clusters[:3]
+            for pods in other_clusters[:3]
             if pods.mark not in {config.pod_set.mark for config in configs if config.pod_set}
         ]
         self.doubts = self.deployment.notes
-        self.omitted = [*self._describe_clusters(further_clusters)]
+        self.omitted = [*self._describe_clusters(other_clusters)]
         declared = [(config, config.instance) for config in configs if config.instance]
         self.instances = {name: instance for config, instance in declared for name in config.hosts}
         files = {config.name for config in configs}
@@ -117,16 +117,16 @@ class Inventory:
         self.run(_LOCATORS)
 
     def _describe_clusters(self, other_clusters: Iterable[PodSet]) -> Iterator[str]:
-        """Report the clusters that are not simulated. A repeated name usually indicates a patch."""
+        """Describe the clusters that are not simulated. A repeated name usually means a patch."""
         first = {pods.group for pods in pod_sets(self.deployment)}
         for name, mark in {pods.group: pods.mark for pods in other_clusters}.items():
-            reason = f"{name} is another cluster; pass it separately to simulate it"
+            reason = f"{name} is a different cluster; pass it separately to simulate it"
             if name in first:
                 reason = f"{name} is defined again; for a patch, use kubectl kustomize"
             yield f"{mark.source}:{mark.line}: {reason}"
 
     def run(self, steps: Iterable[Callable[[Self], None]]) -> None:
-        """Run one step of each system. A system that refuses its files does not stop the others."""
+        """Run each step, collecting errors so that one system's failure does not stop the rest."""
         for step in steps:
             try:
                 step(self)
@@ -146,7 +146,7 @@ class Inventory:
         return [group for group in self.groups.values() if group.block in blocks]
 
     def quorums(self, *blocks: str) -> Iterator[tuple[Group, Mark]]:
-        """Yield each voting group of known size, with the position for findings about it."""
+        """Yield each voting group of known size, with the position at which to report findings."""
         for group in self.groups_of(*blocks) if blocks else self.groups.values():
             if group.voters and group.line:
                 yield group, group.line.mark
@@ -183,16 +183,16 @@ class Inventory:
         return name
 
     def members(self, addresses: Iterable[str], origin: str = ASSUMED) -> list[Member]:
-        """Register a member on each of these hosts, all with the same evidence."""
+        """Register a member on each of these hosts, all with the same origin."""
         hosts = dict.fromkeys(self.host(address, origin) for address in addresses)
         return [Member(host, origin) for host in hosts]
 
     def further(
         self, prefix: str, known: Collection[str], wanted: int, first: int = 0
     ) -> list[str]:
-        """Register ``wanted`` assumed hosts, numbered after the known ones or from ``first``."""
+        """Register ``wanted`` assumed hosts, numbered from ``first`` or after the known ones."""
         names = (f"{prefix}{number}" for number in count(first or len(known) + 1))
-        # Skip the names of hosts that the files already know.
+        # Skip host names that the files already use.
         free = (name for name in names if name not in known and self.machines.words(name) == [name])
         return [self.host(name) for name in islice(free, max(wanted, 0))]
 
@@ -232,7 +232,7 @@ class Inventory:
         assumed: Sequence[str] = (),
         files: Sequence[Config] = (),
     ) -> Group:
-        """Add a program on its declared hosts, the hosts in its file paths, or else assumed hosts.
+        """Add a program's instances on its declared hosts, hosts from file paths, or assumed hosts.
 
         By default, each copy of a file is assumed to be on a separate host. The exception is a
         single file in a deployment without scripts or declared hosts: that program is assumed to
@@ -251,7 +251,7 @@ class Inventory:
             other.instance or other.name.endswith(".sh") for other in self.deployment.configs
         )
         names = Counter(re.sub(r"\d", "", Path(config.name).name) for config in files)
-        copies = max(names.values(), default=1)  # files of other names are variants
+        copies = max(names.values(), default=1)  # files with other names are variants
         separate_hosts = [f"proxy{n}" for n in range(1, copies + 1) if is_set_up or copies > 1]
         located = [*members.values()] or self.members(assumed or separate_hosts or ASSUMED_HOSTS)
         return self.add(Group(program.block, located, name, title=program.name))
@@ -261,7 +261,7 @@ class Inventory:
         remote = [link for link in self.connections(store) if link.is_remote]
         if not remote or any(map(self.deployment.of, STORE_PROGRAMS)):
             return False
-        self.uncertain.append(f"how {store} fails over (only a connection to it is in the files)")
+        self.uncertain.append(f"how {store} fails over (the files only connect to it)")
         self.doubts.append(
             f"{self.place(remote[0].directive)} connects to {store}, but no file configures it; "
             "its failover is assumed"

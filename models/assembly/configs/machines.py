@@ -34,17 +34,17 @@ class Machines:
             name for config in deployment.configs if config.instance for name in config.hosts
         }
         extractors = (
-            _declared_aliases,
-            partial(_copied_aliases, deployment),
-            partial(_listed_aliases, declared),
+            _find_declared_aliases,
+            partial(_find_directory_aliases, deployment),
+            partial(_find_listed_aliases, declared),
         )
         listed = (
             [entry for config in group for entry in extract(config)]
             for extract in extractors
             for group in files
         )
-        for aliases in (*map(_own_aliases, files), *listed):
-            for words in _unambiguous_aliases(aliases):
+        for aliases in (*map(_find_own_aliases, files), *listed):
+            for words in _select_unambiguous_aliases(aliases):
                 self.join(*words)
         # Prefer a name such as pg1 to an address.
         directories = {directory.name for directory in deployment.copies}
@@ -59,7 +59,7 @@ class Machines:
         }
 
     def join(self, *words: str) -> None:
-        """Record that these words name one machine. The earliest known word remains its name."""
+        """Record that these aliases refer to one machine, which keeps its earliest known name."""
         merged: dict[str, None] = {}
         for word in sorted(words, key=lambda word: word.lower() not in self._words):
             merged |= dict.fromkeys(self.words(word))
@@ -83,7 +83,7 @@ class Machines:
         return [word]
 
     def same(self, first: str, other: str) -> bool | None:
-        """Return whether two words name one machine; None if that is unknown."""
+        """Return whether two aliases refer to the same machine, or None if that is unknown."""
         if not first or not other or is_placeholder(first) or is_placeholder(other):
             return None
         first_aliases, other_aliases = self.words(first), self.words(other)
@@ -111,26 +111,26 @@ class Machines:
 
 
 def hosts_by_path(inventory: Inventory, configs: Sequence[Config]) -> list[str]:
-    """Infer each file's host from its path. All results are empty unless all are known.
+    """Infer each file's host from its path. If any host is unknown, all results are empty.
 
     The host is the directory above ``etc``, a known host in the path (``haproxy-db1.cfg``), or the
     only server whose file is in the same directory. For a container, the path of its Compose file
     is used.
     """
     servers = [
-        (PurePath(_source(config)).parents, inventory.machine(aliases))
+        (PurePath(_source_path(config)).parents, inventory.machine(aliases))
         for config in inventory.deployment.configs
         for aliases in (own_aliases(config) if config.program.store else ())
     ]
 
-    def from_copy(path: str) -> set[str]:
+    def infer_from_directory(path: str) -> set[str]:
         return {inventory.machine(HostAliases((), inventory.deployment.host_in(path)))}
 
-    def from_name(path: str) -> set[str]:
+    def infer_from_name(path: str) -> set[str]:
         parts = (*PurePath(path).parts[-3:-1], *re.split("[._-]", PurePath(path).name))
         return {*map(inventory.machines.name, parts)} & inventory.hosts.keys()
 
-    def from_neighbour(path: str) -> set[str]:
+    def infer_from_neighbour(path: str) -> set[str]:
         directories = (
             directory for directory in PurePath(path).parents if not is_site_name(directory.name)
         )
@@ -142,22 +142,23 @@ def hosts_by_path(inventory: Inventory, configs: Sequence[Config]) -> list[str]:
 
     if len(configs) == 1 and configs[0].instance:
         return [""]
-    for infer in (from_copy, from_name, from_neighbour) if len(configs) > 1 else (from_copy,):
+    strategies = (infer_from_directory, infer_from_name, infer_from_neighbour)
+    for infer in strategies if len(configs) > 1 else strategies[:1]:
         hosts = [
             min(candidates)
-            for candidates in map(infer, map(_source, configs))
+            for candidates in map(infer, map(_source_path, configs))
             if len(candidates) == 1
         ]
         if (
             len(hosts) == len(configs)
             and all(hosts)
-            and (len({*hosts}) == len(hosts) or infer is from_copy)
+            and (len({*hosts}) == len(hosts) or infer is infer_from_directory)
         ):
             return hosts
     return [""] * len(configs)
 
 
-def _source(config: Config) -> str:
+def _source_path(config: Config) -> str:
     return config.instance.mark.source if config.instance else config.name
 
 
@@ -171,7 +172,7 @@ def _first_label(word: str) -> str:
     return word.lower() if is_address(word) else word.lower().partition(".")[0]
 
 
-def _unambiguous_aliases(aliases: Iterable[HostAliases]) -> Iterator[tuple[str, ...]]:
+def _select_unambiguous_aliases(aliases: Iterable[HostAliases]) -> Iterator[tuple[str, ...]]:
     """Yield the aliases that identify exactly one machine.
 
     This excludes a name with two addresses, a placeholder that two hosts share, and a secondary
@@ -202,12 +203,12 @@ def _unambiguous_aliases(aliases: Iterable[HostAliases]) -> Iterator[tuple[str, 
         yield (*addresses, *names)
 
 
-def _own_aliases(configs: Sequence[Config]) -> Iterator[HostAliases]:
-    """Yield the aliases in one program's files, except those that several containers claim.
+def _find_own_aliases(configs: Sequence[Config]) -> Iterator[HostAliases]:
+    """Yield the aliases in one program's files, except those used by several containers.
 
     Such duplicates arise from copied files, and from equal service names on several hosts.
     """
-    placed = {(_source(c), c.hosts): c for c in configs if c.hosts and not c.pod_set}.values()
+    placed = {(_source_path(c), c.hosts): c for c in configs if c.hosts and not c.pod_set}.values()
     owners = Counter(name for config in placed for name in config.hosts)
     claims = Counter(
         w
@@ -226,21 +227,21 @@ def _own_aliases(configs: Sequence[Config]) -> Iterator[HostAliases]:
             yield HostAliases(addresses, names, aliases.file)
 
 
-def _declared_aliases(config: Config) -> Iterator[HostAliases]:
-    """Yield the container or host of a program whose file does not name its machine."""
+def _find_declared_aliases(config: Config) -> Iterator[HostAliases]:
+    """Yield the declared host names of a program whose file does not identify its machine."""
     if config.instance and config.hosts and not any(own_aliases(config)):
         yield HostAliases((), config.hosts, config.name)
 
 
-def _copied_aliases(deployment: Deployment, config: Config) -> Iterator[HostAliases]:
-    """Yield the machine that a file was copied from, as named by its directory."""
+def _find_directory_aliases(deployment: Deployment, config: Config) -> Iterator[HostAliases]:
+    """Yield the aliases of the host that a file was copied from, based on its directory name."""
     if names := deployment.host_in(config.name):
         addresses = {aliases.addresses for aliases in own_aliases(config)}
         yield HostAliases(addresses.pop() if len(addresses) == 1 else (), names, config.name)
 
 
-def _listed_aliases(declared: set[str], config: Config) -> Iterator[HostAliases]:
-    """Yield the machines that a file lists. HAProxy's labels never merge two containers."""
+def _find_listed_aliases(declared: set[str], config: Config) -> Iterator[HostAliases]:
+    """Yield the aliases of the machines that a file lists, without merging two containers."""
     listed = config.program.lists(config.root)
     return (
         aliases

@@ -29,7 +29,7 @@ _LOGS: Final[Mapping[str, re.Pattern[str]]] = {
     **{program.name: re.compile(program.log) for program in PROGRAMS},
     "PostgreSQL": re.compile(r"postgres\[|\b(?:LOG|FATAL|PANIC|STATEMENT): "),
 }
-"""Log line pattern of each program; the one with most matching lines wins."""
+"""The log line pattern of each program; the one with the most matching lines wins."""
 
 _POSTGRESQL: Final = re.compile(
     r"^[ \t]*#?[ \t]*(?:listen_addresses|shared_buffers|wal_level|max_wal_senders|hot_standby"
@@ -45,7 +45,7 @@ _EXPLAIN_HINT: Final = "to see what happened: sengu explain FILES"
 
 
 def describe_non_config(text: str, name: str) -> str:
-    """Describe a file that is not configuration; empty if it may be configuration or a design."""
+    """Explain why a file is not configuration; empty if it may be configuration or a design."""
     lines = [line for line in text.split("\n", _SAMPLE_LINES)[:_SAMPLE_LINES] if line.strip()]
     if not text.strip():
         return "the file is empty"

@@ -34,7 +34,7 @@ class OverlookedTimer(NamedTuple):
 
 
 def find_overlooked(files: Iterable[str], configs: Sequence[Config]) -> Iterator[OverlookedTimer]:
-    """Yield each timer in these files whose value is in none of the configurations."""
+    """Yield the timer settings that appear in these files but in none of the configurations."""
     lines = (line for config in configs for line in config.root.everywhere())
     known = {(word.replace("_", "-"), line.value) for line in lines for word in line.words[:2]}
     for file in files:

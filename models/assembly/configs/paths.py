@@ -1,4 +1,4 @@
-"""Choose among files by their paths: the production environment, and the nearest file."""
+"""Rank files by their paths, preferring the production environment and nearby files."""
 
 from __future__ import annotations
 

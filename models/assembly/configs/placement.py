@@ -13,7 +13,7 @@ from dataclasses import replace
 from pathlib import PurePath
 from typing import Final
 
-from sengu.models.assembly.configs.config import Config, with_notes
+from sengu.models.assembly.configs.config import Config, attach_notes
 from sengu.models.assembly.configs.processes import overlay_settings
 from sengu.models.base.files.directives import Directive
 from sengu.models.base.files.hosts import own_aliases
@@ -27,7 +27,7 @@ def place_files(configs: Sequence[Config]) -> list[Config]:
     """Drop the loose copies of files that an instance already reads. This is idempotent."""
     if not any(config.instance for config in configs):
         return [*configs]
-    assigned = {os.path.realpath(file) for config in configs for file in _files_of(config)}
+    assigned = {os.path.realpath(file) for config in configs for file in _instance_files(config)}
     remaining: list[Config] = []
     seen: set[tuple[str, object, Directive]] = set()
     for config in configs:
@@ -36,14 +36,16 @@ def place_files(configs: Sequence[Config]) -> list[Config]:
             remaining.append(config)
         seen.add(key)
     return _drop_single_redis(
-        _drop_spare_files(_adopt_files(_split_by_directory(_select_deployment(remaining))))
+        _drop_unused_files(_assign_loose_files(_split_by_directory(_select_deployment(remaining))))
     )
 
 
 def _split_by_directory(configs: list[Config]) -> list[Config]:
-    """Give a service that is repeated in numbered directories one host per directory."""
+    """Split a service that is repeated in numbered directories into one host per directory."""
     directories = {
-        id(c): PurePath(_source_of(c)).parent for c in configs if c.hosts and _source_of(c)
+        id(c): PurePath(_declaring_file(c)).parent
+        for c in configs
+        if c.hosts and _declaring_file(c)
     }
     keys: dict[int, tuple[object, ...]] = {
         id(config): (
@@ -66,34 +68,34 @@ def _split_by_directory(configs: list[Config]) -> list[Config]:
 
 
 def _drop_single_redis(configs: list[Config]) -> list[Config]:
-    """Drop a single Redis container beside another data store's cluster, and report it."""
+    """Drop and report a lone Redis container if the deployment has a cluster of another store."""
     redis = [config for config in configs if config.program.store == "redis"]
     is_single = len(redis) == 1 and redis[0].instance and not master_line(redis[0].root)
     if not is_single or sum(bool(config.program.store) for config in configs) < 3:
         return configs
-    return _leave_out(
+    return _exclude_configs(
         configs, {id(redis[0]): f"{(*redis[0].hosts, redis[0].name)[0]} (a single Redis)"}
     )
 
 
-def _leave_out(configs: list[Config], reasons: Mapping[int, str]) -> list[Config]:
+def _exclude_configs(configs: list[Config], reasons: Mapping[int, str]) -> list[Config]:
     """Drop the configurations with these ids, but keep their "left out" notes."""
     dropped = (config for config in configs if id(config) in reasons)
     notes = [note for config in dropped for note in config.unread if note.startswith("left out")]
     notes += (f"left out: {reason}" for reason in reasons.values())
-    return with_notes([c for c in configs if id(c) not in reasons], dict.fromkeys(notes))
+    return attach_notes([c for c in configs if id(c) not in reasons], dict.fromkeys(notes))
 
 
-def _files_of(config: Config) -> tuple[str, ...]:
+def _instance_files(config: Config) -> tuple[str, ...]:
     return config.instance.files if config.instance else ()
 
 
-def _source_of(config: Config) -> str:
+def _declaring_file(config: Config) -> str:
     instance = None if config.pod_set else config.instance
     return (instance.inventory or instance.mark.source) if instance else ""
 
 
-def _is_host(config: Config) -> bool:
+def _is_ansible_host(config: Config) -> bool:
     return config.instance is not None and bool(config.hosts) and not config.instance.is_container
 
 
@@ -104,44 +106,52 @@ def choose_platform(configs: list[Config]) -> list[Config]:
     }
     others: dict[str, str] = {}
     for config in configs:
-        if _source_of(config) and config.hosts and (manifest := pods.get(config.program.store)):
-            source = _source_of(config)
-            others |= {manifest: source} if _is_host(config) else {source: manifest}
+        if (
+            _declaring_file(config)
+            and config.hosts
+            and (manifest := pods.get(config.program.store))
+        ):
+            source = _declaring_file(config)
+            others |= {manifest: source} if _is_ansible_host(config) else {source: manifest}
     return _drop_declared(configs, others)
 
 
 def _drop_declared(configs: list[Config], others: Mapping[str, str]) -> list[Config]:
-    """Drop what the keys of ``others`` declare; each value is the file that is used instead."""
+    """Drop the configurations from the files in ``others``, which maps each to its replacement."""
     reasons = {}
     for config in configs:
-        file = config.pod_set.mark.source if config.pod_set else _source_of(config) or config.name
+        file = (
+            config.pod_set.mark.source if config.pod_set else _declaring_file(config) or config.name
+        )
         if file in others:
-            reasons[id(config)] = f"{file} (another deployment besides {others[file]})"
-    return _leave_out(configs, reasons)
+            reasons[id(config)] = f"{file} (another deployment was chosen: {others[file]})"
+    return _exclude_configs(configs, reasons)
 
 
 def _select_deployment(configs: list[Config]) -> list[Config]:
-    """If several files declare the same data store, keep Ansible's or the main Compose file."""
+    """If several files declare the same data store, prefer Ansible, then the main Compose file."""
     counts = Counter(
-        (_source_of(config), config.program)
+        (_declaring_file(config), config.program)
         for config in configs
         if config.program.store and (config.hosts or not config.instance)
     )
     chosen: dict[object, str] = {}
     others: dict[str, str] = {}
-    inventories = {_source_of(config) for config in configs if _is_host(config)}
+    inventories = {_declaring_file(config) for config in configs if _is_ansible_host(config)}
     ranks = {key: (counts[key] < 2, key[0] not in inventories, _rank(key[0])) for key in counts}
     for file, program in sorted(counts, key=ranks.__getitem__):
         if file and counts[file, program] > 1:
             chosen.setdefault(program, file)
         if file and chosen.get(program, file) != file:
             others[file] = chosen[program]
-    # A variant of the chosen file has services of the same names.
+    # A variant of the chosen file has services with the same names.
     mains = {
-        c.hosts[0]: file for c in configs if c.hosts and (file := _source_of(c)) in chosen.values()
+        c.hosts[0]: file
+        for c in configs
+        if c.hosts and (file := _declaring_file(c)) in chosen.values()
     }
     for config in (c for c in configs if c.hosts and c.hosts[0] in mains and not c.pod_set):
-        file, main = _source_of(config) or config.name, mains[config.hosts[0]]
+        file, main = _declaring_file(config) or config.name, mains[config.hosts[0]]
         if file != main and "compose" in file and "compose" in main and config.program.store:
             others.setdefault(file, main)
     others = {
@@ -152,14 +162,14 @@ def _select_deployment(configs: list[Config]) -> list[Config]:
     return _drop_declared(configs, others)
 
 
-def _drop_spare_files(configs: list[Config]) -> list[Config]:
-    """Drop examples and old copies: loose files of a program whose instances all have files."""
+def _drop_unused_files(configs: list[Config]) -> list[Config]:
+    """Drop the loose files, such as old copies, of programs whose instances all have their own."""
     declared = [config for config in configs if config.instance and config.hosts]
     complete = {config.program for config in declared if config.program.images}
     complete -= {
         config.program
         for config in declared
-        if not (_files_of(config) or config.root.last("sentinel", "monitor"))
+        if not (_instance_files(config) or config.root.last("sentinel", "monitor"))
     }
     spare = {
         id(config): f"{config.name} (no container or host uses it)"
@@ -167,7 +177,7 @@ def _drop_spare_files(configs: list[Config]) -> list[Config]:
         if config.program in complete
         and not (config.instance or config.pod_set or config.hosts or "mysqld-auto" in config.name)
     }
-    return _leave_out(configs, spare)
+    return _exclude_configs(configs, spare)
 
 
 def _rank(file: str) -> tuple[bool, int, bool, str]:
@@ -175,8 +185,8 @@ def _rank(file: str) -> tuple[bool, int, bool, str]:
     return path.suffix == ".sh", len(path.parts), path.stem not in _DEFAULT_STEMS, file
 
 
-def _adopt_files(configs: list[Config]) -> list[Config]:
-    """Assign a program's only loose file to instances without one, as if it were in their image."""
+def _assign_loose_files(configs: list[Config]) -> list[Config]:
+    """Assign a program's only loose file to the instances that have no configuration file."""
     for program in dict.fromkeys(config.program for config in configs if config.instance):
         of_program = [config for config in configs if config.program is program]
         loose = [
@@ -187,14 +197,14 @@ def _adopt_files(configs: list[Config]) -> list[Config]:
         bare = [
             config
             for config in of_program
-            if config.instance and config.hosts and not _files_of(config)
+            if config.instance and config.hosts and not _instance_files(config)
         ]
-        if program.in_parts and loose and all(map(_is_template, loose)):  # alternatives
+        if program.in_parts and loose and all(map(_is_template, loose)):  # only one of them is used
             loose = [max(loose, key=lambda config: len([*config.root.everywhere()]))]
         names = [name for file in loose for aliases in own_aliases(file) for name in aliases.names]
         is_shared = len(bare) == 1 or all(map(is_placeholder, names))
         if program.images and bare and len(loose) == 1 and not loose[0].hosts and is_shared:
-            adopted = {id(config): _with_file(config, loose[0]) for config in bare}
+            adopted = {id(config): _attach_file(config, loose[0]) for config in bare}
             configs = [
                 adopted.get(id(config), config) for config in configs if config is not loose[0]
             ]
@@ -207,7 +217,7 @@ def _is_template(config: Config) -> bool:
     return any(not line.value.isdecimal() for line in lines)
 
 
-def _with_file(config: Config, file: Config) -> Config:
+def _attach_file(config: Config, file: Config) -> Config:
     assert config.instance is not None
     return replace(
         file,

@@ -1,6 +1,6 @@
 """The programs that a container runs, and their settings.
 
-Settings are applied in this order: files, what the image derives from variables, the command line.
+Settings are applied in this order: files, environment variables, the command line.
 """
 
 from __future__ import annotations
@@ -12,8 +12,8 @@ from dataclasses import replace
 from functools import cached_property, partial
 from typing import Final
 
-from sengu.models.assembly.configs.config import Config, Instance, Release, with_notes
-from sengu.models.assembly.configs.embedded import settings_of
+from sengu.models.assembly.configs.config import Config, Instance, Release, attach_notes
+from sengu.models.assembly.configs.embedded import extract_settings
 from sengu.models.assembly.configs.interpolation import interpolate_directive
 from sengu.models.assembly.configs.parsing import parse_as, parse_lines, parse_plain
 from sengu.models.assembly.configs.programs import PROGRAMS
@@ -43,7 +43,7 @@ _IMAGE_LAUNCHER: Final = (
 """Commands that start the image's own program."""
 
 _DECISIVE_WORD: Final = re.compile(r"--(?!replicaof|slaveof|\w*(?:auth|pass)).*|.*\.(?:conf|cnf)")
-"""An argument that selects settings; those for the role and for passwords do not."""
+"""An argument that affects the settings, other than the role and passwords."""
 
 _HARMLESS: Final = re.compile(
     r"PASS|PWD|SECRET|TOKEN|KEY|USER|AUTH|SSL|TLS|CERT|DATABASE|_DB|NAME|HOST|ADDR|PORT|URL|_IP|ID$"
@@ -67,12 +67,12 @@ def split_image(reference: str) -> tuple[str, str]:
     return f"{prefix.rpartition('/')[2]}/{name}".lstrip("/").lower(), tag
 
 
-def release_of(reference: str, line: Directive) -> Release | None:
-    """Return the version that the tag of an image states."""
+def parse_image_release(reference: str, line: Directive) -> Release | None:
+    """Parse the program version from an image tag."""
     image, tag = split_image(reference)
     version = re.split(r"[^\d.]", tag)[0].strip(".")
     owner, _, name = image.rpartition("/")
-    is_public = not re.match(r"[01](?:\.|$)", version) and "$" not in owner  # else: its own version
+    is_public = not re.match(r"[01](?:\.|$)", version) and "$" not in owner  # else a custom version
     for program, pattern in _VERSIONED.items():
         if is_public and pattern.fullmatch(name) and (version or program == "mariadb"):
             return Release(program, version, line, floating=version.count(".") < 2)
@@ -99,16 +99,18 @@ class ContainerPrograms:
     def __init__(self, container: Container, names: tuple[str, ...], lines: Sequence[str]) -> None:
         self.container, self.names = container, names
         self.inline_configs = [
-            config for embedded in settings_of(container, names) for config in embedded.parse(lines)
+            config
+            for embedded in extract_settings(container, names)
+            for config in embedded.parse(lines)
         ]
         self._parsed: dict[str, list[Config]] = {}
 
     @cached_property
     def programs(self) -> list[ConfiguredProgram]:
-        """The programs that its command starts, and the one that its image or files imply."""
+        """The programs that the container's command starts, or that its image or files imply."""
         programs = [config.program for config in self.inline_configs]
         # redis-server may be a Sentinel; the settings in its command decide.
-        programs += (p for p in _RUNNABLE if p is not REDIS_FILES and any(self._commands(p)))
+        programs += (p for p in _RUNNABLE if p is not REDIS_FILES and any(self._find_commands(p)))
         container = self.container
         if TOOLS.search(container.image):
             return [*dict.fromkeys(programs)]
@@ -117,11 +119,13 @@ class ContainerPrograms:
         )
         if not is_default and (programs or any(container.find_commands(_CLIENTS))):
             return [*dict.fromkeys(programs)]
-        likely = self._programs_of_image()
-        evident = [p for p in likely if self._files(p) or any(p.in_container(container))]
+        likely = self._infer_programs_from_image()
+        evident = [
+            p for p in likely if self._find_config_files(p) or any(p.in_container(container))
+        ]
         stores = [program for program in likely if program.store]
         programs += (program for program in evident if not program.store)
-        # The service haproxy runs HAProxy, also in an image that is called haproxy-patroni.
+        # A service named haproxy runs HAProxy, even if its image is named haproxy-patroni.
         if named := [p for p in likely if not p.store and re.match(p.images, self.names[0])]:
             stores = [program for program in stores if program in evident] or named
         if not {*programs} & {*(stores or likely)}:
@@ -131,12 +135,12 @@ class ContainerPrograms:
             program
             for program in _RUNNABLE
             if not (program.store and (programs or likely))
-            and any(file.name in mounted for file in self._files(program))
+            and any(file.name in mounted for file in self._find_config_files(program))
         )
         return [*dict.fromkeys(programs)]
 
-    def _programs_of_image(self) -> list[ConfiguredProgram]:
-        """Return the programs that the image implies; for plain Linux, a proxy in its name."""
+    def _infer_programs_from_image(self) -> list[ConfiguredProgram]:
+        """Infer the programs from the image, or else a proxy from the service or image name."""
         base, label = self.container.image.rpartition("/")[2], self.container.service.text("image")
         if not base or re.search(r"[$<]", base):
             base = self.names[0]
@@ -144,7 +148,7 @@ class ContainerPrograms:
         by_name = [p for p in _RUNNABLE if not p.store and re.search(p.images, names)]
         return [program for program in _RUNNABLE if re.search(program.images, base)] or by_name
 
-    def _commands(self, program: ConfiguredProgram) -> Iterator[Command]:
+    def _find_commands(self, program: ConfiguredProgram) -> Iterator[Command]:
         return self.container.find_commands(
             rf"(?:{'|'.join(program.started_as) or '(?!)'})(?:\.py)?"
         )
@@ -154,23 +158,23 @@ class ContainerPrograms:
         if path not in self._parsed or (program and not self._parsed[path]):
             parse = partial(parse_as, program) if program else parse_plain
             try:
-                self._parsed[path] = parse_lines((*self._with_includes(path),), path, parse)
+                self._parsed[path] = parse_lines((*self._expand_includes(path),), path, parse)
             except SpecError:
-                self._parsed[path] = []  # reported if the file itself is among those given
+                self._parsed[path] = []  # reported elsewhere if the user passed this file
         return self._parsed[path]
 
-    def _with_includes(self, path: str, depth: int = 0) -> Iterator[Span]:
-        """Yield the lines of a file, with those of the container's files that it includes."""
+    def _expand_includes(self, path: str, depth: int = 0) -> Iterator[Span]:
+        """Yield the lines of a file, expanding includes of other files in the container."""
         files = self.container.files
         for line in files.get(path) or ():
             include = re.fullmatch(r"\s*!?include(dir)?\s+[\"']?([^\s\"']+)[\"']?\s*", line.text)
             if include and not include[1] and depth < 2 and (other := files.find(include[2])):
-                yield from self._with_includes(other, depth + 1)
+                yield from self._expand_includes(other, depth + 1)
             elif not (include and include[1]):  # all files in such a directory are read anyway
                 yield line
 
-    def _files(self, program: ConfiguredProgram) -> list[Config]:
-        """Return the files that a program reads: those its command names, else all of its type."""
+    def _find_config_files(self, program: ConfiguredProgram) -> list[Config]:
+        """Return the files named in a program's command, or else all files of its type."""
         files = self.container.files
 
         def parse_all(
@@ -184,7 +188,7 @@ class ContainerPrograms:
             return [c for c in configs if c.program is program and any(program.machines(c.root))]
 
         is_redis = program in (REDIS_FILES, SENTINEL_FILES)
-        commands = [*self._commands(program), *[*self._commands(REDIS_FILES)] * is_redis]
+        commands = [*self._find_commands(program), *[*self._find_commands(REDIS_FILES)] * is_redis]
         for command in (*commands, *self.container.find_commands(_IMAGE_LAUNCHER)):
             words = (span.text.rpartition("=")[2] for span in command.spans)
             paths = (posixpath.normpath(posixpath.join(command.directory, word)) for word in words)
@@ -211,13 +215,16 @@ class ContainerPrograms:
         """Return the configuration of each program in the container."""
         configs = [self._merge_settings(program, instance) for program in self.programs]
         for config in configs:
-            self._report_start(config)
-        return with_notes(configs, self._unread_variables(configs))
+            self._report_start_gaps(config)
+        return attach_notes(configs, self._describe_unread_variables(configs))
 
-    def _report_start(self, config: Config) -> None:
-        """Report a choice among several start commands, and a named file that was not found."""
+    def _report_start_gaps(self, config: Config) -> None:
+        """Report a gap if the start command is ambiguous, or names a file that was not found."""
         is_redis = config.program in (REDIS_FILES, SENTINEL_FILES)
-        commands = [*self._commands(config.program), *[*self._commands(REDIS_FILES)] * is_redis]
+        commands = [
+            *self._find_commands(config.program),
+            *[*self._find_commands(REDIS_FILES)] * is_redis,
+        ]
         variants = {
             frozenset(filter(_DECISIVE_WORD.fullmatch, command.arguments)) for command in commands
         }
@@ -232,8 +239,8 @@ class ContainerPrograms:
             place = f"{mark.source}:{mark.line}"
             report_gap(Gap(guess, place, "pass that file", scope, is_minor=True))
 
-    def _unread_variables(self, configs: Sequence[Config]) -> Iterator[str]:
-        """Report the variables that are not harmless, and whose values are in no setting."""
+    def _describe_unread_variables(self, configs: Sequence[Config]) -> Iterator[str]:
+        """Yield a note on the environment variables that may matter but were not used."""
         lines = [line for config in configs for line in config.root.everywhere()]
         scripts = (word for command in self.container.commands for word in command.arguments)
         used = {*scripts, *(word for line in lines for word in line.words)}
@@ -245,10 +252,10 @@ class ContainerPrograms:
         ]
         if unread:
             names = ", ".join(sorted(line.words[0] for line in unread))
-            yield f"{unread[0].mark.source}: variables that are not read: {names}"
+            yield f"{unread[0].mark.source}: ignored variables: {names}"
 
     def _merge_settings(self, program: ConfiguredProgram, instance: Instance) -> Config:
-        files = self._files(program)
+        files = self._find_config_files(program)
         values = {name: line.value for name, line in self.container.variables.items()}
         mark = files[0].root.mark if files else self.container.mark
         lines = (line for file in files for line in interpolate_directive(file.root, values).inside)
@@ -271,7 +278,7 @@ class ContainerPrograms:
 
 
 def overlay_settings(base: Directive, overlay: Directive) -> Directive:
-    """Append settings to others. A section that occurs once in both is merged."""
+    """Append ``overlay`` to ``base``, merging any section that occurs once in both."""
     inside = [*base.inside]
     for line in overlay.inside:
         positions = [n for n, old in enumerate(inside) if old.words == line.words and old.inside]

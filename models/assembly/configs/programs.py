@@ -40,7 +40,7 @@ from sengu.models.sentinel.config import SENTINEL_FILES
 from sengu.models.vip_manager.config import VIP_MANAGER_FILES
 
 SYSTEMD: Final = ConfiguredProgram(
-    # All sections count as one signature word, so a unit of mysqlfailover is detected as that.
+    # All sections count as one signature word, so that mysqlfailover wins in its own unit.
     "systemd",
     read_unit,
     re.compile(r"^[ \t]*(\[)(?:Unit|Service|Install)\]", re.MULTILINE),
@@ -180,7 +180,7 @@ def program_of(text: str, name: str) -> ConfiguredProgram | None:
 
 
 def _detect_by_lines(text: str) -> ConfiguredProgram | None:
-    """Detect the program of a file without signature words, if all its lines fit one."""
+    """Detect the program of a file that has no signature words, from the format of its lines."""
     lines = [line.split() for line in text.split("\n") if line.strip() and line.strip()[0] != "#"]
     if not lines:  # such as Redis' sample file with every option commented out
         uncommented = re.sub(r"^\s*#+", "", text, flags=re.MULTILINE)
@@ -211,7 +211,7 @@ def may_be_design_or_profile(text: str, name: str) -> bool:
 
 
 def resembles_design(text: str) -> bool:
-    """Return whether most top-level keys are those of a design or a profile."""
+    """Return whether most top-level keys are design or profile keys."""
     top_keys = {*_ANY_KEY.findall(text)}
     design_keys = {*_DESIGN_KEYS.findall(text), *top_keys & {"extends", "planned"}}
     blocks = top_keys & {*_SYSTEMS}

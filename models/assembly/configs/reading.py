@@ -11,21 +11,21 @@ from pathlib import Path
 from typing import Final
 
 from sengu.models.application.config import APPLICATION_FILES
-from sengu.models.application.connections.connection import with_client
+from sengu.models.application.connections.connection import assign_client
 from sengu.models.assembly.configs.compose import read_compose
 from sengu.models.assembly.configs.compose_file import is_compose
-from sengu.models.assembly.configs.config import TEMPLATE_NOTE, Config, with_notes
+from sengu.models.assembly.configs.config import TEMPLATE_NOTE, Config, attach_notes
 from sengu.models.assembly.configs.embedded import find_embedded, is_manifest
-from sengu.models.assembly.configs.kubernetes.charts import CHART_KEYS, Chart, charts_in
+from sengu.models.assembly.configs.kubernetes.charts import CHART_KEYS, Chart, find_charts
 from sengu.models.assembly.configs.kubernetes.kustomize import Patch, apply_patches
 from sengu.models.assembly.configs.kubernetes.manifests import (
     IS_MANIFEST,
-    documents_in,
-    files_of_pods,
-    items_of,
+    build_pod_files,
+    expand_items,
+    find_unknown_kinds,
+    parse_documents,
     pod_manifests,
-    rendered_documents,
-    unknown_kinds,
+    render_documents,
 )
 from sengu.models.assembly.configs.kubernetes.pod_files import pod_config
 from sengu.models.assembly.configs.non_config import (
@@ -51,7 +51,7 @@ from sengu.models.mysql.topology import TOPOLOGY_FILES
 from sengu.models.mysqlfailover.config import MYSQLFAILOVER_FILES
 
 URL: Final = "URL"
-"""The file name of a connection URL that was given instead of a file."""
+"""The file name used in messages when a connection URL is passed instead of a file."""
 
 MAX_LINES: Final = 100_000
 _MAX_NAMED: Final = 3
@@ -76,7 +76,7 @@ def assign_clients(configs: Iterable[Config], clients: Iterable[str]) -> list[Co
     assigned = [*configs]
     for client in clients:
         assigned = [
-            replace(config, root=with_client(client, config.root))
+            replace(config, root=assign_client(client, config.root))
             if config.program is APPLICATION_FILES
             else config
             for config in assigned
@@ -85,7 +85,7 @@ def assign_clients(configs: Iterable[Config], clients: Iterable[str]) -> list[Co
 
 
 class ForeignFileError(SpecError):
-    """A file of an unknown program, or one without settings."""
+    """A file that belongs to no supported program, or has no settings."""
 
     @property
     def left_out(self) -> str:
@@ -94,14 +94,14 @@ class ForeignFileError(SpecError):
 
 
 class ForeignManifestError(ForeignFileError):
-    """Manifests without settings; ``unknown`` lists the kinds that might have some."""
+    """A file of manifests without settings; ``unknown`` lists the kinds that might have some."""
 
     unknown: Sequence[str] = ()
     manifests: Sequence[Config] = ()
 
 
 def describe_skipped(errors: Iterable[ForeignFileError]) -> list[str]:
-    """Report skipped files, one per line. Many with the same reason share a line."""
+    """Describe the skipped files, one per line; group them if many share a reason."""
     by_reason: dict[str, list[ForeignFileError]] = {}
     kinds: dict[str, None] = {}
     for error in errors:
@@ -109,7 +109,7 @@ def describe_skipped(errors: Iterable[ForeignFileError]) -> list[str]:
             kinds |= dict.fromkeys(error.unknown)
         else:
             by_reason.setdefault(error.message.partition(";")[0], []).append(error)
-    if sum(map(len, by_reason.values())) > 2 * _MAX_NAMED:  # a repository: one line for the noise
+    if sum(map(len, by_reason.values())) > 2 * _MAX_NAMED:  # group irrelevant files in one line
         noise = [by_reason.pop(reason) for reason in [*by_reason] if NOISE.search(reason)]
         by_reason |= {UNKNOWN: [error for group in noise for error in group]}
     lines: list[str] = []
@@ -132,7 +132,7 @@ def read_configs(
 
     Args:
         path: the file, or the URL of a data store.
-        text: its content, if that is already read.
+        text: its content, if it has already been read.
         patches: the patches that Kustomize applies to its resources.
         overrides: the files that Compose merges into it; by default its override file.
 
@@ -155,7 +155,7 @@ def read_configs(
     ):
         raise ForeignFileError(path, 0, 0, POSTGRESQL_HINT)
     if not configs and program_of(text, path) is APPLICATION_FILES:
-        raise ForeignFileError(path, 0, 0, "has no connection to a data store that sengu knows")
+        raise ForeignFileError(path, 0, 0, "has no connection to a supported data store")
     if not configs and not may_be_design_or_profile(text, path):
         raise ForeignFileError(path, 0, 0, f"{UNKNOWN}; {SUPPORTED}")
     return configs
@@ -164,7 +164,7 @@ def read_configs(
 def parse_configs(
     text: str, name: str, patches: Sequence[Patch] = (), overrides: Sequence[str] | None = None
 ) -> list[Config]:
-    """Parse a text as :func:`read_configs` does a file; ``name`` is used in messages."""
+    """Like :func:`read_configs`, but for a text; ``name`` is used in messages."""
     if (lines := text.count("\n")) > MAX_LINES:
         is_known = program_of(text[:MAX_LINES], name) or IS_MANIFEST.search(text)
         kind = SpecError if is_known else ForeignFileError
@@ -206,9 +206,9 @@ def _parse_containers(
 ) -> list[Config] | None:
     """Parse a manifest or a Compose file; None for any other file."""
     errors: list[SpecError] = []
-    documents, template = rendered_documents(text, name, errors)
+    documents, template = render_documents(text, name, errors)
     manifests = [
-        item for document in documents if is_manifest(document) for item in items_of(document)
+        item for document in documents if is_manifest(document) for item in expand_items(document)
     ]
     manifests = [apply_patches(manifest, patches) for manifest in manifests]
     if not manifests and errors:
@@ -227,29 +227,29 @@ def _parse_containers(
         read_compose(compose_documents, lines, overrides=overrides) if compose_documents else []
     )
     for manifest in manifests:
-        configs += _read_or_collect(errors, partial(_resource_configs, manifest))
+        configs += _read_collecting_errors(errors, partial(_resource_configs, manifest))
         for embedded in find_embedded(manifest):
-            configs += _read_or_collect(
+            configs += _read_collecting_errors(
                 errors, partial(embedded.parse, lines, parse_configs), embedded.mark
             )
     unread = [f"{name}:{template}: {TEMPLATE_NOTE}"] if template else []
     unread += (f"{error.file}:{error.line}: not read: {error.message}" for error in errors)
-    if configs and (kinds := unknown_kinds(manifests)):
+    if configs and (kinds := find_unknown_kinds(manifests)):
         unread.append(f"{name}: not read: {', '.join(kinds)}")
     program = program_of(text, name) if compose_documents else None
     if configs or program not in (None, APPLICATION_FILES):
         return (
-            with_notes(configs and configs + pod_manifests(manifests, name, text), unread) or None
+            attach_notes(configs and configs + pod_manifests(manifests, name, text), unread) or None
         )
     if errors:
         raise ForeignFileError(*errors[0].args)
     raise _no_settings_error(name, manifests or compose_documents, text)
 
 
-def _read_or_collect(
+def _read_collecting_errors(
     errors: list[SpecError], read: Callable[[], Iterable[Config]], mark: Mark | None = None
 ) -> list[Config]:
-    """Call a reader, and collect its error; ``mark`` overrides the error's position."""
+    """Call a reader, adding any SpecError to ``errors``; ``mark`` overrides its position."""
     try:
         return [*read()]
     except SpecError as error:
@@ -261,15 +261,15 @@ def _no_settings_error(name: str, documents: Sequence[Directive], text: str) -> 
     place = name, documents[0].mark.line, documents[0].mark.column
     if not is_manifest(documents[0]):
         wanted_file = "the file that the program reads, such as patroni.yml"
-        reason = f"a docker-compose file without settings that sengu reads; pass {wanted_file}"
+        reason = f"a Compose file with no supported settings; pass {wanted_file}"
         return ForeignFileError(*place, reason)
-    kinds = unknown_kinds(documents)
+    kinds = find_unknown_kinds(documents)
     named = ", ".join(
         kinds or dict.fromkeys("".join(document.values("kind")) for document in documents)
     )
     error = ForeignManifestError(
         *place,
-        f"a Kubernetes manifest ({named}) without settings that sengu reads; it knows "
+        f"a Kubernetes manifest ({named}) with no supported settings; sengu supports "
         "the operators CloudNativePG, Zalando, Crunchy Data, Percona, Oracle's MySQL, MariaDB, "
         "Spotahome and OpsTree, and workloads with several MySQL, Patroni or Redis pods",
     )
@@ -281,12 +281,12 @@ def _parse_values(text: str, name: str) -> list[Config]:
     """Return the configurations of the pods that a known chart creates from these values."""
     errors: list[SpecError] = []
     configs: list[Config] = []
-    for document in documents_in(text, name, []):
-        for chart, values in charts_in(document):
-            configs += _read_or_collect(errors, partial(_chart_configs, chart, values))
+    for document in parse_documents(text, name, []):
+        for chart, values in find_charts(document):
+            configs += _read_collecting_errors(errors, partial(_chart_configs, chart, values))
     if errors and not configs:
         raise ForeignFileError(*errors[0].args)
-    return with_notes(
+    return attach_notes(
         configs, [f"{error.file}:{error.line}: not read: {error.message}" for error in errors]
     )
 
@@ -296,4 +296,4 @@ def _chart_configs(chart: Chart, values: Directive) -> Iterator[Config]:
 
 
 def _resource_configs(resource: Directive) -> Iterator[Config]:
-    return map(pod_config, files_of_pods(resource))
+    return map(pod_config, build_pod_files(resource))

@@ -58,7 +58,7 @@ _COMPONENT_PATHS: Final = {
 
 
 def select_files(files: Sequence[str]) -> list[str]:
-    """Drop the files that never hold settings, and the templates of charts that sengu knows."""
+    """Filter out the files that never contain settings, and the templates of known charts."""
     vendored = []
     for chart in (file for file in files if Path(file).name == "Chart.yaml"):
         name = _KNOWN_CHART.search(text := read_text_or_empty(chart))
@@ -75,7 +75,7 @@ def is_named_after(path: str, programs: Iterable[ConfiguredProgram] = PROGRAMS) 
 
 
 def is_false_match(config: Config, text: str) -> bool:
-    """Return whether a file has only a few words in common with those of its supposed program."""
+    """Return whether a file has too few of a program's keywords to be its configuration."""
     program, known = config.program, config.program.known_options
     if program.name not in _GENERIC or config.hosts or config.instance or known is None:
         return False
@@ -89,7 +89,7 @@ def is_false_match(config: Config, text: str) -> bool:
 
 
 def find_samples(configs: Sequence[Config]) -> list[Config]:
-    """Return files such as ``redis-default.conf`` that lie beside several servers' own files."""
+    """Find sample files, such as ``redis-default.conf``, among the files of several servers."""
     loose = [config for config in configs if not (config.hosts or config.program.in_parts)]
     samples = [config for config in loose if _SAMPLE.search(Path(config.name).name)]
     counts = Counter(config.program for config in loose) - Counter(c.program for c in samples)

@@ -1,6 +1,6 @@
-"""Set-up scripts: the files that they write, the containers that they run, and their commands.
+"""Read setup scripts: the files they write, the containers they run, and their commands.
 
-Source: the reference of ``docker run``.
+Source: the ``docker run`` reference.
 """
 
 from __future__ import annotations
@@ -61,8 +61,8 @@ def _makefile_line_to_shell(line: str) -> str:
     return line.lstrip("\t").lstrip("@") if line[:1].isspace() else ""
 
 
-def _inline_scripts(vagrantfile: str) -> Iterator[str]:
-    """Yield the lines of Ruby's here-documents, and an empty one for any other line."""
+def _extract_inline_scripts(vagrantfile: str) -> Iterator[str]:
+    """Yield the lines inside Ruby here-documents, and an empty string for every other line."""
     delimiter = ""
     for line in vagrantfile.split("\n"):
         if delimiter and line.strip() != delimiter:
@@ -74,13 +74,13 @@ def _inline_scripts(vagrantfile: str) -> Iterator[str]:
 
 
 def read_script(text: str, name: str, parse: Parser) -> list[Config]:
-    """Return the configurations that a script sets up when run from its directory or the parent."""
+    """Evaluate a script as if run from its directory or the parent; return its configurations."""
     if not _RELEVANT.search(text):
         return []
     if _is_makefile(name):
         text = "\n".join(map(_makefile_line_to_shell, text.split("\n")))
     elif name.endswith("Vagrantfile"):
-        text = "\n".join(_inline_scripts(text))
+        text = "\n".join(_extract_inline_scripts(text))
     directory = Path(name).parent
     mounts = [(_HOME, str(directory))]
     if directory.name not in ("", ".."):
@@ -92,12 +92,12 @@ def read_script(text: str, name: str, parse: Parser) -> list[Config]:
         _HOME,
     )
     shell.run(lines_at(text, Mark(name, 1, 1), numbered=True))
-    return configs_of(shell, parse)
+    return _collect_configs(shell, parse)
 
 
-def configs_of(shell: Shell, parse: Parser) -> list[Config]:
+def _collect_configs(shell: Shell, parse: Parser) -> list[Config]:
     """Return the configurations of the containers, files and commands of an evaluated script."""
-    configs = [*containers_of(shell), *configs_from_commands(shell.commands)]
+    configs = [*read_docker_runs(shell), *configs_from_commands(shell.commands)]
     for path, lines in shell.files.written.items():
         if CONFIG_NAME.search(path) or path.startswith("/etc/") or path.endswith(".service"):
             with contextlib.suppress(SpecError):
@@ -105,11 +105,11 @@ def configs_of(shell: Shell, parse: Parser) -> list[Config]:
     return configs
 
 
-def containers_of(shell: Shell) -> list[Config]:
+def read_docker_runs(shell: Shell) -> list[Config]:
     """Read the ``docker run`` commands as the services of one Compose file."""
     services: dict[str, Directive] = {}
     for command in (command for command in shell.commands if command.name in ("docker", "podman")):
-        services |= {entry.words[0]: entry for entry in _service(command)}
+        services |= {entry.words[0]: entry for entry in _docker_run_to_service(command)}
         if command.arguments[:1] in (
             ["kill"],
             ["stop"],
@@ -124,8 +124,8 @@ def containers_of(shell: Shell) -> list[Config]:
     return read_compose([document], files=shell.files.written, overrides=())
 
 
-def _service(command: Command) -> Iterator[Directive]:
-    """Yield the Compose service that is equivalent to a ``docker run`` with a container name."""
+def _docker_run_to_service(command: Command) -> Iterator[Directive]:
+    """Convert a ``docker run`` command that has a container name to a Compose service."""
     name, spans = command.option("--name"), [*command.spans[2:]]
     if command.arguments[:1] not in (["run"], ["create"]) or not name or not is_known(name):
         return

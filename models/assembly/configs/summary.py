@@ -67,20 +67,20 @@ class Summary:
         instances = [config.instance for config in draft.deployment.configs if config.instance]
         for name in (name for instance in instances for name in instance.unread):
             level = uncertain if MANAGERS.search(name) else guesses
-            level.append(f"that the service {name} plays no part")
+            level.append(f"that the service {name} is irrelevant")
         uncertain += (guess for instance in instances for guess in instance.uncertain)
         guesses += (guess for instance in instances for guess in instance.guesses)
-        uncertain += self._store_guesses()
-        for name, path in self._unsimulated_programs(" ".join((*uncertain, *guesses))):
-            # Compose would have a service for a manager.
+        uncertain += self._list_store_guesses()
+        for name, path in self._find_unsimulated_programs(" ".join((*uncertain, *guesses))):
+            # If this manager were in use, the Compose file would have a service for it.
             is_absent = MANAGERS.search(name.lower()) and any(i.is_container for i in instances)
             level = guesses if name in _PROXIES or is_absent else uncertain
-            level.append(f"that {name} plays no part (see {path})")
+            level.append(f"that {name} is irrelevant (see {path})")
         timers = (timer for timer in draft.deployment.overlooked if timer.block in draft.blocks)
         guesses += [f"that {timer.setting} ({timer.place}) is not in effect" for timer in timers][
             :3
         ]
-        guesses += self._version_guesses()
+        guesses += self._list_version_guesses()
         if any(instance.is_container for instance in instances):
             guesses.append("that each container has a host of its own")
         has_client = any(
@@ -90,7 +90,7 @@ class Summary:
             guesses.append("the application's hosts" if has_client else "the application")
         self.uncertain, self.guesses = (*dict.fromkeys(uncertain),), (*dict.fromkeys(guesses),)
 
-    def _store_guesses(self) -> Iterator[str]:
+    def _list_store_guesses(self) -> Iterator[str]:
         """Yield guesses for stores that come only from templates, or that share a name."""
         draft, configs = self._draft, self._draft.deployment.configs
         templates = {
@@ -101,13 +101,17 @@ class Summary:
         stores = [(name, group) for name, group in self.programs if group.block in _STORES]
         for name, group in stores:
             is_assumed = all(draft.hosts.get(host) == ASSUMED for host in group.hosts)
-            if is_assumed and not _guessed_hosts(group) and templates.issuperset(_sources(group)):
+            if (
+                is_assumed
+                and not _guessed_hosts(group)
+                and templates.issuperset(_source_files(group))
+            ):
                 yield f"the number of servers of {name} (the files are templates)"
         for (name, group), (other_name, other) in combinations(stores, 2):
             if group.name == other.name:
                 yield f"that {name} and {other_name} are one deployment (pass each separately)"
 
-    def _unsimulated_programs(self, reported: str) -> Iterator[tuple[str, str]]:
+    def _find_unsimulated_programs(self, reported: str) -> Iterator[tuple[str, str]]:
         """Yield each program that has a file, or appears in a path, but is not simulated."""
         draft = self._draft
         files = {
@@ -121,14 +125,14 @@ class Summary:
             if name.lower() not in present and (name != "Sentinel" or "redis" in present):
                 yield name, path
 
-    def _version(self, group: Group) -> str:
+    def _format_version(self, group: Group) -> str:
         """Return the version that the files or the user state; empty if it is assumed."""
         for program, name in _STORES.get(group.block, ("", {}))[1].items():
             if release := self._draft.deployment.release(program):
                 return f"{name} {release.number}".strip()
         return ""
 
-    def _version_guesses(self) -> Iterator[str]:
+    def _list_version_guesses(self) -> Iterator[str]:
         """Yield guesses for mixed versions, and for a Redis tag without an exact release."""
         deployment = self._draft.deployment
         for program, name in (_MYSQL | _REDIS).items():
@@ -143,18 +147,24 @@ class Summary:
                 instance.release and instance.release.number for instance in instances if instance
             }
             if len(tags) > 1:
-                yield f"that all run {name} {release.number} ({self._draft.place(release.line)})"
+                place = self._draft.place(release.line)
+                yield f"that all servers run {name} {release.number} ({place})"
             if release.floating and store == "redis":
                 yield f"the exact release of {name} {release.number} (set it with --version)"
 
     @property
     def read(self) -> list[str]:
-        """Each program that the files show: ``Galera on ga, gb (MariaDB 11.4, compose.yaml)``."""
+        """A description of each program: ``Galera on ga, gb (MariaDB 11.4, compose.yaml)``."""
         lines = []
         for name, group in self.programs:
-            files = _sources(group)
+            files = _source_files(group)
             ellipsis = ["..."] * (len(files) > _MAX_FILES)
-            facts = (_describe_layout(group), self._version(group), *files[:_MAX_FILES], *ellipsis)
+            facts = (
+                _describe_layout(group),
+                self._format_version(group),
+                *files[:_MAX_FILES],
+                *ellipsis,
+            )
             details = ", ".join(filter(None, facts))
             hosts = sorted(group.known, key=natural_key) if name == "Redis Cluster" else group.known
             line = f"{name} on {_format_hosts(hosts)}" + f" ({details})" * bool(details)
@@ -166,10 +176,10 @@ class Summary:
         programs = [
             {
                 "program": name,
-                "version": self._version(group) or None,
+                "version": self._format_version(group) or None,
                 "hosts": group.hosts,
                 "guessed_hosts": _guessed_hosts(group),
-                "sources": _sources(group),
+                "sources": _source_files(group),
             }
             for name, group in self.programs
         ]
@@ -191,7 +201,7 @@ class Summary:
         has_store = draft.stores or draft.groups_of("consul")
         hints = [f"{name} in {path}" for name, path in draft.deployment.mentions.items()]
         hints = [hint for hint in hints if not hint.startswith(_PROXIES)]
-        return "" if has_store or not hints else f"sengu found no settings of {hints[0]}"
+        return "" if has_store or not hints else f"sengu found no settings for {hints[0]}"
 
     def __str__(self) -> str:
         """Return ``Read as: ... Guessed: ...``; empty if there is nothing to simulate."""
@@ -209,7 +219,7 @@ def describe_gaps(gaps: Iterable[Gap]) -> list[str]:
         remedies.add(gap.remedy)
         lines.append(f"{gap.guess} ({gap.place}{remedy})")
     if rest := distinct[_MAX_GAPS:]:
-        lines.append(f"{len(rest)} more like these, such as {rest[0].guess} ({rest[0].place})")
+        lines.append(f"{len(rest)} similar guesses, such as {rest[0].guess} ({rest[0].place})")
     return lines
 
 
@@ -222,7 +232,7 @@ def _display_name(group: Group) -> str:
 
 
 def _describe_layout(group: Group) -> str:
-    """Describe the shards, the arbitrators, or several processes on one host."""
+    """Describe a group's layout: its shards, arbitrators, or processes that share a host."""
     if group.block == "redis-cluster":
         return f"{len(group.voters)} masters, {len(group.hosts) - len(group.voters)} replicas"
     if group.block == "galera" and (others := [v for v in group.voters if v not in group.hosts]):
@@ -234,7 +244,7 @@ def _guessed_hosts(group: Group) -> list[str]:
     return [host for host in group.hosts if host not in group.known]
 
 
-def _sources(group: Group) -> list[str]:
+def _source_files(group: Group) -> list[str]:
     """Return the files that name a group's members, without line numbers."""
     evidence = (member.evidence for member in group.members if member.host in group.known)
     places = (place for places in evidence for place in places.split("; ") if place)

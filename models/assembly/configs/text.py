@@ -27,7 +27,7 @@ _STREAMS: Final = ContextVar[tuple[str, ...]]("streams", default=())
 
 @contextmanager
 def allow_streams(words: Iterable[str]) -> Iterator[None]:
-    """Let readers open the streams among these arguments; a path inside a file never opens one."""
+    """Allow reading from the streams in these arguments. Paths inside files are never streams."""
     token = _STREAMS.set(tuple(filter(is_stream, words)))
     try:
         yield
@@ -36,7 +36,7 @@ def allow_streams(words: Iterable[str]) -> Iterator[None]:
 
 
 def read_text(path: Path) -> str:
-    """Decode a file, whatever its encoding and line ends; raises SpecError as `read_bytes` does."""
+    """Read a file in any encoding and normalise its newlines. Raises SpecError if that fails."""
     data = read_bytes(path, MAX_BYTES)
     if is_yaml(path.name) and len(data) > MAX_YAML_BYTES and b"\nkind:" not in data:
         raise size_error(str(path), f"has {len(data):,} bytes", MAX_YAML_BYTES)
@@ -50,7 +50,7 @@ def read_text(path: Path) -> str:
 
 
 def read_text_or_empty(file: str | Path) -> str:
-    """Return the text of a file that another one refers to; empty if it cannot be read."""
+    """Return the text of a referenced file, or an empty string if it cannot be read."""
     try:
         return read_text(Path(file)) if os.path.isfile(file) or str(file) in _STREAMS.get() else ""
     except SpecError:

@@ -41,8 +41,8 @@ def started_program(unit: Directive) -> str:
     return "redis-sentinel" if is_sentinel else program
 
 
-def supervises_itself(unit: Directive) -> bool:
-    """Return whether the program of a unit restarts after a crash, whatever ``Restart=`` says.
+def restarts_itself(unit: Directive) -> bool:
+    """Return whether a unit's program restarts itself after a crash, regardless of ``Restart=``.
 
     ProxySQL's parent process does so, except in the foreground or with ``--exit-on-error``
     (``handleProcessRestart`` in ``src/main.cpp``). Its own unit therefore has ``Restart=no``.

@@ -46,8 +46,8 @@ class HostSpec(StrictModel):
     kind: ClassVar[str] = "host"
     short_form: ClassVar[tuple[str, ...] | None] = ("site",)
     site: Name
-    """The network segment of the host. Hosts of one site reach each other without a router, so two
-    subnets are two sites. A site cannot have the name of a host.
+    """The network segment of the host. Hosts in the same site reach each other without a router, so
+    two subnets are two sites. A site cannot have the same name as a host.
     """
     fsync: Duration = from_seconds(0.25e-3)
     """The duration of one fsync, at most 1 min. The default was measured on the disk used for
@@ -57,15 +57,15 @@ class HostSpec(StrictModel):
     """The time from power-on until a process starts, drawn separately for each process."""
     address: Address | None = None
     """The IP address and subnet. It affects only the order in which getaddrinfo sorts several
-    answers. A host without an address shares no subnet.
+    answers. A host without an address shares a subnet with no other host.
     """
     busy: YesNo = False
     """Whether other workloads put load on the host's disk. A profile can target such hosts as
     `busy-hosts`.
     """
     pod: YesNo = False
-    """Whether the host is a Kubernetes pod on a node of its own. If so, operators drain the node
-    for maintenance, and log in with `kubectl exec`.
+    """Whether the host is a Kubernetes pod on a dedicated node. If so, operators drain the node for
+    maintenance, and log in with `kubectl exec`.
     """
     hands_over: Literal["plain", "safely"] | None = None
     """The kind of switchover that the Kubernetes operator or a `preStop` hook performs before a
@@ -81,17 +81,17 @@ class NetworkSpec(StrictModel):
 
     kind: ClassVar[str] = "network"
     within_site: Duration
-    """The one-way latency between two hosts of one site, at most 1 s."""
+    """The one-way latency between two hosts in the same site, at most 1 s."""
     between_sites: Duration | None = None
     """The one-way latency between sites, at most 1 s. It is required if there are two or more
     sites.
     """
     sites: Literal["zones", "rooms", "regions", "offices"] | None = None
-    """The kind of sites: zones of one cloud region, on-premises server rooms, regions connected by
-    a WAN, or offices with ordinary internet connections. It is used to select a suitable profile.
-    Default: inferred from the names of the sites or their latency
+    """The type of the sites: zones of one cloud region, on-premises server rooms, regions connected
+    by a WAN, or offices with ordinary internet connections. It is used to select a suitable
+    profile. Default: inferred from the site names or the latency
     """
     tcp_syn_linear_timeouts: Literal[0, 4] = 4
-    """The Linux sysctl for SYN retransmissions: 4 since kernel 6.5. Use 0 for older kernels, which
-    back off exponentially from the first attempt.
+    """The Linux sysctl of the same name, which controls SYN retransmissions and is 4 since kernel
+    6.5. Use 0 for older kernels, which back off exponentially from the first attempt.
     """

@@ -53,7 +53,7 @@ class DesignSpec(StrictModel):
         "people": "operator",
         "mha": "MHA is not simulated; the closest is orchestrator",
         "innodb-cluster": "group-replication",
-        "mariadb": "write galera, or mysql for a master with replicas",
+        "mariadb": "use galera, or mysql for a master with replicas",
         "pxc": "galera",
         "percona-xtradb-cluster": "galera",
         "postgres": "postgresql",
@@ -67,7 +67,7 @@ class DesignSpec(StrictModel):
     title: str
     """A one-line title, shown by `sengu list`."""
     description: str = ""
-    """Notes for readers of the design."""
+    """Free-form notes on the design."""
     provenance: ProvenanceSpec | None = None
     """A record of what was read and what was guessed, if the design was drafted from configuration
     files.
@@ -77,23 +77,23 @@ class DesignSpec(StrictModel):
     network: NetworkSpec
     """The links between the hosts."""
     redis: dict[Name, RedisGroupSpec] = Field(default={})
-    """Redis data stores, each a master and its replicas."""
+    """Redis data stores, each with a master and its replicas."""
     sentinel: dict[Name, SentinelSpec] = Field(default={})
     """The Redis Sentinels that monitor a store, keyed by the name of that store."""
     redis_cluster: dict[Name, RedisClusterSpec] = Field(default={})
-    """Redis Cluster data stores. Each shard is a master and its replicas."""
+    """Redis Cluster data stores. Each shard has a master and its replicas."""
     mysql: dict[Name, MySqlSpec] = Field(default={})
-    """MySQL data stores, each a master and its replicas."""
+    """MySQL data stores, each with a master and its replicas."""
     mysqlfailover: dict[Name, MonitorSpec] = Field(default={})
     """Monitors that replace a failed MySQL master."""
     orchestrator: dict[Name, OrchestratorSpec] = Field(default={})
-    """The Orchestrators that replace a failed MySQL source, keyed by the name of that store."""
+    """The Orchestrator instances that replace a failed MySQL source, keyed by store name."""
     group_replication: dict[Name, GroupReplicationSpec] = Field(default={})
     """MySQL 8 Group Replication (InnoDB Cluster) data stores, which elect their own primary."""
     galera: dict[Name, GaleraSpec] = Field(default={})
     """Galera clusters of MariaDB or MySQL, in which every node accepts writes."""
     postgresql: dict[Name, PostgresqlSpec] = Field(default={})
-    """PostgreSQL data stores, each a primary and its replicas."""
+    """PostgreSQL data stores, each with a primary and its replicas."""
     patroni: dict[Name, PatroniSpec] = Field(default={})
     """The Patroni clusters, keyed by the name of the PostgreSQL store that each one manages. They
     need an `etcd`, `kubernetes` or `consul` block.
@@ -103,17 +103,17 @@ class DesignSpec(StrictModel):
     `kubernetes` block.
     """
     etcd: EtcdSpec | None = None
-    """One etcd cluster, which stores Patroni's leader key."""
+    """The etcd cluster, which stores Patroni's leader key."""
     kubernetes: KubernetesSpec | None = None
-    """One Kubernetes cluster, whose API stores the leader of Patroni or CloudNativePG."""
+    """The Kubernetes cluster, whose API server stores the leader for Patroni or CloudNativePG."""
     consul: ConsulSpec | None = None
-    """One Consul cluster, with an agent on every host."""
+    """The Consul cluster, with an agent on every host."""
     names: NamesSpec | None = None
-    """The consul-template and dnsmasq that make Consul's names resolvable on the hosts. They need a
-    `consul` block.
+    """The consul-template and dnsmasq processes that make Consul's names resolvable on the hosts.
+    They need a `consul` block.
     """
     hosts_file: HostsFileSpec | None = None
-    """Hand-written lines of `/etc/hosts`."""
+    """Static entries in `/etc/hosts`."""
     haproxy: dict[Name, HaproxySpec] = Field(default={})
     """The HAProxy load balancers between the applications and their dependencies."""
     mysql_router: dict[Name, MySqlRouterSpec] = Field(default={})
@@ -139,7 +139,8 @@ class DesignSpec(StrictModel):
     scripts: Scripts = Field(default={})
     """Your own programs. Pass their code with `--script`."""
     operator: OperatorSpec | None = None
-    """The manual actions of operators. Without this block, an operator is paged during an outage.
+    """The manual actions of operators. Without this block, an operator is still paged during an
+    outage.
     """
 
     @property
@@ -164,7 +165,7 @@ class DesignSpec(StrictModel):
         return self.groups_of(lambda system: system.stores_data)
 
     def parts_of(self, name: str) -> tuple[str, ...]:
-        """Return the data stores behind a name: the store itself, or all shards of a cluster."""
+        """Return the data stores that a name refers to: the store itself, or a cluster's shards."""
         blocks = (
             block
             for _, block_name, block in self.blocks()
@@ -179,7 +180,7 @@ class DesignSpec(StrictModel):
         return (*(store for store in self.stores if store not in shards), *self.redis_cluster)
 
     def stores_in(self, block: str) -> list[str]:
-        """Return the data stores of a block."""
+        """Return the names of the data stores that a block defines."""
         return [store for name in sorted(getattr(self, block)) for store in self.parts_of(name)]
 
     @property
@@ -190,13 +191,13 @@ class DesignSpec(StrictModel):
 
     @property
     def stated(self) -> tuple[str, ...]:
-        """Descriptions of the failover times that the design specifies as inputs, not simulated."""
+        """Descriptions of the failover times that are design inputs rather than simulated."""
         descriptions = (endpoint.in_words(name) for name, endpoint in self.endpoint.items())
         return tuple(text for text in descriptions if text)
 
     def programs(self) -> Iterator[PlacedProgram]:
         """Yield each program with its host and its path in the file, block by block."""
-        return iter(_programs_of(self))
+        return iter(_list_programs(self))
 
     def blocks(self) -> Iterator[tuple[tuple[str | int, ...], str, Any]]:
         """Yield each block as (path in the file, name or empty string, spec)."""
@@ -208,7 +209,7 @@ class DesignSpec(StrictModel):
                 yield (key,), "", block
 
     def hosts_of(self, block: object, name: str) -> Iterable[str]:
-        """Return the hosts on which a block may run: all, or those of the group that it serves."""
+        """Return the hosts on which a block may run: those of the group it serves, or else all."""
         groups = (getattr(self, key).get(name) for key in getattr(block, "runs_beside", ()))
         group = next((candidate for candidate in groups if candidate is not None), None)
         return self.hosts if group is None else group.hosts
@@ -240,7 +241,7 @@ class DesignSpec(StrictModel):
 
 
 @cache_per_design
-def _programs_of(design: DesignSpec) -> tuple[PlacedProgram, ...]:
+def _list_programs(design: DesignSpec) -> tuple[PlacedProgram, ...]:
     programs = []
     for path, group, block in design.blocks():
         if hasattr(block, "programs"):

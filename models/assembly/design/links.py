@@ -1,4 +1,4 @@
-"""The hosts of a design that communicate, derived from its blocks.
+"""Derive which hosts of a design communicate with each other.
 
 Network faults skip the links between hosts that never communicate. Some programs contact a peer
 only after a failure, so the traffic of the steady state does not show every link that is needed.

@@ -1,4 +1,4 @@
-"""The provenance of a drafted design: what was read from files, guessed, and not simulated."""
+"""The provenance of a drafted design: what was read, what was guessed, what is not simulated."""
 
 from __future__ import annotations
 

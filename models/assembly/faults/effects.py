@@ -57,7 +57,7 @@ def kill_backend(fault: FaultContext) -> Effect:
     "restart",
     "process",
     during="the process is killed and stays down; its port refuses connections",
-    after="it starts at once, with empty memory; PostgreSQL is started by Patroni",
+    after="it starts immediately, without its in-memory state; PostgreSQL is started by Patroni",
 )
 def restart(fault: FaultContext) -> Effect:
     """Send SIGKILL, and start the process when the fault ends, regardless of its supervisor.
@@ -71,7 +71,7 @@ def restart(fault: FaultContext) -> Effect:
     "down",
     "process",
     during="the process is stopped cleanly (SIGTERM) and stays down; its port refuses connections",
-    after="it starts at once, with empty memory; PostgreSQL is started by Patroni",
+    after="it starts immediately, without its in-memory state; PostgreSQL is started by Patroni",
 )
 def stop_process(fault: FaultContext) -> Effect:
     """Stop the process cleanly, and start it when the fault ends."""
@@ -112,7 +112,7 @@ def _keep_stopped(fault: FaultContext, *, crash: bool) -> Effect:
     "down",
     "host",
     during="the host is powered off and does not respond; its processes lose their memory",
-    after="it boots; each process starts after its boot delay, with empty memory",
+    after="it boots; each process starts after its boot delay, without its in-memory state",
 )
 def power_off_host(fault: FaultContext) -> Effect:
     """Power the host off, and boot it when the fault ends."""
@@ -343,7 +343,7 @@ def flap(fault: FaultContext) -> Effect:
 
 
 def _block(find: Callable[[], Iterable[Path]], *, refuse: bool) -> Effect:
-    """Block paths. They are looked up on first use, because a half-built world lacks some."""
+    """Block network paths. They are looked up lazily, since some are created after the effect."""
     paths = cache(lambda: tuple(find()))
 
     def add(count: int) -> None:
@@ -480,7 +480,7 @@ def disk_full(fault: FaultContext) -> Effect:
     after="the server can serve again",
 )
 def add_latent_fault(fault: FaultContext) -> Effect:
-    """Break something that a process needs only after promotion. It goes unnoticed until then."""
+    """Add a fault that has no symptoms until the process is promoted."""
     process = fault.process
     notify: Callable[[], object] | None = None
 

@@ -30,9 +30,8 @@ from sengu.models.base.hosts.host import Host
 from sengu.sim.faults import Effect
 
 Duration = Literal["at once", "needed", "open", "a boot"]
-"""The kind of duration that a fault takes: none (``at once``), a required one (``needed``), or an
-optional one that defaults to the rest of the run (``open``) or to the host's boot time (``a
-boot``).
+"""The kind of duration that a fault has: none (``at once``), required (``needed``), or optional
+with a default of the rest of the run (``open``) or the host's boot time (``a boot``).
 """
 
 
@@ -129,7 +128,7 @@ def check_options(kind: str, options: FaultOptions) -> None:
 
 
 def resolve_target(kind: str, text: str, names: TargetNames) -> Target:
-    """Return the target named ``text`` for a fault of this kind.
+    """Resolve the target name ``text`` for a fault of this kind.
 
     Raises ValueError if the target does not exist or cannot have this fault.
     """

@@ -15,7 +15,7 @@ from sengu.sim.timer import Timer
 from sengu.sim.watch import Watch
 
 HALT_DELAY_NS: Final = from_seconds(0.45)
-"""The time for which a host refuses connections after its programs have exited.
+"""How long a host refuses connections after its programs have exited.
 
 Measured with systemd 252: the median ``off`` of 51 reboots of a Redis replica, which exits at once
 (tests/fidelity/data/planned-real/steps.csv).
@@ -29,7 +29,7 @@ _POLL_NS: Final = from_seconds(1)
     "shutdown",
     "host",
     during="the host's programs are stopped cleanly (SIGTERM), and then it is powered off",
-    after="it boots; each process starts after its boot delay, with empty memory",
+    after="it boots; each process starts after its boot delay, without its in-memory state",
 )
 def shut_down(fault: FaultContext) -> Effect:
     """Shut the host down cleanly, and boot it when the fault ends."""
@@ -41,10 +41,10 @@ def shut_down(fault: FaultContext) -> Effect:
     "host",
     during="the host's programs are stopped cleanly (SIGTERM), and it does not respond until it "
     "has booted; without `for`, that takes its `boot` time. The node of a pod is drained first",
-    after="its programs start, with empty memory",
+    after="its programs start, without their in-memory state",
 )
 def reboot(fault: FaultContext) -> Effect:
-    """Shut the host down cleanly. When the fault ends it has booted, and its programs start."""
+    """Reboot the host cleanly. Its programs start when the fault ends."""
     if fault.target.text in fault.targets.pods.names:
         # An operator who reboots a node first disables any disruption budget that blocks its drain.
         return _evict(fault, waits_for_switchover=lambda: True)
@@ -93,7 +93,7 @@ def rolling_update(fault: FaultContext) -> Effect:
     after="the pod restarts with its volume, once it has terminated",
 )
 def evict(fault: FaultContext) -> Effect:
-    """Delete a pod. It terminates when its hook and its programs have finished."""
+    """Delete a pod. It terminates when its ``preStop`` hook and its programs have finished."""
     return _evict(
         fault, waits_for_switchover=partial(fault.targets.pods.has_hook, fault.target.text)
     )
@@ -122,7 +122,7 @@ def drain(fault: FaultContext) -> Effect:
 
 
 def _evict(fault: FaultContext, waits_for_switchover: Callable[[], bool]) -> Effect:
-    """Poll once a second whether the pod may be evicted, and stop it one second after that."""
+    """Poll every second until the pod may be evicted, and stop it one second later."""
     shutdown, kernel = (
         _shut_down(fault, includes_boot=True, waits=True),
         fault.host.kernel,
@@ -169,7 +169,7 @@ def _evict(fault: FaultContext, waits_for_switchover: Callable[[], bool]) -> Eff
     after="PostgreSQL starts in its previous role",
 )
 def fence(fault: FaultContext) -> Effect:
-    """Make CloudNativePG keep the server in a pod stopped."""
+    """Fence a CloudNativePG instance, which keeps its PostgreSQL stopped."""
     process = fault.process
 
     def add(count: int) -> None:
@@ -180,7 +180,7 @@ def fence(fault: FaultContext) -> Effect:
 
 
 def boot_time_ns(targets: Targets, name: str) -> int:
-    """Draw the boot time of a host, ns; 0 if nothing runs on it."""
+    """Draw the boot time of a host in ns; 0 if nothing runs on it."""
     host = targets.hosts[name]
     boot = next(filter(None, (process.boot for process in targets.processes_on(host))), None)
     return 0 if boot is None else boot.sample_ns(host.kernel.stream(host.path, "reboot"))
@@ -270,10 +270,10 @@ def reload(fault: FaultContext) -> Effect:
     "swap",
     "store",
     during="not a fault: operators start a planned swap, if master and replica are healthy",
-    after="the swap ends after the time that `swaps` in the design specifies",
+    after="the swap ends after the time specified in the design's `swaps`",
 )
 def swap(fault: FaultContext) -> Effect:
-    """Swap master and replica, as operators do on the scheduled dates."""
+    """Start a planned swap of master and replica."""
     return Effect(fault.targets.swaps[fault.target.text], lambda: None)
 
 
@@ -282,8 +282,8 @@ def swap(fault: FaultContext) -> Effect:
     "store",
     during="not a fault: the failover manager is asked to switch over (`patronictl switchover`, "
     "`SENTINEL FAILOVER`); without a manager, an operator performs the switchover",
-    after="a replica is the master; with `fenced`, writes were stopped first, and connections "
-    "that remain on the old master are closed",
+    after="a replica has become the master; with `fenced`, writes were stopped first, and "
+    "connections that remain on the old master are closed",
 )
 def switchover(fault: FaultContext) -> Effect:
     """Ask a store's manager for a switchover. Without a manager, an operator performs it."""

@@ -28,11 +28,11 @@ class FaultOptions:
     factor: float | None = None
     """The factor by which work is slowed down."""
     added_fsync_ns: int | None = None
-    """The time added to each fsync, ns."""
+    """The time added to each fsync, in ns."""
     p_loss: float | None = None
     """The probability that a packet is lost."""
     added_delay_ns: int | None = None
-    """The latency added in each direction, ns."""
+    """The latency added in each direction, in ns."""
     share: float | None = None
     """The probability that each host of a site is affected; None for all hosts."""
     noticed: Literal["at-once", "when-used"] | None = None
@@ -40,7 +40,7 @@ class FaultOptions:
     fenced: bool = False
     """Stop writes before a switchover, and close connections that remain on the old master."""
     period_ns: int | None = None
-    """The length of one cycle of a flapping link, ns."""
+    """The length of one cycle of a flapping link, in ns."""
 
     def __post_init__(self) -> None:
         if self.factor is not None and not 1 <= self.factor <= MAX_FACTOR:

@@ -95,7 +95,7 @@ class TargetNames:
         return tuple(sorted(host for host, site in self.site_of.items() if site == end))
 
     def resolve(self, text: str, sorts: tuple[TargetType, ...]) -> Target:
-        """Return the target that ``text`` names, which must be of one of the types in ``sorts``.
+        """Resolve ``text`` to a target of one of the types in ``sorts``.
 
         Raises ValueError, with a suggestion, if the name is unknown or ambiguous.
         """
@@ -230,7 +230,7 @@ class PodOperations(NamedTuple):
 
 @dataclass(frozen=True)
 class Targets:
-    """The hosts, processes and network of a world, as faults see them.
+    """The hosts, processes and network of a world that faults can target.
 
     ``processes`` is keyed by full name (``redis@a01``). ``swaps`` starts the planned swap of a
     store, and ``switchovers`` a single switchover (fenced if its argument is true). For ``also``
@@ -296,7 +296,7 @@ class Targets:
         return tuple(sorted(ordered))
 
     def _pairs_across(self, group: Target) -> Iterable[tuple[str, str]]:
-        """Yield the pairs of hosts across a group's border. Users still reach both sides."""
+        """Yield the host pairs that cross a group's boundary. Users can still reach both sides."""
         for member in group.names:
             for other in self.network.peers_of(member):
                 if other not in group.names and other != PUBLIC:

@@ -1,4 +1,4 @@
-"""The base of all configuration readers: syntax tree, formats, errors, rules and edits.
+"""Shared code for configuration readers: syntax tree, formats, errors, rules and edits.
 
 It is independent of any system. Each system defines its options in its own ``config.py``, and its
 lint rules in ``rules.py``.

@@ -44,7 +44,7 @@ class Address(NamedTuple):
 
 
 def address_of(word: str, port: str = "") -> Address:
-    """Return the address in ``10.0.0.1:5432``; a placeholder or ``0.0.0.0`` names no host."""
+    """Parse an address such as ``10.0.0.1:5432``. A placeholder or ``0.0.0.0`` gives no host."""
     host, colon, explicit_port = word.strip(" '\"").split("@")[-1].rpartition(":")
     if not colon or "]" in explicit_port:
         host, explicit_port = word, port

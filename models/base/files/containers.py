@@ -101,16 +101,14 @@ class Container:
                 yield Directive((name, value) if value else (name,), mark)
 
     def setting(self, variable: str, *words: str, default: str = "") -> list[Directive]:
-        """Return ``[words + VALUE]`` as a directive for an environment variable; empty if it is
-        unset.
-        """
+        """Convert an environment variable to the directive ``words + VALUE``; empty if unset."""
         line = self.variables.get(variable)
         value = (line.value if line else "") or default
         return [Directive((*words, value), line.mark if line else self.mark)] if value else []
 
 
 def start_command(entry: Directive, *keys: str) -> list[Span]:
-    """Return the start command under these keys. A single string is split unless it is a script."""
+    """Return the start command in these keys, splitting a single string unless it is a script."""
     words: list[Span] = []
     for key in keys:
         lines = [*entry.each(key)]

@@ -37,7 +37,9 @@ def _read_stream(name: str) -> bytes:
                 _STREAM_CONTENTS[key] = pipe.read(_MAX_STREAM_BYTES + 1)
     elif (key := sys.stdin) not in _STREAM_CONTENTS:
         if not hasattr(sys.stdin, "buffer") or sys.stdin.isatty():
-            raise SpecError(name, 0, 0, "expects a pipe: helm template . | sengu check -")
+            raise SpecError(
+                name, 0, 0, "expected piped input, as in: helm template . | sengu check -"
+            )
         _STREAM_CONTENTS[key] = sys.stdin.buffer.read(_MAX_STREAM_BYTES + 1)
     return _STREAM_CONTENTS[key]
 
@@ -72,7 +74,7 @@ def read_bytes(path: Path, max_bytes: int) -> bytes:
     except OSError as error:
         raise SpecError(name, 0, 0, f"cannot be read: {_describe_os_error(error)}") from None
     if len(data) > max_bytes:
-        raise size_error(name, "grew while it was read", max_bytes)
+        raise size_error(name, "grew while it was being read", max_bytes)
     return data
 
 

@@ -31,7 +31,7 @@ class Directive:
         return (line for line in self.inside if line.words[: len(words)] == words)
 
     def last(self, *words: str) -> Directive | None:
-        """Return the last child that begins with these words; a repeated setting overrides."""
+        """Return the last child that begins with these words, since later settings override."""
         return next(
             (line for line in reversed(self.inside) if line.words[: len(words)] == words), None
         )
@@ -73,5 +73,5 @@ class Directive:
 
 
 def with_mark(line: Directive, mark: Mark) -> Directive:
-    """Give a directive and its children one position, for settings that an image generates."""
+    """Set the position of a directive and its children, for settings that an image generates."""
     return Directive(line.words, mark, tuple(with_mark(child, mark) for child in line.inside))

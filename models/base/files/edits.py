@@ -34,7 +34,7 @@ class Edit(NamedTuple):
 
 
 def manual_edit(line: str) -> None:
-    """Reject every line. This is the edit for a change that must be made manually."""
+    """Return None for any line, which means that the change must be made manually."""
 
 
 def replace_value(words: Sequence[str], value: str) -> LineEdit:

@@ -68,7 +68,7 @@ def rule(level: Level, title: str, *, happens: str, source: str) -> Callable[[Ru
 
 @dataclass(frozen=True)
 class Finding:
-    """A rule together with one violation of it."""
+    """A violation, together with the rule that found it."""
 
     rule: Rule
     breach: Breach
@@ -93,8 +93,8 @@ def find(rules: Sequence[Rule], deployment: Deployment) -> list[Finding]:
     findings = _run_rules(rules, deployment)
     if any(config.perhaps for config in deployment.configs):
         with warnings.catch_warnings():
-            warnings.simplefilter("ignore")  # they concern lines that may be absent
-            with_conditionals = _run_rules(rules, _with_conditional_lines(deployment))
+            warnings.simplefilter("ignore")  # these concern lines that may be absent
+            with_conditionals = _run_rules(rules, _include_conditional_lines(deployment))
         confirmed = {
             (finding.rule.name, finding.breach.mark.source) for finding in with_conditionals
         }
@@ -115,7 +115,7 @@ def _run_rules(rules: Sequence[Rule], deployment: Deployment) -> list[Finding]:
     return [*findings.values()]
 
 
-def _with_conditional_lines(deployment: Deployment) -> Deployment:
+def _include_conditional_lines(deployment: Deployment) -> Deployment:
     configs = [replace(config, root=config.perhaps or config.root) for config in deployment.configs]
     return replace(deployment, configs=configs)
 

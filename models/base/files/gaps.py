@@ -4,8 +4,8 @@ sengu evaluates only a subset of Compose, Helm, Kustomize, Ansible and the shell
 lists what it understands, and reports everything else as a `Gap`, in one of two ways:
 
 * `report_gap` records a gap that affects whole files.
-* `with_gap` attaches it to the position of a line. The gap travels with that line, and is reported
-  only if the design uses the line.
+* `attach_gap` attaches it to the position of a line. The gap travels with that line, and is
+  reported only if the design uses the line.
 
 Both kinds appear on the "Guessed" line, and the values that depend on them are marked as assumed.
 """
@@ -76,7 +76,7 @@ def report_gap(gap: Gap) -> None:
 
 
 def refuse_file(error: SpecError) -> None:
-    """Refuse a file that exceeds a limit. Evaluators continue without it; the command fails."""
+    """Refuse a file that exceeds a limit. Evaluation continues, but the command fails."""
     if (log := _LOG.get()) is not None and all(old.file != error.file for old in log.refusals):
         log.refusals.append(error)
 
@@ -89,12 +89,12 @@ def unevaluated_gap(
     return Gap(f"the effect of {subject}", place, remedy, hides_lines=hides_lines)
 
 
-def with_gap(mark: Mark, gap: Gap | None) -> Mark:
+def attach_gap(mark: Mark, gap: Gap | None) -> Mark:
     """Return the position with a gap attached; unchanged if ``gap`` is None."""
     return mark if gap is None else replace(mark, gap=gap)
 
 
 def is_within(file: str, roots: tuple[str, ...]) -> bool:
-    """Return whether a file is one of these paths, or lies below one."""
+    """Return whether a file is one of these paths, or is inside one of them."""
     path = os.path.join(os.path.abspath(file), "")
     return any(path.startswith(os.path.join(os.path.abspath(root), "")) for root in roots)

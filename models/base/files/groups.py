@@ -11,7 +11,7 @@ from sengu.models.base.files.sourced import ASSUMED, Sourced
 
 
 class Member(NamedTuple):
-    """An instance: its host, the file and line that name it, and its settings if it has a file."""
+    """An instance of a program: its host, the file and line that name it, and its settings."""
 
     host: str
     evidence: str = ASSUMED
@@ -53,7 +53,7 @@ class Group:
 
     @property
     def listed(self) -> Sourced:
-        """The hosts as a value of a design, with their origin."""
+        """The hosts as a design value, with their origin."""
         evidence = dict.fromkeys(member.evidence for member in self.members)
         return Sourced(self.hosts, self.origin or "; ".join(evidence))
 

@@ -1,4 +1,4 @@
-"""Parse host names and IP addresses as configuration files write them."""
+"""Parse host names and IP addresses as they appear in configuration files."""
 
 from __future__ import annotations
 
@@ -69,7 +69,7 @@ class HostAliases(NamedTuple):
 
 
 def own_aliases(config: Config) -> Iterator[HostAliases]:
-    """Yield the aliases of the machine of each server in a configuration."""
+    """Yield the host aliases of each server that a configuration describes."""
     program = config.program
     for section in program.machines(config.root) if program.addresses else ():
         yield host_aliases(
@@ -83,7 +83,7 @@ def own_aliases(config: Config) -> Iterator[HostAliases]:
 
 
 def host_in_path(path: str) -> tuple[str, ...]:
-    """Return the directory above ``etc``, which names the host in a copy of several hosts' files.
+    """Infer the host from a path such as ``db1/etc/my.cnf``: the directory above ``etc``.
 
     The result is empty if the path has no such directory.
     """

@@ -1,4 +1,4 @@
-"""Account for each option of a file: used in the design, known to be harmless, or reported.
+"""Classify each option of a file as used in the design, harmless, or to be reported.
 
 Each system lists its options in ``options.toml``, with the source that it was compared with:
 

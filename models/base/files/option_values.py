@@ -1,4 +1,4 @@
-"""Convert the value of an option to the first type that its field in a spec accepts."""
+"""Convert an option's value to the first type that the corresponding spec field accepts."""
 
 from __future__ import annotations
 
@@ -13,7 +13,7 @@ from pydantic import TypeAdapter, ValidationError
 from sengu.models.base.files.directives import Directive
 from sengu.models.base.files.values import is_enabled, to_duration
 from sengu.models.base.spec.base import StrictModel
-from sengu.models.base.spec.shapes import shape_of
+from sengu.models.base.spec.shapes import get_shape
 
 _NUMBER: Final = re.compile(r"-?\d{1,18}")
 _SIZE: Final = re.compile(r"(\d{1,18})([kmg]b?|b)", re.IGNORECASE)
@@ -33,7 +33,7 @@ _OFF: Final = ("no", "false", "off", "0")
 
 def is_scalar(annotation: Any) -> bool:
     """Return whether a field holds a scalar: a number, a string or a Boolean."""
-    shape = shape_of(annotation)
+    shape = get_shape(annotation)
     origins: list[Any] = [get_origin(part) for part in shape]
     return all(
         part in (int, str, bool) or origin is Literal
@@ -43,18 +43,18 @@ def is_scalar(annotation: Any) -> bool:
 
 def make_converter(spec: type[StrictModel], name: str, unit: str) -> Callable[[Directive], Any]:
     """Build a converter to the first type that the spec's field accepts."""
-    is_text = str in shape_of(spec.model_fields[name].annotation)
+    is_text = str in get_shape(spec.model_fields[name].annotation)
 
     def read(line: Directive) -> Any:
         text = " ".join(line.words[1:])
-        candidates = [text] if is_text else _interpretations(line, unit)
+        candidates = [text] if is_text else _candidate_values(line, unit)
         return next((value for value in candidates if _accepts(spec, name, value)), None)
 
     return read
 
 
-def _interpretations(line: Directive, unit: str) -> Iterator[Any]:
-    """Yield the possible values of the last word. An option without a value is switched on."""
+def _candidate_values(line: Directive, unit: str) -> Iterator[Any]:
+    """Yield the possible interpretations of a value. An option without a value counts as on."""
     text, word = line.value, line.value.lower()
     if not text or is_enabled(line):
         yield from ("yes", "on")

@@ -103,7 +103,7 @@ class Options(Mapping[str, Option]):
 
 
 def file_options(options: Options, spec: StrictModel) -> Iterator[tuple[str, tuple[str, ...]]]:
-    """Yield the options that a spec sets: the key in the design, and the words of the file."""
+    """Yield the options that a spec sets, each as its design key and its words in the file."""
     values = spec.model_dump(mode="json", by_alias=True, exclude_unset=True)
     names = {option.key: (name, option.unit) for name, option in reversed([*options.items()])}
     for key, (name, unit) in names.items():

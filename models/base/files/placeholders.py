@@ -68,7 +68,7 @@ _SOCKADDR: Final = re.compile(r"\s*Get[A-Z]\w+")
 
 
 def is_placeholder(word: str) -> bool:
-    """Return whether the word, or a part of it, is to be replaced before a program reads it."""
+    """Return whether a word contains a placeholder that is substituted before deployment."""
     return _PLACEHOLDER.search(word) is not None
 
 
@@ -90,7 +90,7 @@ _TAG_LINE: Final = re.compile(r"(?P<indent>[ \t]*)(?P<tag>\{%[^\n]*%\})")
 def strip_template(text: str, *, keep_conditionals: bool = False) -> StrippedTemplate:
     """Drop conditional blocks, keep loop bodies once, and turn ``{{ a.name }}`` into ``<a_name>``.
 
-    No format then mistakes a placeholder for several words or for its own brackets. With
+    This form is a single word in every format, and has none of their brackets. With
     ``keep_conditionals``, conditional lines are kept.
     """
     parts: list[str] = []
@@ -126,7 +126,7 @@ def strip_template(text: str, *, keep_conditionals: bool = False) -> StrippedTem
             word = (
                 ""
                 if is_unconditional
-                else _replacement(text, block_start, tag.end(), content if is_value else "")
+                else _make_replacement(text, block_start, tag.end(), content if is_value else "")
             )
             parts.append(word or _line_breaks(text[block_start : tag.end()]))
             position = tag.end()
@@ -135,9 +135,9 @@ def strip_template(text: str, *, keep_conditionals: bool = False) -> StrippedTem
 
 
 def trim_blocks(text: str) -> str:
-    """Apply Jinja's ``trim_blocks`` as Ansible does: a tag's indentation passes to the next line.
+    """Emulate Ansible's ``trim_blocks``, which moves a tag's indentation to the next line.
 
-    Ansible renders with ``trim_blocks``, which drops the line's end behind a tag, and without
+    Ansible renders with ``trim_blocks``, which drops the newline after a tag, and without
     ``lstrip_blocks``, which would drop the space before it (Jinja's manual, "Whitespace Control").
     """
     lines: list[str] = []
@@ -149,7 +149,7 @@ def trim_blocks(text: str) -> str:
     return "\n".join(lines)
 
 
-def _replacement(text: str, start: int, end: int, expression: str) -> str:
+def _make_replacement(text: str, start: int, end: int, expression: str) -> str:
     """Return the replacement of ``text[start:end]``: one placeholder, or only its line breaks."""
     is_continuation = not expression and not text[start - 1 : start].isspace()
     if _has_only_tags(text, start, end) or is_continuation or "\n" in text[start:end]:

@@ -43,7 +43,7 @@ class VersionMarkers(NamedTuple):
 
 @dataclass(frozen=True, eq=False)
 class ConfiguredProgram:
-    """A program whose configuration is read.
+    """The description of a program whose configuration files sengu can read.
 
     Attributes:
         name: its display name.
@@ -74,7 +74,7 @@ class ConfiguredProgram:
         store: the kind of data store whose servers its files name, as a block of a design.
         listens: yields the listen addresses of these servers; for a proxy, its own.
         groups: yields the servers that can become primary in each replication group, by name.
-        before: yields each list of the servers that it fronts, for one kind of data store.
+        before: yields each list of the servers behind it, for one kind of data store.
         tuned: the timeouts that ``sengu tune`` can write to its files.
         edits: yields the file edits that set a path of the design to a value.
         commands: yields the shell commands that apply such values at runtime; # begins a comment.
@@ -135,7 +135,7 @@ class ConfiguredProgram:
     def contained(
         self, about: Directive, variables: Mapping[str, Directive]
     ) -> Iterator[Directive]:
-        """Yield the settings that a service's command and variables give it."""
+        """Yield the settings that come from a service's command and environment variables."""
         from sengu.models.base.files.containers import Container
 
         return self.from_command(Container(about, "", variables))

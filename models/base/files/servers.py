@@ -47,7 +47,7 @@ class Server:
 
 
 class Roster:
-    """The servers of one data store, collected from their own files and then from lists.
+    """The servers of one data store, collected from their own files and then from server lists.
 
     ``is_closed`` is true if Compose or Ansible declares the servers. A list then cannot add one.
     """
@@ -63,7 +63,7 @@ class Roster:
             if self.is_closed and not is_declared:
                 continue
             known = (
-                self._find_same(entry, self.servers)
+                self._find_matching_server(entry, self.servers)
                 if inventory.machines.find(entry.aliases)
                 else None
             )
@@ -76,16 +76,14 @@ class Roster:
                 self.servers.append(entry)
 
     def _match_declared(self, server: Server) -> bool:
-        """Return whether a server is a declared container or host; if so, add that name as an
-        address.
-        """
+        """Return whether a server is a declared container or host, adding that name if so."""
         names = [name for name in server.aliases.names if name in self.inventory.instances]
         if names:
             server.lines.insert(0, Directive((), self.inventory.instances[names[0]].mark))
             server.aliases = server.aliases._replace(addresses=(*server.addresses, *names))
         return bool(names)
 
-    def _find_same(self, server: Server, servers: Iterable[Server]) -> Server | None:
+    def _find_matching_server(self, server: Server, servers: Iterable[Server]) -> Server | None:
         """Return the known server that is certainly the same as this one."""
         name = self.inventory.machines.find(server.aliases)
         candidates = [
@@ -100,7 +98,8 @@ class Roster:
     def contains_any(self, listed: Iterable[Server]) -> bool:
         """Return whether any of these servers is certainly in the roster."""
         return any(
-            self.inventory.machines.find(server.aliases) and self._find_same(server, self.servers)
+            self.inventory.machines.find(server.aliases)
+            and self._find_matching_server(server, self.servers)
             for server in listed
         )
 
@@ -111,8 +110,8 @@ class Roster:
         for entry in listed:
             unmatched = [other for other in self.servers if other not in matched]
             known, repeated = (
-                self._find_same(entry, unmatched),
-                self._find_same(entry, [*matched, *new]),
+                self._find_matching_server(entry, unmatched),
+                self._find_matching_server(entry, [*matched, *new]),
             )
             if repeated is not None and (known is None or repeated.port == entry.port):
                 repeated.lines += entry.lines
@@ -137,7 +136,7 @@ class Roster:
             matched.append(compatible or entry)
 
     def _report_unknown(self, listed: Server, size: int) -> None:
-        """Report a listed server that nothing declares; ``size`` is the length of its list."""
+        """Report a server that is listed but not declared; ``size`` is the length of the list."""
         if not (listed.addresses and listed.lines and listed.addresses[0][:1].isalnum()):
             return
         name, place = listed.addresses[0], self.inventory.place(listed.lines[0])
@@ -177,7 +176,7 @@ class Roster:
             )
             self.inventory.guesses.append(f"that {names[0]} is {names[1]}")
             self.inventory.doubts.append(
-                f"No file says whether {first} is {second}; sengu assumes so. To settle it, "
+                f"No file says whether {first} is {second}; sengu assumes so. To confirm it, "
                 "add a file like /etc/hosts, with all names of a host on one line"
             )
 
@@ -195,11 +194,11 @@ class Roster:
         if len(ports - {""}) > 1:
             self.inventory.guesses.append("that each server has a host of its own")
             self.inventory.doubts.append(
-                f"Your files name no hosts, but ports ({', '.join(sorted(ports))}). If these "
+                f"Your files name only ports, not hosts ({', '.join(sorted(ports))}). If these "
                 "servers share a host, they fail together. The design gives each its own host"
             )
         named = {as_name(self.inventory.machine(server.aliases)) for server in self.servers}
-        for number, entry in enumerate(sorted(self.servers, key=_role_order), 1):
+        for number, entry in enumerate(sorted(self.servers, key=_role_sort_key), 1):
             origin = self.inventory.origin(*entry.lines) or ASSUMED
             name = self.inventory.machines.find(entry.aliases)
             if is_placeholder(name):
@@ -229,7 +228,10 @@ ROLE: Final = re.compile(
 
 
 def server_configs(inventory: Inventory, configs: Sequence[Config]) -> Iterator[Config]:
-    """Yield the files that each represent a server, except address-less files of containers."""
+    """Yield the files that represent a server.
+
+    In a deployment with containers, skip the files that identify no host.
+    """
     containers = any(config.hosts for config in configs)
     for config in configs:
         addresses = next(own_aliases(config)).addresses
@@ -237,7 +239,7 @@ def server_configs(inventory: Inventory, configs: Sequence[Config]) -> Iterator[
             yield config
 
 
-def _role_order(server: Server) -> tuple[int, int]:
+def _role_sort_key(server: Server) -> tuple[int, int]:
     """Return a sort key: the initial primary, unknown roles, then replicas; names break ties."""
     roles = [
         *ROLE.finditer(

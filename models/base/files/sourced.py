@@ -36,10 +36,8 @@ class Sourced:
 
 
 def describe_reading(read: Iterable[str], guessed: Iterable[str]) -> str:
-    """Format the "Read as: ... Guessed: ..." line that opens every result based on configuration
-    files.
-    """
-    programs, guesses = "; ".join(read) or "no server of a data store", "; ".join(guessed)
+    """Format the "Read as: ... Guessed: ..." line shown above results from configuration files."""
+    programs, guesses = "; ".join(read) or "no data store servers", "; ".join(guessed)
     return f"Read as: {programs}." + f" Guessed: {guesses}." * bool(guesses)
 
 

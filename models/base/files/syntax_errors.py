@@ -28,7 +28,7 @@ _COLON = (
     "and quote text that contains ': '"
 )
 _MISPLACED = ("expected <block end>", "expected the node content", "<document start>")
-_INDENT = "not valid here; check the indentation, and quote text that holds special characters"
+_INDENT = "not valid here; check the indentation, and quote text that contains special characters"
 
 
 def check_text(text: str, name: str) -> None:
@@ -72,7 +72,7 @@ def syntax_error(error: Exception, last: Mark, text: str) -> SpecError:
         # Python's message for this differs between versions.
         return last.error("not valid YAML after this: \\U is not followed by a valid code point")
     if not isinstance(error, MarkedYAMLError) or mark is None:
-        return last.error(f"not valid YAML after this: {_one_line(str(error))}")
+        return last.error(f"not valid YAML after this: {_collapse_whitespace(str(error))}")
     context, problem = error.context or "", error.problem or ""
     message = _describe_problem(problem)
     line = text.splitlines()[mark.line] if "\\t" in problem else ""
@@ -111,12 +111,12 @@ def _describe_problem(problem: str) -> str:
         return _INDENT
     if "expected ':'" in problem:
         return "expected ':' after the key"
-    return f"not valid YAML: {_one_line(problem)}"
+    return f"not valid YAML: {_collapse_whitespace(problem)}"
 
 
 def _format_position(mark: Any) -> str:
     return f"{mark.line + 1}:{mark.column + 1}"
 
 
-def _one_line(text: str) -> str:
+def _collapse_whitespace(text: str) -> str:
     return " ".join(text.split())[:120]

@@ -74,7 +74,7 @@ def read_int(line: Directive | None, default: int) -> int:
 
 
 def _warn_invalid(line: Directive, kind: str) -> None:
-    """Warn that a value such as ``${TTL}`` is not understood, without quoting it.
+    """Warn that a value such as ``${TTL}`` is invalid, without including it in the message.
 
     A template gets one note for all its placeholders instead.
     """

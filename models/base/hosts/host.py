@@ -15,7 +15,7 @@ from sengu.sim.trace import Trace
 
 
 class Host(Entity):
-    """A machine. Its faults are counters, because they can overlap.
+    """A machine. Faults are tracked with counters, because they can overlap.
 
     Attributes:
         down: powered off. Memory is lost and nothing answers.
@@ -61,7 +61,7 @@ class Host(Entity):
                 listener(False)
 
     def power_on(self) -> None:
-        """Undo one ``power_off``. The host boots once none remains."""
+        """Undo one ``power_off``. The host boots when the last one is undone."""
         self.down -= 1
         self.running = not (self.down or self.paused)
         if self.down == 0:
@@ -70,7 +70,7 @@ class Host(Entity):
                 listener(True)
 
     def at_boot(self, call: Callable[[], object]) -> None:
-        """Call ``call`` each time the power returns."""
+        """Register ``call`` to be called each time the host is powered on."""
         self.power_listeners = (*self.power_listeners, lambda on: call() if on else None)
 
     def pause(self) -> None:

@@ -54,7 +54,7 @@ class HostsFile(Entity):
 
 
 class HostsEntry(Entity):
-    """One name in a hosts file. Rewrites that do not change it do not wake its readers."""
+    """One name in a hosts file. Its readers are notified only when its addresses change."""
 
     file: Final[HostsFile]
     name: Final[str]

@@ -132,7 +132,7 @@ class Process(Entity):
 
     @property
     def listening(self) -> bool:
-        """Whether a TCP connection to the process succeeds, as it does even during a hang."""
+        """Whether a TCP connection to the process succeeds, which it does even during a hang."""
         return self.alive and self.host.running
 
     @property
@@ -147,7 +147,7 @@ class Process(Entity):
 
     @property
     def needs_manual_start(self) -> bool:
-        """Whether the process has crashed on a running host and only an operator restarts it."""
+        """Whether the process has crashed on a running host and must be restarted manually."""
         unsupervised = self.given_up or self.stays_dead
         return unsupervised and self.enabled and not self.alive and self.host.running
 

@@ -47,7 +47,7 @@ CallOutcome = Literal["answered", "refused", "hung", "silent"]
 def call_outcome(
     network: Network, here: str, other: Process, *, arrives: bool, listening: bool = True
 ) -> CallOutcome:
-    """Return the outcome of a call from the host ``here`` to the process ``other`` now.
+    """Return the outcome that a call from host ``here`` to process ``other`` would have now.
 
     ``arrives`` is whether packets get through: ``Route.open`` for a model that retries explicitly,
     ``Route.answers`` if a delayed reply counts as a failure, and otherwise ``Route.tcp``.
@@ -66,14 +66,14 @@ class Attempt(NamedTuple):
     succeeds: bool
     takes_ns: int
 
-    def with_login(self, server: Server, timeout_ns: int) -> Attempt:
-        """Return the outcome of the attempt including the login, which a hung server times out."""
+    def include_login(self, server: Server, timeout_ns: int) -> Attempt:
+        """Return the outcome including the login, which times out if the server is hung."""
         hangs = self.succeeds and not server.process.running
         return Attempt(False, timeout_ns) if hangs else self
 
 
 class End(NamedTuple):
-    """The client side of a connection: a process, and its view of other processes."""
+    """The client side of a connection: a process and its routes to other processes."""
 
     process: Process
     network: Network
@@ -90,7 +90,7 @@ class End(NamedTuple):
         """Return whether a host is reachable, in which case it resets unknown connections."""
         return self.network.route(self.process.host.name, host.name).tcp and host.running
 
-    def reaches_host_of(self, other: Process) -> bool:
+    def can_reach_host_of(self, other: Process) -> bool:
         """Return whether the host of another process is reachable."""
         return self.reaches(other.host)
 
@@ -111,7 +111,7 @@ class End(NamedTuple):
 
 
 class Connection(NamedTuple):
-    """An established connection, with the counters that its peers had when it was opened.
+    """An established connection, with a snapshot of its peers' counters from when it was opened.
 
     ``relay`` is the proxy that carries it, if any. ``address`` is the floating address through
     which the client reached the server or proxy, if any.
@@ -192,9 +192,9 @@ class Connection(NamedTuple):
         relay, server = self.relay, self.server.process
         if relay is not None and not self._is_relay_working(client):
             is_open = relay.process.alive and self._is_open_at_relay(relay)
-            return client.reaches_host_of(relay.process) and not is_open
+            return client.can_reach_host_of(relay.process) and not is_open
         is_open = server.alive and self._is_open_at_server
-        return self._connecting_end(client).reaches_host_of(server) and not is_open
+        return self._connecting_end(client).can_reach_host_of(server) and not is_open
 
     def reply_timeout_ns(self, client: End, answer_ns: int, tcp_ns: int) -> int:
         """Return the time, in ns, until a connection that becomes unresponsive now times out.
@@ -208,5 +208,5 @@ class Connection(NamedTuple):
             answer_ns, end = min(answer_ns, relay.silence_ns), self._connecting_end(client)
         elif relay is not None:
             peer = relay.process
-        arrives = not self._has_address_moved and end.reaches_host_of(peer)
+        arrives = not self._has_address_moved and end.can_reach_host_of(peer)
         return answer_ns if arrives else min(answer_ns, tcp_ns)

@@ -39,8 +39,8 @@ class Resolution(NamedTuple):
     proxy: Process | None = None
     silent_first: int = 0
 
-    def same_destination(self, later: Resolution) -> bool:
-        """Return whether packets sent to this destination also reach that of ``later``."""
+    def has_same_destination(self, later: Resolution) -> bool:
+        """Return whether ``later`` resolves to the same network destination as this result."""
         if self.relays:
             return self.relays == later.relays
         if self.address is not None:

@@ -18,7 +18,7 @@ _MAX_SIMULATED: Final = 30
 
 
 class RetrySkipper:
-    """A program's retry loop; ``read_state`` returns the observable state that it depends on."""
+    """A fast-forwarder for a retry loop; ``read_state`` returns the state that the loop reads."""
 
     def __init__(self, kernel: Kernel, draws: Stream, read_state: Callable[[], Hashable]) -> None:
         self.kernel = kernel
@@ -31,7 +31,7 @@ class RetrySkipper:
         self.failed = 0
 
     def count(self) -> int:
-        """Count a failed attempt, and return for how long attempts can be skipped, in ns."""
+        """Count a failed attempt, and return how long further attempts can be skipped, in ns."""
         if not self.failed:
             self.since_ns = self.kernel.now
         self.failed += 1

@@ -109,7 +109,7 @@ class TcpDirection(Entity):
             self.resume_timer.set(self._resumes_at_ns(), self._resume)
 
     def _stall(self) -> None:
-        """Start the backoff at the first lost byte. A second partition does not restart it."""
+        """Start the backoff when the first byte is lost. A second partition does not restart it."""
         if self.carries:
             self.carries = False
             self.cut_ns = self.kernel.now
@@ -125,13 +125,13 @@ class TcpDirection(Entity):
         round_trip_ns = route.forward.delay_ns + route.back.delay_ns
         replaced_ns = self.sender.replaced_ns(self.cut_ns)
         first_wait_ns = self._draw_rto_ns() + round_trip_ns + self.interval_ns
-        sending_ns = self._sending_ns()
+        sending_ns = self._send_duration_ns()
         if self.unacked_since_ns + sending_ns >= now:
             return now
         since_ns = self.unacked_since_ns + max(0, sending_ns - first_wait_ns)
         return resumes_at(now, since_ns, replaced_ns, first_wait_ns)
 
-    def _sending_ns(self) -> int:
+    def _send_duration_ns(self) -> int:
         """Return how long a busy sender kept sending new segments after the partition began."""
         traffic = self.sender.traffic
         missing = traffic.missing() if traffic else 0.0

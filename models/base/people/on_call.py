@@ -45,7 +45,7 @@ class OnCall(NamedTuple):
         name: str = "",
         verify_first: bool = True,
     ) -> None:
-        """Page the crew when ``is_firing()`` has been true for long enough; it then calls ``act``.
+        """Add an alert that pages the crew, who then call ``act``, if ``is_firing()`` stays true.
 
         ``act`` returns whether to check again later, in case it did not help. With
         ``verify_first``, the job is dropped if the alert has cleared when the operator responds.
@@ -55,7 +55,7 @@ class OnCall(NamedTuple):
 
 
 class Alert(Operator):
-    """An alert, which pages an operator once per episode to apply its remedy.
+    """An alert, which pages an operator once per episode to apply a remedy.
 
     If the remedy fails, the operator retries with exponential backoff, or soon after a fault begins
     or ends. ``tries`` counts the attempts. Each distinct action is traced once per episode.
@@ -83,7 +83,7 @@ class Alert(Operator):
         super().__init__(kernel, name, on_call.trace)
         self.on_call, self.job, self.is_firing, self.act = on_call, job, is_firing, act
         self.verify_first = verify_first
-        self.when_sustained(is_firing, on_call.spec.alert_after, self._page, self._on_resolved)
+        self.call_when_sustained(is_firing, on_call.spec.alert_after, self._page, self._on_resolved)
         Watch(
             kernel, f"{self.path}/faults", lambda: self._faults, self._on_faults_changed, initial=0
         )

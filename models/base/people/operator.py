@@ -88,7 +88,7 @@ class OperatorSpec(StrictModel):
     move_sentinels: MoveSpec | None = None
     """Move Sentinels after a Redis failover."""
     promote_by_hand: tuple[Name, ...] = ()
-    """The data stores that have manual instead of automatic failover."""
+    """The data stores that are failed over manually rather than automatically."""
     restore_redundancy: RestoreSpec | None = None
     """Make the old master a replica after a failover."""
     swaps: SwapSpec | None = None
@@ -113,7 +113,7 @@ class Operator(Entity):
         super().__init__(kernel, f"operator/{name}")
         self.trace = trace
 
-    def when_sustained(
+    def call_when_sustained(
         self,
         condition: Callable[[], object],
         lasts_ns: int,

@@ -113,10 +113,10 @@ Duration = Annotated[
     _DURATION_TEXT,
     _text_schema("duration", _DURATION, "30s", "5min", "4h"),
 ]
-"""Nanoseconds, 0 or more; text with a unit in files."""
+"""A non-negative duration in nanoseconds, written with a unit in files."""
 
 PositiveDuration = Annotated[Duration, AfterValidator(check_positive)]
-"""Nanoseconds, more than 0; text with a unit in files."""
+"""A positive duration in nanoseconds, written with a unit in files."""
 
 Rate = Annotated[
     float,
@@ -124,7 +124,7 @@ Rate = Annotated[
     PlainSerializer(lambda rate: f"{rate!r}/y", return_type=str, when_used="json"),
     _text_schema("rate", _RATE_PATTERN, "12/y", "0.56/y", "1/30d"),
 ]
-"""Events per year (of 8766 h), 0 or more; text such as `12/y` or `1/30d` in files."""
+"""A non-negative rate in events per year (8766 h), written as `12/y` or `1/30d` in files."""
 
 PerSecond = Annotated[
     float,
@@ -132,7 +132,7 @@ PerSecond = Annotated[
     PlainSerializer(lambda rate: f"{rate!r}/s", return_type=str, when_used="json"),
     _text_schema("rate", _RATE_PATTERN, "100/s", "3/min"),
 ]
-"""Events per second, 0 or more; text such as `100/s` in files."""
+"""A non-negative rate in events per second, written as `100/s` in files."""
 
 Probability = Annotated[
     float,
@@ -148,7 +148,7 @@ Probability = Annotated[
         }
     ),
 ]
-"""Between 0 and 1; `0.5` or `50%` in files."""
+"""A probability between 0 and 1, written as `0.5` or `50%` in files."""
 
 RELEASE_SCHEMA: Final = WithJsonSchema(
     {"title": "version", "type": "string", "examples": ["3.2.2"], "pattern": r"^v?[0-9][0-9.]*$"}
@@ -158,7 +158,7 @@ _YES_NO_SCHEMA: Final = WithJsonSchema(
     {"title": "yes or no", "enum": ["yes", "no", "on", "off", True, False]}
 )
 YesNo = Annotated[bool, BeforeValidator(read_yes_no), _YES_NO_SCHEMA]
-"""An on/off option of a real system, whose own file may write it as yes or no, or on or off."""
+"""A Boolean option of a real system, written as yes, no, on or off."""
 
 Name = Annotated[str, BeforeValidator(read_name), _text_schema("name", NAME_PATTERN, "a01")]
 """A name of letters, digits and `_.-` that begins with a letter or digit."""
@@ -170,13 +170,13 @@ DistributionField = Annotated[
     PlainSerializer(repr, return_type=str, when_used="json"),
     WithJsonSchema(
         {
-            "title": "law",
+            "title": "distribution",
             "examples": ["30s", {"law": "exponential", "mean": "4h"}],
             "anyOf": [{"type": "object"}, {"type": "string", "pattern": _DURATION}],
         }
     ),
 ]
-"""A `sengu.sim.distributions.Distribution`; a mapping, or one fixed duration, in files."""
+"""A `sengu.sim.distributions.Distribution`, written as a mapping or a fixed duration in files."""
 
 SupervisorDelay = Annotated[
     DistributionField | None,

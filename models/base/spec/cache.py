@@ -1,4 +1,4 @@
-"""A per-design cache for functions, since thousands of worlds are built from one design."""
+"""Cache functions per design, since thousands of worlds are built from one design."""
 
 from __future__ import annotations
 

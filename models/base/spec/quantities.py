@@ -109,7 +109,7 @@ def make_rate_parser(
     def read(value: object, info: ValidationInfo) -> float:
         number = float(value) if _is_number(value) else None
         if number is not None and info.mode == "python":
-            return _checked_rate(number, value)
+            return _validate_rate(number, value)
         match = _RATE.fullmatch(value.strip()) if isinstance(value, str) else None
         if match is None or len(match.group()) > 60:
             hint = (
@@ -122,12 +122,12 @@ def make_rate_parser(
         if every_ns == 0:
             raise ValueError(f"{format_value(value)}: the time after / must be longer than 0")
         # Divide first: the quotient is exactly 1 for the rate's own unit, so 0.56/y stays 0.56.
-        return _checked_rate(float(match["count"]) * (per_ns / every_ns), value)
+        return _validate_rate(float(match["count"]) * (per_ns / every_ns), value)
 
     return read
 
 
-def _checked_rate(rate: float, value: object) -> float:
+def _validate_rate(rate: float, value: object) -> float:
     if rate < 0:
         raise ValueError(f"a rate must not be negative, got {format_value(value)}")
     if not math.isfinite(rate):

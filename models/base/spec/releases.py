@@ -30,7 +30,7 @@ class Since(NamedTuple):
     first: tuple[str, ...]
 
     def applies_to(self, version: str) -> bool:
-        """Return whether a version has the change, by its own series or the closest earlier one."""
+        """Return whether a version has the change, judged by its own or the last earlier series."""
         release = _version_key(self.program.release(version))
         series = [first for first in map(_version_key, self.first) if first[:2] <= release[:2]]
         return bool(series) and release >= max(series)
@@ -53,7 +53,7 @@ class Releases:
         return self.names.get(version, version)
 
     def since(self, *first: str) -> Since:
-        """Return a change that was introduced in these releases."""
+        """Return a `Since` for a change that was introduced in these releases."""
         return Since(self, first)
 
     def read(self, value: object) -> str:

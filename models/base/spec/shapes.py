@@ -20,17 +20,17 @@ from sengu.models.base.spec.base import StrictModel
 Shape: TypeAlias = tuple[Any, ...]
 
 
-def shape_of(annotation: Any) -> Shape:
+def get_shape(annotation: Any) -> Shape:
     """Return the types that `annotation` accepts, excluding `None`."""
     if isinstance(annotation, TypeVar):
         return ()
     if isinstance(annotation, TypeAliasType):
-        return shape_of(annotation.__value__)
+        return get_shape(annotation.__value__)
     origin = get_origin(annotation)
     if origin is Annotated:
-        return shape_of(get_args(annotation)[0])
+        return get_shape(get_args(annotation)[0])
     if origin in (Union, types.UnionType):
-        return tuple(part for arm in get_args(annotation) for part in shape_of(arm))
+        return tuple(part for arm in get_args(annotation) for part in get_shape(arm))
     return () if annotation is type(None) else (annotation,)
 
 
@@ -81,7 +81,7 @@ def choices(shape: Shape) -> list[str]:
 
 
 def coerce_literal(value: object, shape: Shape) -> object:
-    """Convert a number to the string literal that it matches, if the shape allows only that.
+    """Convert a number to the matching string literal, if the shape allows only the string.
 
     YAML parses the version 0.10 as the number 0.1, and the version 2015 as an integer.
     """
@@ -149,7 +149,7 @@ def narrow(shape: Shape, label: str | int) -> Shape:
 
 def _tags(model: type[StrictModel]) -> list[str]:
     fields = model.model_fields.values()
-    return [tag for field in fields for tag in choices(shape_of(field.annotation))]
+    return [tag for field in fields for tag in choices(get_shape(field.annotation))]
 
 
 def _is_mapping(type_: Any) -> bool:
@@ -164,10 +164,10 @@ def _child_shape_of_type(type_: Any, key: str | int) -> Shape:
         if not arguments or not isinstance(origin, type) or _is_mapping(type_):
             return ()
         if origin is tuple and arguments[-1] is not Ellipsis:
-            return shape_of(arguments[key]) if key < len(arguments) else ()
-        return shape_of(arguments[0])
+            return get_shape(arguments[key]) if key < len(arguments) else ()
+        return get_shape(arguments[0])
     if _is_mapping(type_):
-        return shape_of(arguments[1])
+        return get_shape(arguments[1])
     return next((_fields(model).get(key, ()) for model in models_of((type_,))), ())
 
 
@@ -175,7 +175,7 @@ def _child_shape_of_type(type_: Any, key: str | int) -> Shape:
 def _fields(model: type[StrictModel]) -> Mapping[str, Shape]:
     """Return the shape of each field of a spec, by both its file key and its Python name."""
     return {
-        key: shape_of(field.annotation)
+        key: get_shape(field.annotation)
         for name, field in model.model_fields.items()
         for key in (field.alias or name, name)
     }

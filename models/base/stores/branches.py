@@ -71,7 +71,7 @@ class Branches:
         return lost
 
     def count_stranded(self, heads: Iterable[Head], current: Head) -> None:
-        """Count the writes that ``heads`` have and ``current`` lacks as lost, at the end of a run.
+        """At the end of a run, count as lost the writes that are in ``heads`` but not ``current``.
 
         They are not counted again in a later run, nor when they are discarded.
         """

@@ -40,7 +40,7 @@ class ConsensusData(ReplicatedData):
         return self.phase == "open"
 
     def replication_source(self) -> ReplicatedData | None:
-        """Return the server whose writes it receives."""
+        """Return the server that this one replicates from."""
         return self.source
 
     def lag_ns(self, master: ReplicatedData) -> int:

@@ -101,4 +101,4 @@ class ConsulApi(Protocol):
         """Whether the agent has begun to leave the cluster. It still responds for a while."""
 
     def write(self, apply: Callable[[], object], done: Callable[[int | None], object]) -> None:
-        """Make a call; ``apply`` is called when it is committed, ``done`` with the status."""
+        """Send a write; call ``apply`` when it is committed, and ``done`` with the status."""

@@ -97,7 +97,7 @@ class ManagerOf(Entity, Generic[D_co]):
 
     @property
     def obstacle(self) -> str:
-        """The reason why no failover can start, as a clause; read only in the stage ``repair``.
+        """The reason why no failover can start, as a clause. It is used only in stage ``repair``.
 
         Empty if the manager works but considers the master healthy.
         """
@@ -110,7 +110,7 @@ class ManagerOf(Entity, Generic[D_co]):
 
     @property
     def isolation(self) -> str:
-        """A description of a partition that made it demote the master, or an empty string."""
+        """A description of the partition that made the manager demote the master, if any."""
         return ""
 
     @property
@@ -134,7 +134,7 @@ class ManagerOf(Entity, Generic[D_co]):
 
     @property
     def loops(self) -> Mapping[Process, Ticker]:
-        """The periodic loops, by process, in which a fault's timing strongly affects the outcome.
+        """The periodic loops of each process, where a fault's timing strongly affects the outcome.
 
         Importance sampling places faults in every step of these loops, however short.
         """
@@ -248,11 +248,11 @@ class ManagerOf(Entity, Generic[D_co]):
     def assign_operators(
         self, ground: Infrastructure, on_call: OnCall | None
     ) -> Iterable[Operator]:
-        """Set up the manual maintenance of the programs, and return operators that need no page."""
+        """Set up manual maintenance of the programs, and return the operators who act unpaged."""
         return ()
 
     def begin(self, runbook: Runbook) -> None:
-        """Receive the store's runbook, for managers that use the same steps as an operator."""
+        """Store the runbook, for managers that perform the same steps as an operator."""
 
 
 def describe_shortfall(available: int, total: int, voters: str, needed: int = 0) -> str:
@@ -268,7 +268,7 @@ def describe_lost_majority(members: Collection[Process], voters: str) -> str:
     """Describe why a consensus cluster has no majority: members are down, or partitioned."""
     running = sum(process.running for process in members)
     if 2 * running > len(members):
-        return f"no majority of the {len(members)} {voters} is in contact"
+        return f"no majority of the {len(members)} {voters} can reach each other"
     return describe_shortfall(running, len(members), voters)
 
 

@@ -60,7 +60,7 @@ class VirtualAddress:
     def __init__(
         self, ground: Infrastructure, name: str, start: Callable[[Announce], tuple[Holder, ...]]
     ) -> None:
-        """Call ``start`` to start the holders, one of which normally takes the address."""
+        """Create the address, calling ``start`` to start the programs that can hold it."""
         self.name = name
         self.ground = ground
         self.entries: dict[str, ArpEntry] = {}
@@ -74,7 +74,7 @@ class VirtualAddress:
             entry.on_gratuitous_arp(holder)
 
     def arp_entry_of(self, host: str) -> ArpEntry:
-        """Return the ARP entry of a client host. Call this while the world is built."""
+        """Return the ARP entry of a client host. Call this only while the world is being built."""
         if host not in self.entries:
             client, network = self.ground.hosts[host], self.ground.network
             self.entries[host] = ArpEntry(self.name, client, network, self.holders, self.first)
@@ -107,7 +107,7 @@ class Addresses(dict[str, VirtualAddress]):
 
 
 class StaticAddress(Entity):
-    """The master's address as it is hard-coded in client settings; it never changes by itself.
+    """The master's address as hard-coded in client settings. It never changes automatically.
 
     ``on_hosts`` holds the overrides that scripts have written on individual hosts.
     """

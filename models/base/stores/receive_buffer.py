@@ -39,7 +39,7 @@ class ReceiveBuffer(Entity):
         self.write_bytes = write_bytes
 
     def fill_while(self, arrives: Callable[[], bool]) -> None:
-        """Fill the buffer whenever the process hangs and the master's stream ``arrives``."""
+        """Buffer incoming data whenever the process is hung and ``arrives()`` is true."""
         process = self.replica.process
 
         def source() -> ReplicatedData | None:
@@ -63,7 +63,7 @@ class ReceiveBuffer(Entity):
         return sent._replace(offset=max(own_head.offset, arrived))
 
     def switch_to(self, source: ReplicatedData | None) -> None:
-        """Keep what has arrived so far, and fill from ``source`` from now on."""
+        """Retain the data received so far, and buffer data from ``source`` from now on."""
         if self.source is not None:
             self.unread = self.head
         self.source = source

@@ -77,17 +77,17 @@ class ReplicatedData(Server):
         self.write_rate_per_s = rate_per_s
 
     def accepted_since_per_s(self, at_ns: int) -> float:
-        """Return the highest write rate that it has accepted since ``at_ns``."""
+        """Return the highest write rate that the server has accepted since ``at_ns``."""
         before_per_s = self.rate_before_per_s if self.rate_since_ns >= at_ns else 0.0
         return max(self.write_rate_per_s, before_per_s)
 
     def snapshot_position(self) -> None:
-        """Store the current position in ``head``, as the base for further growth."""
+        """Store the current position in ``head``, as the base for later positions."""
         self.head, self.head_since_ns = self.head_now(), self.kernel.now
 
 
 class WriteMeter:
-    """Advances a server's position at the rate at which it accepts its clients' writes."""
+    """A meter that advances a server's position at the rate at which it accepts writes."""
 
     def __init__(self, server: ReplicatedData, offered_per_s: Callable[[], float]) -> None:
         self.server = server

@@ -128,7 +128,7 @@ class RoutingProxies(dict[str, list[P]], Generic[P]):
                 self[name].append(proxy)
 
     def near(self, store: str, host: str) -> P:
-        """Return the proxy of a store on a host, or else the first one."""
+        """Return the store's proxy on this host, or else its first proxy."""
         proxies = self[store]
         return next((proxy for proxy in proxies if proxy.process.host.name == host), proxies[0])
 

@@ -1,4 +1,4 @@
-"""Base class of runbooks: an operator's actions on a data store, whatever manages it."""
+"""Base class of runbooks: an operator's actions on a data store, with or without a manager."""
 
 from __future__ import annotations
 

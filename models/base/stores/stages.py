@@ -46,7 +46,7 @@ S = TypeVar("S", bound=str)
 
 
 class StageSeconds(dict[S, float]):
-    """Seconds by stage. A stage that did not occur has 0."""
+    """The seconds spent in each stage; 0 for a stage that did not occur."""
 
     def __missing__(self, stage: S) -> float:
         if stage not in STAGES:

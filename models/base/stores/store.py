@@ -110,7 +110,7 @@ class StoreOf(Entity, Generic[S_co]):
         raise NotImplementedError
 
     def stranded_writes(self, survivors: Collection[Server]) -> dict[str, float]:
-        """Return the acknowledged writes that the ``survivors`` lack, by the address that has them.
+        """Return the number of acknowledged writes that the ``survivors`` lack, by server address.
 
         Writes that several servers have are counted once, for the server with the most.
         """
@@ -124,18 +124,18 @@ class StoreOf(Entity, Generic[S_co]):
         return stranded
 
     def promoted(self, address: str) -> bool:
-        """Return whether a master was promoted, as opposed to having just started as one."""
+        """Return whether a master was promoted, rather than started as a master."""
         raise NotImplementedError
 
     def superseded(self, server: Server) -> bool:
-        """Return whether the data show that this master has been replaced."""
+        """Return whether the replication state shows that this master has been replaced."""
         return False
 
     # For other models --------------------------------------------------------------------------
 
     @property
     def registered_as(self) -> str | None:
-        """The Consul node under which scripts publish its master, if they do."""
+        """The Consul node under which scripts register the master, if any."""
         return None
 
     def server_on(self, host: str) -> S_co | None:

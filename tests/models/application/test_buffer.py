@@ -144,7 +144,7 @@ def test_a_hung_instance_saves_no_requests() -> None:
 
 
 def test_an_open_outage_is_included_in_the_totals() -> None:
-    """If this fails, an outage that lasts to the end of the run costs no request."""
+    """If this fails, an outage that lasts to the end of the run causes no failed requests."""
     world, buffer = make_world(1000, 5.0)
     world.at(10.0, lambda: setattr(world.servers[0], "accepts", False))
     world.run_until(100.0)

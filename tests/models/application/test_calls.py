@@ -72,7 +72,7 @@ class CallWorld:
         return [back.load_per_s for back in self.backs]
 
 
-def test_the_load_follows_the_shares_of_the_answer() -> None:
+def test_load_follows_the_resolver_shares() -> None:
     """If this fails, the hosts file (100, 0, 0) and DNS (equal thirds) produce the same load."""
     world = CallWorld()
     world.spread(1.0, 0.0, 0.0)
@@ -97,8 +97,8 @@ def test_a_caller_that_is_down_sends_nothing() -> None:
     assert world.loads == [0.0, 0.0, 0.0]
 
 
-def test_requests_to_a_dead_first_line_fail_until_it_is_removed() -> None:
-    """If this fails, some requests to a dead first line succeed without a fallback."""
+def test_requests_to_a_dead_first_address_fail_until_it_is_removed() -> None:
+    """If this fails, requests to a dead first address succeed without a fallback."""
     world = CallWorld()
     world.spread(1.0, 0.0, 0.0)
     world.backs[0].process.kill()
@@ -121,8 +121,8 @@ def test_trying_the_next_address_avoids_a_dead_backend() -> None:
     assert world.front.success_share == 0.0
 
 
-def test_a_cut_path_carries_no_requests() -> None:
-    """If this fails, a backend behind a cut still answers."""
+def test_a_partitioned_link_carries_no_requests() -> None:
+    """If this fails, a partitioned backend still answers."""
     world = CallWorld()
     world.spread(0.5, 0.5)
     world.network.path("front", "one").dropping += 1
@@ -153,7 +153,7 @@ def test_an_instance_with_too_many_requests_answers_some_and_fails_its_check() -
     assert world.front.success_share == 1.0
 
 
-def test_exactly_its_capacity_does_not_overload() -> None:
+def test_load_equal_to_capacity_is_not_overload() -> None:
     """If this fails, a rounding error in the shares overloads an instance that is at capacity."""
     world = CallWorld(capacity=LOAD_PER_S / 3)
     world.spread(1 / 3, 1 / 3, 1 / 3)

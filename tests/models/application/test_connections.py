@@ -240,8 +240,8 @@ def test_a_design_has_the_client_and_its_values() -> None:
     assert (forever.client, forever.resolver, forever.max_lifetime) == ("sqlalchemy", "fixed", None)
 
 
-def test_a_pooler_is_the_client_if_it_may_lose_the_server() -> None:
-    """A pooler on each database host would be taken for the client that waits for the server."""
+def test_only_a_remote_pooler_counts_as_the_client() -> None:
+    """A pooler on each database host would be mistaken for the application's client."""
     pooler = "[databases]\n* = host={}\n[pgbouncer]\nserver_lifetime = 60\n"
     url = "URL=postgresql+psycopg://pooler/shop"
     assert stores(pooler=pooler.format("db1"), url=url)["postgresql"].client == "pgbouncer"
@@ -249,7 +249,7 @@ def test_a_pooler_is_the_client_if_it_may_lose_the_server() -> None:
 
 
 @pytest.mark.parametrize("client", ["psycopg", "sqlalchemy", "node-postgres", "pgx", "npgsql"])
-def test_the_time_is_that_of_the_simulated_client(client: str) -> None:
+def test_the_reported_hang_matches_the_simulated_client(client: str) -> None:
     """A finding would report a different time from `sengu faults` and the page on clients."""
     (config,) = assign_clients(parse_configs("URL=postgres://db1/shop", "x.env"), [client])
     (connection,) = connections(Deployment([config]))

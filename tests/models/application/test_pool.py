@@ -16,7 +16,7 @@ from tests.support.application_worlds import READ_S, RETRY_S, FakeServer, PoolWo
 FEW_NS = 1e-6
 
 
-def connected(world: PoolWorld) -> list[tuple[float, str]]:
+def connection_events(world: PoolWorld) -> list[tuple[float, str]]:
     return [(at_s, str(fields["server"])) for at_s, fields in world.events("connected")]
 
 
@@ -35,7 +35,7 @@ def test_a_name_is_looked_up_only_without_a_connection() -> None:
     world.at(30.5, world.servers[0].process.kill)
     world.run_until(40.0)
     assert disconnections(world) == [(30.5, "closed")]
-    assert [server for _, server in connected(world)] == ["program@db2"]
+    assert [server for _, server in connection_events(world)] == ["program@db2"]
 
 
 @pytest.mark.parametrize("condition", ["readonly", "demoted"])
@@ -57,7 +57,7 @@ def test_an_error_reply_keeps_the_connection(condition: str) -> None:
 
 
 def test_an_unanswered_write_drops_the_connection() -> None:
-    """If this fails, a primary without quorum keeps its clients for as long as that lasts."""
+    """If this fails, clients stay connected to a primary for as long as it has no quorum."""
     world = PoolWorld()
     world.leads_to(world.servers[1])
 
@@ -80,11 +80,11 @@ def test_dropped_clients_connect_again_after_the_retry_interval() -> None:
     world.at(10.0, kill_clients)
     world.run_until(20.0)
     assert disconnections(world) == [(10.0, "closed")]
-    assert connected(world) == [(pytest.approx(10.0 + RETRY_S), "program@db1")]
+    assert connection_events(world) == [(pytest.approx(10.0 + RETRY_S), "program@db1")]
 
 
-def test_a_refusal_is_known_at_once_and_tried_again_each_interval() -> None:
-    """If this fails, a dead process on a live host costs a client a timeout."""
+def test_a_refused_attempt_fails_at_once_and_is_retried() -> None:
+    """If this fails, a client waits for a timeout although its connection is refused."""
     world = PoolWorld()
     process = world.servers[0].process
     world.at(10.0, process.kill)
@@ -92,7 +92,7 @@ def test_a_refusal_is_known_at_once_and_tried_again_each_interval() -> None:
     world.run_until(30.0)
     assert disconnections(world) == [(10.0, "closed")]
     # Attempts are made at 11, 12, ...; the first after 15.25 succeeds.
-    assert connected(world) == [(pytest.approx(16.0, abs=FEW_NS), "program@db1")]
+    assert connection_events(world) == [(pytest.approx(16.0, abs=FEW_NS), "program@db1")]
 
 
 def test_silence_costs_the_read_timeout_and_then_connect_timeouts() -> None:
@@ -104,7 +104,7 @@ def test_silence_costs_the_read_timeout_and_then_connect_timeouts() -> None:
     noticed_s = 10.0 + READ_S
     assert disconnections(world) == [(pytest.approx(noticed_s), "timeout")]
     # Attempts of 3 s each, a second apart: from 15, 19, 23, 27, 31; the second SYN gets through.
-    assert connected(world) == [(pytest.approx(32.016, abs=FEW_NS), "program@db1")]
+    assert connection_events(world) == [(pytest.approx(32.016, abs=FEW_NS), "program@db1")]
 
 
 def test_a_short_silence_keeps_the_connection() -> None:
@@ -118,7 +118,7 @@ def test_a_short_silence_keeps_the_connection() -> None:
     assert world.pool.writes_to is world.servers[0]
 
 
-def test_a_hung_process_is_connected_to_and_left_again() -> None:
+def test_a_connection_to_a_hung_process_opens_and_times_out() -> None:
     """If this fails, SIGSTOP looks like a dead host, although the kernel accepts connections."""
     world = PoolWorld()
     world.at(10.0, world.servers[0].process.hang)
@@ -126,11 +126,11 @@ def test_a_hung_process_is_connected_to_and_left_again() -> None:
     times = [at_s for at_s, _ in disconnections(world)]
     assert times == pytest.approx([14.0, 19.0, 24.0, 29.0])
     assert {reason for _, reason in disconnections(world)} == {"timeout"}
-    assert len(connected(world)) == 3
+    assert len(connection_events(world)) == 3
 
 
 @pytest.mark.parametrize("obstacle", ["recovering", "refuses_logins"])
-def test_a_refusing_server_is_not_connected_to(obstacle: str) -> None:
+def test_a_refusing_server_gets_no_connections(obstacle: str) -> None:
     """If this fails, a mysqld in crash recovery, or with too many connections, serves clients."""
     world = PoolWorld()
     server = world.servers[0]
@@ -144,7 +144,7 @@ def test_a_refusing_server_is_not_connected_to(obstacle: str) -> None:
     world.run_until(49.0)
     assert world.pool.server is None
     world.run_until(60.0)
-    assert connected(world) == [(pytest.approx(51.0, abs=FEW_NS), "program@db1")]
+    assert connection_events(world) == [(pytest.approx(51.0, abs=FEW_NS), "program@db1")]
 
 
 def test_open_connections_survive_too_many_connections() -> None:
@@ -155,7 +155,7 @@ def test_open_connections_survive_too_many_connections() -> None:
     assert world.pool.writes_to is world.servers[0]
 
 
-def test_a_lookup_that_fails_slowly_takes_its_time() -> None:
+def test_a_slow_failed_lookup_delays_the_next_attempt() -> None:
     """If this fails, an unresponsive name server (2 x 5 s) does not delay a client."""
     world = PoolWorld()
     world.at(9.0, lambda: world.leads_to(wait_ns=from_seconds(10.0)))
@@ -164,7 +164,7 @@ def test_a_lookup_that_fails_slowly_takes_its_time() -> None:
     world.at(15.0, lambda: world.leads_to(world.servers[0]))
     world.run_until(60.0)
     # The lookup that started at 11 s ends at 21 s, and the next attempt follows a second later.
-    assert connected(world) == [(pytest.approx(22.0, abs=FEW_NS), "program@db1")]
+    assert connection_events(world) == [(pytest.approx(22.0, abs=FEW_NS), "program@db1")]
 
 
 def test_an_empty_name_is_retried_each_interval() -> None:
@@ -174,7 +174,7 @@ def test_an_empty_name_is_retried_each_interval() -> None:
     world.at(10.0, world.servers[0].process.kill)
     world.at(20.25, lambda: world.leads_to(world.servers[1]))
     world.run_until(60.0)
-    assert connected(world) == [(pytest.approx(21.0, abs=FEW_NS), "program@db2")]
+    assert connection_events(world) == [(pytest.approx(21.0, abs=FEW_NS), "program@db2")]
 
 
 def test_a_role_check_rejects_a_replica() -> None:
@@ -187,7 +187,7 @@ def test_a_role_check_rejects_a_replica() -> None:
     world.run_until(19.0)
     assert world.pool.server is None
     world.run_until(30.0)
-    assert connected(world) == [(pytest.approx(21.0, abs=FEW_NS), "program@db2")]
+    assert connection_events(world) == [(pytest.approx(21.0, abs=FEW_NS), "program@db2")]
 
 
 def test_addresses_are_chosen_with_their_probabilities() -> None:
@@ -204,7 +204,7 @@ def test_addresses_are_chosen_with_their_probabilities() -> None:
     for turn in range(turns):
         world.at(10.0 + 2 * turn, reject_clients)
     world.run_until(10.0 + 2 * turns)
-    chosen = Counter(server for _, server in connected(world))
+    chosen = Counter(server for _, server in connection_events(world))
     assert sum(chosen.values()) == turns
     for server, share in zip(world.servers, shares, strict=True):
         three_sigma = 3 * (share * (1 - share) / turns) ** 0.5
@@ -223,7 +223,7 @@ def test_without_shares_all_addresses_are_equal() -> None:
     for turn in range(1000):
         world.at(10.0 + 2 * turn, reject_clients)
     world.run_until(2010.0)
-    chosen = Counter(server for _, server in connected(world))
+    chosen = Counter(server for _, server in connection_events(world))
     assert chosen["program@db1"] == pytest.approx(500, abs=3 * 250**0.5)
 
 
@@ -238,7 +238,7 @@ def test_a_dead_instance_loses_its_connection_and_finds_the_new_master() -> None
     world.run_until(14.0)
     assert world.pool.server is None and world.application.success_share == 0.0
     world.run_until(20.0)
-    ((at_s, server),) = connected(world)
+    ((at_s, server),) = connection_events(world)
     assert server == "program@db2"
     assert 15.0 <= at_s <= 15.0 + RETRY_S
     assert world.application.success_share == 1.0
@@ -248,7 +248,7 @@ def test_a_dead_instance_loses_its_connection_and_finds_the_new_master() -> None
 def test_engines_agree_about_a_pool(engine: str) -> None:
     """If this fails, a guard of the pool reads state that is not observable."""
 
-    def trace_of(engine_name: str) -> list[str]:
+    def run_and_trace(engine_name: str) -> list[str]:
         world = PoolWorld(servers=3, engine=engine_name)  # type: ignore[arg-type]
         world.leads_to(*world.servers, shares=(0.2, 0.3, 0.5))
         processes = [server.process for server in world.servers]
@@ -263,8 +263,8 @@ def test_engines_agree_about_a_pool(engine: str) -> None:
         world.run_until(90.0)
         return [str(record) for record in world.trace.records]
 
-    assert trace_of(engine) == trace_of("fast")
-    assert len(trace_of("fast")) > 10
+    assert run_and_trace(engine) == run_and_trace("fast")
+    assert len(run_and_trace("fast")) > 10
 
 
 def test_a_pool_leaves_a_read_only_server_if_configured() -> None:
@@ -298,7 +298,7 @@ def test_a_pool_replaces_old_connections() -> None:
 
 
 def test_a_client_supplies_its_timeouts() -> None:
-    """If this fails, `client` applies other defaults than the real library has."""
+    """If this fails, `client` applies defaults that differ from those of the real library."""
     plain = {"resolver": "fixed", "write-rate": "5/s"}
     hikari = StoreUseSpec.model_validate({**plain, "client": "hikaricp", "read-timeout": "1s"})
     assert hikari.read_timeout == from_seconds(1.0)
@@ -358,7 +358,9 @@ def test_an_attempt_succeeds_when_the_link_recovers(
     world.at(10.0, lambda: lose(1))
     world.at(10.0 + lost_s, lambda: lose(-1))
     world.run_until(60.0)
-    assert connected(world) == [(pytest.approx(10.0 + connected_s, abs=0.001), "program@db1")]
+    assert connection_events(world) == [
+        (pytest.approx(10.0 + connected_s, abs=0.001), "program@db1")
+    ]
 
 
 def test_an_attempt_does_not_follow_a_name() -> None:
@@ -368,18 +370,18 @@ def test_an_attempt_does_not_follow_a_name() -> None:
     world.at(10.0, world.hosts["db1"].pause)
     world.at(15.0, lambda: world.leads_to(world.servers[1]))
     world.run_until(60.0)
-    assert connected(world) == [(pytest.approx(40.0, abs=0.001), "program@db2")]
+    assert connection_events(world) == [(pytest.approx(40.0, abs=0.001), "program@db2")]
 
 
 def recovery_time_s(
     options: dict[str, object], moved_s: float = 5.0, watched_s: float = 75.0
 ) -> float:
-    """Return the seconds from the old server's silence until the pool is on the new one."""
+    """Return how long the pool takes to move to the new server after the old one goes silent."""
     world = PoolWorld(options=options)
     world.at(10.0, world.hosts["db1"].pause)
     world.at(10.0 + moved_s, lambda: world.leads_to(world.servers[1]))
     world.run_until(10.0 + watched_s)
-    return next((at_s - 10.0 for at_s, _ in connected(world)), float("inf"))
+    return next((at_s - 10.0 for at_s, _ in connection_events(world)), float("inf"))
 
 
 @pytest.mark.parametrize(
@@ -399,7 +401,7 @@ def test_only_a_read_timeout_helps_against_a_hung_process(
     world.at(10.0, process.hang)
     world.at(15.0, lambda: world.leads_to(world.servers[1]))
     world.run_until(3600.0)
-    times = [at_s - 10.0 for at_s, _ in connected(world)]
+    times = [at_s - 10.0 for at_s, _ in connection_events(world)]
     assert (times or [float("inf")])[0] == pytest.approx(back_s, abs=1.0)
 
 
@@ -418,7 +420,7 @@ _HIKARI_2 = {"retry_interval": from_seconds(0.25), "retry_factor": 1.3}
     ("down_s", "back_s", "version"),
     [(1.0, 1.0, _HIKARI_2), (3.0, 3.3, _HIKARI_2), (8.0, 8.3, _HIKARI_2), (3.0, 5.3, {})],
 )
-def test_a_pool_that_backs_off_is_late(
+def test_backoff_delays_reconnection(
     down_s: float, back_s: float, version: dict[str, object]
 ) -> None:
     """Measured with HikariCP 2.7.9 and 5.1.0, which doubles its waits."""
@@ -427,7 +429,7 @@ def test_a_pool_that_backs_off_is_late(
     world.at(10.0, process.kill)
     world.at(10.0 + down_s, process.start)
     world.run_until(30.0)
-    ((at_s, _),) = connected(world)
+    ((at_s, _),) = connection_events(world)
     assert at_s - 10.0 == pytest.approx(back_s, abs=2.0 if version else 0.2)
     assert at_s - 10.0 >= down_s
 
@@ -462,7 +464,7 @@ def test_pool_size_decides_recovery_from_a_silent_server() -> None:
 def test_engines_agree_about_clients(engine: str, client: str) -> None:
     """If this fails, a guard of the waiting requests reads state that is not observable."""
 
-    def trace_of(engine_name: str) -> list[str]:
+    def run_and_trace(engine_name: str) -> list[str]:
         world = PoolWorld(engine=engine_name, options={"client": client, "write_rate": 2.0})  # type: ignore[arg-type]
         old, new = world.servers
         world.at(10.0, world.hosts["db1"].pause)
@@ -473,11 +475,11 @@ def test_engines_agree_about_clients(engine: str, client: str) -> None:
         world.run_until(90.0)
         return [str(record) for record in world.trace.records]
 
-    assert trace_of(engine) == trace_of("fast")
+    assert run_and_trace(engine) == run_and_trace("fast")
 
 
 @pytest.mark.parametrize(("patience_s", "expected"), [(900.0, "db1"), (5.0, "db2")])
-def test_connections_that_waited_out_a_silence_are_used_again(
+def test_blocked_connections_are_reused_when_the_server_replies(
     patience_s: float, expected: str
 ) -> None:
     """Measured: behind a proxy, redis-py keeps writing to a server that returned read-only."""
@@ -499,7 +501,7 @@ def test_connections_that_waited_out_a_silence_are_used_again(
     assert world.pool.server.process.host.name == expected
 
 
-def test_a_client_that_connects_for_each_request_is_refused_with_new_logins() -> None:
+def test_refused_logins_stop_a_client_that_connects_for_each_request() -> None:
     """If this fails, Django keeps using a connection that it has already closed."""
     design = {
         "hosts": {"a": "dc", "w": "dc"},

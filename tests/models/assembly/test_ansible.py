@@ -173,7 +173,7 @@ LAYOUTS = {
 
 @pytest.mark.parametrize("layout", LAYOUTS)
 def test_programs_run_where_tasks_put_them(layout: str, tmp_path: Path) -> None:
-    """Hosts would be guessed from names, or a right reading be called inconclusive."""
+    """Hosts would be guessed from names, or a correct reading would be called inconclusive."""
     files, hosts = LAYOUTS[layout]
     summary = summarise(read(tmp_path, files))
     assert {name: " ".join(group.hosts) for name, group in summary.programs} == hosts
@@ -198,7 +198,7 @@ def test_settings_follow_facts_and_edits(tmp_path: Path) -> None:
 
 
 def test_an_unknown_number_of_hosts_is_reported(tmp_path: Path) -> None:
-    """Assumed servers, or the few that a Vagrantfile spells out, would pass for the user's."""
+    """Assumed servers, or the few that a Vagrantfile lists, would be mistaken for the real ones."""
     machines = "c.vm.define \"db#{i}\"\nc.vm.define 'lb'\nc.vm.define 'web'\n"
     files = {"my.cnf.j2": GALERA, "site.yml": INSTALL, "Vagrantfile": machines}
     summary = summarise(read(tmp_path, files))
@@ -209,11 +209,11 @@ def test_a_choice_on_the_command_line_is_reported(tmp_path: Path) -> None:
     """A branch that depends on ``-e mode=...`` would be taken silently."""
     files = CLUSTER | {"site.yml": INSTALL + "    when: mode == 'galera'\n"}
     (guess,) = summarise(read(tmp_path, files)).uncertain
-    assert guess == "that each condition on mode holds (no file defines it)"
+    assert guess == "that each condition on mode is true (no file defines it)"
 
 
 def test_alternative_playbooks_are_reported(tmp_path: Path) -> None:
-    """Of two kinds of cluster for the same hosts, one would be chosen silently."""
+    """With two kinds of cluster for the same hosts, one would be chosen silently."""
     files = {"other.j2": GALERA, "two.yml": INSTALL.replace("my.cnf.j2", "other.j2")}
     summary = summarise(read(tmp_path, CLUSTER | files))
     assert summary.uncertain == ("that two.yml runs last (it overwrites /etc/my.cnf)",)
@@ -242,10 +242,10 @@ def test_aliases_with_different_programs_share_a_host(tmp_path: Path) -> None:
 
 
 def test_an_unsupported_failover_manager_makes_it_inconclusive(tmp_path: Path) -> None:
-    """Its cluster would be judged as one that an operator fails over."""
+    """Its cluster would be evaluated as if it had manual failover."""
     files = CLUSTER | {"roles/replication_manager/templates/cluster.toml": "[cluster]\n"}
     assert (
-        "replication-manager plays no part" in summarise(read(tmp_path, files)).inconclusive_reason
+        "replication-manager is irrelevant" in summarise(read(tmp_path, files)).inconclusive_reason
     )
 
 
@@ -253,7 +253,7 @@ def test_a_missing_role_is_reported(tmp_path: Path) -> None:
     """A proxy from Galaxy would vanish, and a refusal would blame the inventory."""
     site = INSTALL + "- hosts: lb\n  roles: [acme.haproxy]\n"
     guesses = summarise(read(tmp_path / "proxy", CLUSTER | {"site.yml": site})).guesses
-    assert "what acme.haproxy does on front (it is not here)" in guesses
+    assert "what acme.haproxy does on front (it was not found)" in guesses
     with pytest.raises(SpecError, match=r"needs acme\.redis"):
         read(tmp_path / "all", {"hosts": HOSTS, "site.yml": "- hosts: db\n  roles: [acme.redis]"})
 
@@ -278,22 +278,22 @@ def test_endless_includes_are_cut_short(tmp_path: Path, monkeypatch: pytest.Monk
         "{template: {src: /absent, dest: /etc/my.cnf}, with_sequence: end=x}",
     ],
 )
-def test_a_broken_task_stops_no_other(task: str, tmp_path: Path) -> None:
-    """One odd task would end in a traceback."""
+def test_a_broken_task_does_not_stop_the_others(task: str, tmp_path: Path) -> None:
+    """One malformed task would cause a traceback."""
     summary = summarise(read(tmp_path, CLUSTER | {"site.yml": f"{INSTALL}  - {task}\n"}))
     assert summary.programs[0][1].hosts == ["a", "b", "c"]
 
 
-def test_an_external_role_installs_the_program_of_its_name(tmp_path):
+def test_an_external_role_installs_the_program_it_is_named_after(tmp_path):
     """A repository with only Galaxy roles would be refused, although it lists all hosts."""
     site = "- hosts: db\n  roles: [acme.mariadb-galera]\n- hosts: lb\n  roles: [acme.haproxy]\n"
     summary = summarise(read(tmp_path, {"hosts": CLUSTER["hosts"], "site.yml": site}))
     assert summary.read == ["Galera on a, b, c (hosts)", "HAProxy on front (hosts)"]
-    assert "what acme.mariadb-galera does on a, b, c (it is not here)" in summary.uncertain
+    assert "what acme.mariadb-galera does on a, b, c (it was not found)" in summary.uncertain
 
 
 def test_the_database_virtual_ip_takes_precedence(tmp_path):
-    """The database would lose its virtual IP to that of hosts which are not simulated."""
+    """The database would get the virtual IP of other hosts, which are not simulated."""
     vrrp = "vrrp_instance a {{\n virtual_ipaddress {{\n 192.0.2.{}\n }}\n}}\n"
     play = "- hosts: {0}\n  tasks:\n  - template: src={0}.j2 dest=/etc/keepalived.conf\n"
     files = CLUSTER | {"web.j2": vrrp.format(8), "db.j2": vrrp.format(9)}
@@ -311,7 +311,7 @@ def test_regex_replace_keeps_its_group_references(tmp_path):
 
 
 def test_a_condition_on_an_unknown_host_name_is_reported(tmp_path: Path) -> None:
-    """The settings of a host whose own name is not in the inventory would vanish in silence."""
+    """The settings of a host whose real name is not in the inventory would be dropped silently."""
     condition = (
         "{% if ansible_hostname == 'prod-1' %}\nwsrep_provider_options=pc.weight=2\n{% endif %}\n"
     )

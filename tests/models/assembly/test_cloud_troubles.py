@@ -31,7 +31,7 @@ STANDBY = "mysql@db02"
 
 
 class World:
-    """Two database hosts at two sites, a fault board, and one repairer who takes 10 s + 90 s."""
+    """Two database hosts at two sites, a fault board, and one operator who takes 10 s + 90 s."""
 
     def __init__(self, engine: Engine = "audit", hosts: tuple[str, ...] = ("db01", "db02")) -> None:
         self.kernel = Kernel(engine=engine, seed=4)
@@ -118,7 +118,7 @@ def test_program_level_faults_are_counted() -> None:
     assert process.running
 
 
-def test_a_new_process_has_the_old_ones_faults() -> None:
+def test_faults_survive_a_restart() -> None:
     """If this fails, a restart heals a drifted configuration or a wrong password."""
     world = World()
     world.order("logins", STANDBY, 10.0, 100.0)
@@ -197,7 +197,7 @@ def test_a_sentinel_on_a_starved_host_enters_tilt() -> None:
 
 
 @pytest.mark.parametrize("target", ["db01-db02", "site-db02-site-db01"])
-def test_a_detour_is_long_and_lossy_both_ways(target: str) -> None:
+def test_a_detour_adds_latency_and_loss_in_both_directions(target: str) -> None:
     """If this fails, a detour only adds latency, only loses packets, or never ends."""
     world = World()
     world.order("detour", target, 10.0, 100.0, added_delay_ns=200 * NS_PER_MS, p_loss=1.0)
@@ -320,7 +320,7 @@ def test_engines_agree_on_latent_faults() -> None:
 # ------------------------------------------------------------------ faults at boot
 
 
-def _boots(
+def _simulate_boots(
     p_trigger: float, *, lasts: Fixed | Exponential | None, hosts: tuple[str, ...] = ("db01",)
 ) -> World:
     """Boot each host every 1000 s, overwriting resolv.conf with the given probability."""
@@ -354,7 +354,7 @@ def _fault_times_s(world: World, host: str) -> list[float]:
     ]
 
 
-def _booted_s(world: World, host: str) -> list[float]:
+def _boot_times_s(world: World, host: str) -> list[float]:
     return [
         round(to_seconds(record.time_ns), 3)
         for record in world.trace.records
@@ -364,9 +364,9 @@ def _booted_s(world: World, host: str) -> list[float]:
 
 def test_a_boot_fault_occurs_at_the_boot() -> None:
     """If this fails, a boot fault occurs at another time, or not at all."""
-    world = _boots(1.0, lasts=Fixed(200.0))
+    world = _simulate_boots(1.0, lasts=Fixed(200.0))
     world.run(10_000.0)
-    booted_s = _booted_s(world, "db01")
+    booted_s = _boot_times_s(world, "db01")
     assert len(booted_s) >= 9
     assert _fault_times_s(world, "db01") == booted_s
     host = world.hosts["db01"]
@@ -376,40 +376,40 @@ def test_a_boot_fault_occurs_at_the_boot() -> None:
     assert host.resolv_conf_lost == 0
 
 
-def test_a_boot_during_the_fault_adds_none() -> None:
+def test_a_boot_during_the_fault_adds_no_second_fault() -> None:
     """If this fails, a host that boots twice has to be repaired twice."""
-    world = _boots(1.0, lasts=Fixed(2500.0))
+    world = _simulate_boots(1.0, lasts=Fixed(2500.0))
     world.run(20_000.0)
-    booted_s = _booted_s(world, "db01")
+    booted_s = _boot_times_s(world, "db01")
     assert _fault_times_s(world, "db01") == booted_s[::3]
 
 
-def test_a_fault_of_the_boot_waits_for_the_crew() -> None:
+def test_a_boot_fault_waits_for_the_crew() -> None:
     """If this fails, a boot fault heals by itself."""
-    world = _boots(1.0, lasts=None)
+    world = _simulate_boots(1.0, lasts=None)
     world.run(2000.0)
     struck_s = _fault_times_s(world, "db01")
     assert [at_s for at_s, event in world.traced_events() if event == "page"] == struck_s
     assert (round(struck_s[0] + 100.0, 3), "fixed") in world.traced_events()
 
 
-def test_the_share_of_bad_boots() -> None:
+def test_the_share_of_faulty_boots_matches_the_probability() -> None:
     """If this fails, the share of faulty boots is not the probability in the profile."""
-    world = _boots(0.3, lasts=Fixed(1.0))
+    world = _simulate_boots(0.3, lasts=Fixed(1.0))
     world.run(400_000.0)
-    struck, boots = len(_fault_times_s(world, "db01")), len(_booted_s(world, "db01"))
+    struck, boots = len(_fault_times_s(world, "db01")), len(_boot_times_s(world, "db01"))
     assert boots == 400
     assert abs(struck - 120) < 4 * (400 * 0.3 * 0.7) ** 0.5
 
 
-def test_another_host_or_a_longer_fault_changes_no_boot() -> None:
+def test_boot_faults_are_independent_of_other_hosts_and_durations() -> None:
     """If this fails, adding a host changes which boots of another host are faulty."""
-    alone = _boots(0.3, lasts=Fixed(1.0))
-    both = _boots(0.3, lasts=Fixed(1500.0), hosts=("db02", "db01"))
+    alone = _simulate_boots(0.3, lasts=Fixed(1.0))
+    both = _simulate_boots(0.3, lasts=Fixed(1500.0), hosts=("db02", "db01"))
     for world in (alone, both):
         world.run(100_000.0)
     often, rarely = _fault_times_s(alone, "db01"), _fault_times_s(both, "db01")
-    assert _booted_s(alone, "db01") == _booted_s(both, "db01")
+    assert _boot_times_s(alone, "db01") == _boot_times_s(both, "db01")
     assert set(rarely) <= set(often)
     # Only a boot during an active fault is missing.
     missing = set(often) - set(rarely)
@@ -417,7 +417,7 @@ def test_another_host_or_a_longer_fault_changes_no_boot() -> None:
     assert len(rarely) > 10
 
 
-def test_a_source_of_occasions_is_checked() -> None:
+def test_a_boot_fault_needs_exactly_one_way_to_end() -> None:
     """If this fails, a boot fault may have no end, or two."""
     world = World()
     member = ("db01", world.effect("resolv-conf", "db01"))
@@ -520,7 +520,7 @@ def test_a_profile_accepts_these_faults(fault: str, options: FaultOptions) -> No
     ],
 )
 def test_an_invalid_profile_is_rejected(fault: str, message: str) -> None:
-    """If this fails, a fault of a profile has an option that nothing reads, or no end."""
+    """If this fails, a profile accepts a fault with an unused option, or without an end."""
     with pytest.raises(SpecError) as caught:
         _profile(fault)
     assert message in str(caught.value)

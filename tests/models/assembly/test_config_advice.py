@@ -65,7 +65,7 @@ def test_every_remedy_is_tried(monkeypatch: pytest.MonkeyPatch) -> None:
     assert places() - covered == set(), "add a trial to tests/validation/advice"
 
 
-def test_all_that_tune_writes_is_tried() -> None:
+def test_every_value_that_tune_writes_is_tested() -> None:
     """A patch could contain a value that the program rejects, such as `inter 1min`."""
     assert {*TUNED} == {*PROGRAMS}
     for name, tuned in TUNED.items():
@@ -78,5 +78,5 @@ def test_the_current_fixes_were_tried_with_real_programs() -> None:
     with TABLE.open(encoding="utf-8") as file:
         tried = {row["trial"]: row["remedy"] for row in csv.DictReader(file)}
     advice = {name: trial.breaches(trial.files) for name, trial in TRIALS.items()}
-    today = {name: recorded[name.partition(",")[0]].instead for name, recorded in advice.items()}
-    assert {name: tried.get(name) for name in today} == today, "run `sengu validate advice`"
+    current = {name: recorded[name.partition(",")[0]].instead for name, recorded in advice.items()}
+    assert {name: tried.get(name) for name in current} == current, "run `sengu validate advice`"

@@ -1,4 +1,4 @@
-"""Which data store a section of HAProxy belongs to, and which servers pass its check."""
+"""Match HAProxy sections to data stores, and find the servers that pass their checks."""
 
 from __future__ import annotations
 
@@ -114,7 +114,7 @@ def test_a_section_belongs_to_the_store_it_checks(lines: str, store: str, passes
     assert (actual.store, actual.check.passes) == (store, passes)
 
 
-def test_default_servers_add_up_for_those_below() -> None:
+def test_default_server_lines_accumulate() -> None:
     """``default-server`` options would apply to the wrong servers, or be lost."""
     first, last, template = section(
         "default-server check inter 3s\nserver check a:1\ndefault-server inter 5s rise 4\n"

@@ -69,7 +69,7 @@ def test_advice_prevents_the_harm(name: str) -> None:
 
 @pytest.mark.slow
 def test_without_a_unit_file_redis_is_back_before_a_failover() -> None:
-    """A crash would seem to lose nothing: Debian's Redis returns with its last snapshot at once."""
+    """A crash would seem harmless, but Debian's Redis restarts at once from its last snapshot."""
     drafted = design({"watch": WATCH, "server": "save 900 1"})
     result = sengu.inject(drafted, f"kill redis@{A} at 60s", until="5min").milestones.iloc[0]
     assert result["failover"] == 0
@@ -142,7 +142,7 @@ def test_an_old_sentinel_may_never_notice() -> None:
     assert missed["3.0.6"] > missed["7.0"] == 0
 
 
-def test_servers_without_their_group_take_writes_of_their_own() -> None:
+def test_servers_outside_their_group_accept_writes() -> None:
     """``writes-without-a-group`` would demand an option for no benefit."""
     alone = {}
     for value in ("OFF", "ON"):
@@ -154,8 +154,8 @@ def test_servers_without_their_group_take_writes_of_their_own() -> None:
     assert alone == {"OFF": 3, "ON": 0}
 
 
-def test_a_monitor_without_gtids_is_no_design() -> None:
-    """``monitor-needs-gtids`` would be an error in a file, and fine in its design."""
+def test_a_design_with_a_monitor_needs_gtids() -> None:
+    """``monitor-needs-gtids`` would be an error in a file, but not in its design."""
     files = {
         "monitor": f"mysqlfailover --master={A} --slaves={B}",
         "server": "[mysqld]\ngtid_mode={}",

@@ -58,10 +58,10 @@ def address(extra: str, vip: str = "192.0.2.100", router: int = 51) -> str:
     ).replace("{weight}", "0")
 
 
-def found(versions: dict[str, str] | None = None, **files: str) -> set[str]:
+def find_rule_names(versions: dict[str, str] | None = None, **files: str) -> set[str]:
     """Return the names of the rules that report errors or warnings."""
     read = [parse_configs(text, name) for name, text in files.items()]
-    assert all(read), "a file is taken for nothing that sengu knows"
+    assert all(read), "a file was not recognised"
     findings = check_configs([config for finding in read for config in finding], versions=versions)
     return {finding.rule.name for finding in findings if finding.rule.level != "notice"}
 
@@ -177,7 +177,7 @@ RIGHT = {
 @pytest.mark.parametrize("name", RIGHT)
 def test_correct_files_get_no_finding(name: str) -> None:
     """A false positive would fail a build, and users would change correct settings."""
-    assert found(**{"patroni": PATRONI, **RIGHT[name]}) == set()
+    assert find_rule_names(**{"patroni": PATRONI, **RIGHT[name]}) == set()
 
 
 KEEPS = "nopreempt\nstate BACKUP\npriority"
@@ -292,12 +292,12 @@ TRAPS = {
 
 @pytest.mark.parametrize("name", TRAPS)
 def test_a_pitfall_is_found(name: str) -> None:
-    """The problem would first show in an outage."""
+    """The problem would go unnoticed until an outage."""
     rule, files = TRAPS[name]
-    assert rule in found(**files)
+    assert rule in find_rule_names(**files)
 
 
-def test_hosts_without_a_priority_have_the_same() -> None:
+def test_hosts_without_a_priority_share_the_default() -> None:
     """Two of three hosts would take the address at the same moment."""
     texts = {"one": "priority 150", "two": "", "three": ""}
     configs = [
@@ -307,11 +307,11 @@ def test_hosts_without_a_priority_have_the_same() -> None:
     assert (finding.rule.name, finding.place) == ("equal-priority", "three:4")
 
 
-def test_a_version_brings_its_defaults() -> None:
+def test_defaults_depend_on_the_version() -> None:
     """MySQL before 5.7.7 would seem to sync its binary log, as later ones do."""
     server = "[mysqld]\nlog-bin = b"
-    assert found(server=server) == set()
-    assert found({"mysql": "5.6.51"}, server=server) == {"log-not-synced"}
+    assert find_rule_names(server=server) == set()
+    assert find_rule_names({"mysql": "5.6.51"}, server=server) == {"log-not-synced"}
 
 
 def test_advice_uses_the_option_names_of_the_version() -> None:
@@ -332,11 +332,11 @@ def test_advice_uses_the_option_names_of_the_version() -> None:
 def test_an_invalid_value_is_reported_once() -> None:
     """Several rules read the value, and each would repeat the same note."""
     with pytest.warns(UserWarning, match="'ttl' is not a time") as noted:
-        found(patroni="scope: a\nttl: ${TTL}\nconsul: {host: a}", haproxy=HAPROXY)
+        find_rule_names(patroni="scope: a\nttl: ${TTL}\nconsul: {host: a}", haproxy=HAPROXY)
     assert len(noted) == 1
 
 
-def test_a_name_cannot_colour_the_terminal(tmp_path: Path) -> None:
+def test_a_name_cannot_inject_terminal_escapes(tmp_path: Path) -> None:
     """An untrusted file could inject terminal escape sequences."""
     path = tmp_path / "sentinel.conf"
     path.write_text(WATCH.replace("shop", "\x1b[31mshop").replace(" 2\n", " 3\n", 1))

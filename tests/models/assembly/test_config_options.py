@@ -373,7 +373,7 @@ _HOSTGROUPS = "mysql_galera_hostgroups = ({ writer_hostgroup = 1, %s })\n"
 def test_options_that_change_a_failover_are_reported(
     file: str, text: str, reported: list[str]
 ) -> None:
-    """An option would pass as harmless because it resembles harmless ones."""
+    """An option would be treated as harmless because it resembles harmless ones."""
     (config,) = parse_configs(text, file)
     assert config.program.known_options
     unaccounted = config.program.known_options.unaccounted(config.root, ())
@@ -485,5 +485,5 @@ def test_only_significant_values_are_reported(
     ],
 )
 def test_chart_values_that_are_not_read_are_reported(values: str, reported: str) -> None:
-    """A chart's defaults would silently stand in for the user's own configuration."""
+    """A chart's defaults would silently replace the user's own configuration."""
     assert reported in draft_yaml(Deployment(parse_configs(f"{values}\n", "values.yaml")))

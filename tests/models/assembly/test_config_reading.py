@@ -46,7 +46,7 @@ def embedded_configs(text, name):
     ],
     ids=["windows", "utf-16", "little endian", "big endian", "japanese", "markdown", "line ends"],
 )
-def test_a_file_is_read_as_it_was_saved(data: bytes, tmp_path: Path) -> None:
+def test_a_file_is_read_in_any_encoding(data: bytes, tmp_path: Path) -> None:
     """A comment in another encoding would stop sengu with a traceback."""
     (config,) = read(tmp_path, "patroni.yml", data)
     name = config.root.last("name")
@@ -83,7 +83,7 @@ def test_a_program_is_detected_from_its_file(
 @pytest.mark.parametrize(
     ("text", "message"),
     [
-        ("[pgbouncer]\nlisten_port = 6432\n", "has no connection to a data store"),
+        ("[pgbouncer]\nlisten_port = 6432\n", "has no connection to a supported data store"),
         ("max_connections = 100\n#wal_level = replica\n", "configures PostgreSQL, .* patroni.yml"),
         ("primary_conninfo 'host=192.0.2.11 user=a'\n", "configures PostgreSQL"),
         ("local all all peer\nhost all all 192.0.2.0/24 md5\n", "configures PostgreSQL"),
@@ -105,7 +105,7 @@ def test_an_unreadable_file_gets_a_specific_error(text: str, message: str, tmp_p
 
 
 def test_a_file_of_another_program_is_left_out(tmp_path: Path) -> None:
-    """One unknown file would prevent a design from all the others."""
+    """One unknown file would prevent drafting a design from the others."""
     for name, text in {"nginx.conf": "worker_processes 1;\n", "patroni.yml": PATRONI}.items():
         (tmp_path / name).write_text(text)
     text = draft(tmp_path / "nginx.conf", tmp_path / "patroni.yml")
@@ -135,7 +135,7 @@ data:
 """
 
 
-def test_the_files_in_a_config_map_are_read_at_their_lines() -> None:
+def test_files_in_a_config_map_keep_their_line_numbers() -> None:
     """Kubernetes users would have to extract the files from the ConfigMap first."""
     (config,) = embedded_configs(MANIFEST, "redis.yaml")
     (monitor,) = config.root.each("sentinel")
@@ -208,8 +208,8 @@ def test_a_file_without_settings_gets_a_specific_error(text: str, message: str) 
         parse_configs(text, "cluster.yaml")
 
 
-def test_a_patroni_file_is_not_taken_for_chart_values() -> None:
-    """A section named after Pgpool would get the whole file refused."""
+def test_a_patroni_file_is_not_mistaken_for_chart_values() -> None:
+    """A section named after Pgpool would cause the whole file to be rejected."""
     text = "scope: a\nrestapi: {listen: b}\npostgresql: {listen: b}\npgpool: {replicaCount: 1}\n"
     assert [config.program.name for config in parse_configs(text, "patroni.yml")] == ["Patroni"]
 
@@ -264,7 +264,7 @@ def test_templates_of_all_kinds(text: str, left: str) -> None:
 
 
 def test_an_invalid_template_is_reported_as_a_template() -> None:
-    """Users would look for a missing bracket in a file that has none missing."""
+    """Users would look for a missing bracket in a file whose brackets are balanced."""
     text = '{"server": true, "retry_join":\n{% if a %}\n["b"],\n{% endif %}\n"ui": true}'
     with pytest.raises(SpecError, match="a template that is invalid or has too many unknowns"):
         parse_configs(text, "consul.json.j2")
@@ -281,7 +281,7 @@ def test_keepalived_variables_are_expanded() -> None:
     "word",
     ["192.0.2.11", "db1.example", "x1.example", "%h", "3000", "a$b", "[::1]:5432", "[fe80::a]"],
 )
-def test_ordinary_words_are_no_placeholders(word: str) -> None:
+def test_ordinary_words_are_not_placeholders(word: str) -> None:
     """A host or number that the file states would be marked as assumed."""
     assert not is_placeholder(word)
 
@@ -294,7 +294,7 @@ def test_an_include_never_matches_an_unrelated_file(tmp_path: Path) -> None:
     assert "redis.conf:2: not read: /nowhere/conf.d/*.conf, which is not here" in config.unread[0]
 
 
-def test_a_copy_of_a_hosts_files_includes_its_own(tmp_path: Path) -> None:
+def test_includes_resolve_inside_a_copied_directory(tmp_path: Path) -> None:
     """The include would resolve to this machine's files, or to none."""
     folder = tmp_path / "db1/etc/mysql"
     (folder / "conf.d").mkdir(parents=True)
@@ -303,7 +303,7 @@ def test_a_copy_of_a_hosts_files_includes_its_own(tmp_path: Path) -> None:
     assert config.root.values("mysqld", "server-id") == ("5",)
 
 
-def test_the_files_of_a_folder_are_one_server() -> None:
+def test_the_files_in_a_directory_are_one_server() -> None:
     """A server with its settings in three files would be three servers."""
     texts = {
         "a/mysql.conf.d/mysqld.cnf": "[mysqld]\nserver_id = 1\n",
@@ -346,13 +346,13 @@ def test_includes_are_bounded(tmp_path: Path) -> None:
         ("agent.json", '{"datacenter": ' + '{"a":' * 500),
     ],
 )
-def test_deep_files_are_refused_in_a_line(name: str, text: str) -> None:
+def test_deep_nesting_gives_a_one_line_error(name: str, text: str) -> None:
     """Five hundred braces would end in a traceback."""
     with pytest.raises(SpecError, match="nested more than 50 deep"):
         parse_configs(text, name)
 
 
-def test_a_tag_may_leave_its_indentation_to_the_next_line() -> None:
+def test_trim_blocks_moves_indentation_to_the_next_line() -> None:
     """Templates that Ansible renders correctly would be rejected for their indentation."""
     text = """\
 scope: shop

@@ -1,4 +1,4 @@
-"""Each rule, on files that violate it and on files that narrowly satisfy it."""
+"""Test each rule on files that violate it, and on files that narrowly satisfy it."""
 
 from __future__ import annotations
 
@@ -16,10 +16,10 @@ from tests.support.config_rule_cases import (
 )
 
 
-def found(texts: Mapping[str, str]) -> dict[str, str]:
+def find_violations(texts: Mapping[str, str]) -> dict[str, str]:
     """Return the findings by rule name."""
     read = [parse_configs(text, name) for name, text in texts.items()]
-    assert all(read), "a file is taken for nothing that sengu knows"
+    assert all(read), "a file was not recognised"
     configs = [config for finding in read for config in finding]
     return {finding.rule.name: finding.breach.values for finding in check_configs(configs, SITES)}
 
@@ -35,20 +35,22 @@ def found(texts: Mapping[str, str]) -> dict[str, str]:
 def test_the_pool_may_set_the_driver_timeouts(options: str) -> None:
     """An application would be advised to set what it already sets."""
     url = "jdbcUrl=jdbc:postgresql://db1/shop"
-    assert "no-socket-timeout" not in found({"application": f"#{url}\n{url}\n{options}\n"})
-    assert "no-socket-timeout" in found({"application": f"{url}\n#{options}\n"})
+    assert "no-socket-timeout" not in find_violations(
+        {"application": f"#{url}\n{url}\n{options}\n"}
+    )
+    assert "no-socket-timeout" in find_violations({"application": f"{url}\n#{options}\n"})
 
 
 @pytest.mark.parametrize("name", CASES)
 def test_a_rule_reports_a_violation(name: str) -> None:
     """A file that causes the outage which the rule warns of would pass the check."""
-    assert found(CASES[name].bad).get(name) == CASES[name].values
+    assert find_violations(CASES[name].bad).get(name) == CASES[name].values
 
 
 @pytest.mark.parametrize("name", CASES)
 def test_a_rule_accepts_correct_files(name: str) -> None:
     """Users would change correct settings, and soon stop reading the findings."""
-    assert name not in found(CASES[name].good)
+    assert name not in find_violations(CASES[name].good)
 
 
 @pytest.mark.parametrize("name", CASES)
@@ -60,7 +62,7 @@ def test_a_conditional_line_may_satisfy_a_rule(name: str) -> None:
             if re.search(r"\w[^{}:]*$", line):
                 conditional = ("{% if a %}", line, "{% endif %}")
                 variant = "\n".join((*lines[:place], *conditional, *lines[place + 1 :]))
-                assert name not in found({**CASES[name].good, file: variant}), line
+                assert name not in find_violations({**CASES[name].good, file: variant}), line
 
 
 @pytest.mark.filterwarnings("ignore:.*using its default")

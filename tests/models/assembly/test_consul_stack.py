@@ -18,11 +18,11 @@ VERSIONS = {"redis": "3.0.3", "consul": "0.5.2", "mysql": "5.6", "consul-templat
 PARTITION = "cut east-west at 60s for 5min"
 
 
-def draft_of(root: Path) -> DesignSpec:
+def draft_design(root: Path) -> DesignSpec:
     return sengu.parse_design(sengu.draft(root)).spec
 
 
-def talk_without(tmp_path: Path, *patterns: str) -> Path:
+def copy_talk_without(tmp_path: Path, *patterns: str) -> Path:
     return shutil.copytree(TALK, tmp_path / "talk", ignore=shutil.ignore_patterns(*patterns))
 
 
@@ -68,7 +68,7 @@ def test_the_talks_files_give_the_baseline() -> None:
 
 @pytest.mark.slow
 def test_the_draft_and_the_baseline_agree_in_a_partition() -> None:
-    """A reader fault would pass for chance, because the outage lasts either 5 or 14 minutes.
+    """A bug in a reader would look like noise, because the outage lasts either 5 or 14 minutes.
 
     The names of instances and checks seed the random streams, so the draft gets the baseline's.
     """
@@ -89,8 +89,8 @@ def test_the_draft_and_the_baseline_agree_in_a_partition() -> None:
 
 
 def test_without_a_hosts_file_clients_ask_consul(tmp_path: Path) -> None:
-    """``*.service.consul`` would be taken for an address that follows the master at once."""
-    root = talk_without(tmp_path, "hosts.ctmpl", "consul-template.hcl")
+    """``*.service.consul`` would be treated as an address that follows the master at once."""
+    root = copy_talk_without(tmp_path, "hosts.ctmpl", "consul-template.hcl")
     design = sengu.parse_design(sengu.draft(root))
     uses = [(use.resolver, use.lookup) for use in design.spec.applications["app"].stores.values()]
     assert uses == [
@@ -102,17 +102,17 @@ def test_without_a_hosts_file_clients_ask_consul(tmp_path: Path) -> None:
 
 
 def test_a_missing_check_script_is_a_guess(tmp_path: Path) -> None:
-    """An assumed script would pass for one that was read."""
-    design = draft_of(talk_without(tmp_path, "redis-master-check.sh"))
+    """An assumed script would be mistaken for one that was read."""
+    design = draft_design(copy_talk_without(tmp_path, "redis-master-check.sh"))
     assert design.consul.services["cache"].check.script == "role-only"
     assert "passes only on the master" in str(design.provenance.guessed)
 
 
 def test_a_client_of_sentinel_does_not_use_the_service(tmp_path: Path) -> None:
     """The service would override what the application's own file says."""
-    root = talk_without(tmp_path, "web.conf")
+    root = copy_talk_without(tmp_path, "web.conf")
     write(root, {"app.conf": "REDIS_URL=redis://192.0.2.11:26379/0\n"})
-    assert draft_of(root).applications["app"].stores["cache"].resolver == "sentinel"
+    assert draft_design(root).applications["app"].stores["cache"].resolver == "sentinel"
 
 
 def test_the_one_line_dnsmasq_conf_is_recognised() -> None:
@@ -130,9 +130,9 @@ LOGIN_PATHS = (
 
 
 @pytest.mark.parametrize(("script", "master"), [(LOGIN_PATHS + MONITOR, "db2"), (MONITOR, "db1")])
-def test_a_login_path_is_no_server(tmp_path: Path, script: str, master: str) -> None:
+def test_a_login_path_is_not_a_server(tmp_path: Path, script: str, master: str) -> None:
     """Two servers would be read as four, with a login path as the master."""
-    design = draft_of(write(tmp_path, {**SERVERS, "db2/start.sh": f"#!/bin/sh\n{script}"}))
+    design = draft_design(write(tmp_path, {**SERVERS, "db2/start.sh": f"#!/bin/sh\n{script}"}))
     assert (design.mysql["mysql"].master, len(design.mysql["mysql"].hosts)) == (master, 2)
     assert design.mysqlfailover["monitor"].host == "db2"
     assert ("login paths" in str(design.provenance.guessed)) == (script == MONITOR)
@@ -147,4 +147,4 @@ def test_options_in_a_unit_reach_the_server(tmp_path: Path) -> None:
     assert [Path(f.place).name for f in findings if f.rule.name == "begins-a-new-cluster"] == [
         "mariadb.service:2"
     ]
-    assert draft_of(tmp_path).galera["mysql"].begins_alone == ("n2",)
+    assert draft_design(tmp_path).galera["mysql"].begins_alone == ("n2",)

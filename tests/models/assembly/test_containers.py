@@ -130,8 +130,8 @@ PAIRS = [["n1", "n4"], ["n2", "n5"], ["n3", "n6"]]
         ({}, PAIRS, True),
     ],
 )
-def test_a_redis_cluster_has_the_shards_that_create_it(files, shards, is_guess, tmp_path):
-    """It would be refused for lack of CLUSTER NODES, or its shards guessed in silence."""
+def test_redis_cluster_shards_come_from_the_create_command(files, shards, is_guess, tmp_path):
+    """It would be rejected for lack of CLUSTER NODES, or its shards would be guessed silently."""
     write(tmp_path, {"compose.yaml": NODES} | files)
     assert [[*shard] for shard in design_of(tmp_path).redis_cluster["cache"].shards] == shards
     assert ("3 masters and 3 replicas" in str(summarise(deployment_of([tmp_path])))) == is_guess
@@ -143,7 +143,7 @@ def test_a_replica_is_not_on_the_host_of_its_master():
     assert hosts == [*"abcbca"]
 
 
-def test_what_is_not_read_of_a_container_is_reported(tmp_path):
+def test_unread_parts_of_a_container_are_reported(tmp_path):
     """A proxy that is a single point of failure, or a variable of the image, would go unnoticed."""
     compose = SERVERS.replace("6379}", "6379, environment: [SYNC_MODE=strict, TZ=UTC]}")
     compose += "  front: {image: nginx, volumes: ['./nginx.conf:/etc/nginx/nginx.conf']}\n"
@@ -151,8 +151,8 @@ def test_what_is_not_read_of_a_container_is_reported(tmp_path):
     write(tmp_path, {"compose.yaml": compose, "nginx.conf": "upstream r { server main:6379; }\n"})
     deployment = deployment_of([tmp_path])
     services = [guess for guess in summarise(deployment).guesses if "service" in guess]
-    assert services == ["that the service front (nginx) plays no part"]
-    assert deployment.notes == [f"{tmp_path}/compose.yaml: variables that are not read: SYNC_MODE"]
+    assert services == ["that the service front (nginx) is irrelevant"]
+    assert deployment.notes == [f"{tmp_path}/compose.yaml: ignored variables: SYNC_MODE"]
 
 
 GALERA = "[mysqld]\nwsrep_on = ON\nwsrep_cluster_address = gcomm://a\n"
@@ -174,7 +174,7 @@ VERSION_1 = {
 
 @pytest.mark.parametrize("files", [SUPERVISED, VERSION_1])
 def test_each_declared_server_is_counted(files, tmp_path):
-    """Behind supervisord, or in the first format of Compose, only the seed would be known."""
+    """With supervisord, or with version 1 of the Compose format, only the seed would be found."""
     assert programs(deployment_of([write(tmp_path, files)])) == {"Galera": "a b c"}
 
 
@@ -195,7 +195,7 @@ def test_numbered_servers_without_settings_count(tmp_path):
     assert programs(deployment_of([write(tmp_path, files)])) == {"Group Replication": "db1 db2 db3"}
 
 
-def test_a_single_cache_is_no_cluster(tmp_path):
+def test_a_single_cache_is_not_a_cluster(tmp_path):
     """It would get an invented replica, and make the reading of the database inconclusive."""
     compose = "services:\n  cache: {image: redis, command: redis-server --appendonly yes}\n"
     compose += "".join(f"  db{n}: {{image: mysql, command: --server-id={n}}}\n" for n in (1, 2))
@@ -230,19 +230,19 @@ def test_a_refused_deployment_is_inconclusive(tmp_path, capsys):
     ],
 )
 def test_evidence_against_a_reading_is_reported(files, guess, tmp_path):
-    """A timer in a file that no reader follows, or a server too many, would pass in silence."""
+    """A timer in an unread file, or an extra server, would go unreported."""
     assert guess in str(summarise(deployment_of([write(tmp_path, files)])))
 
 
-def test_each_folder_with_the_same_service_is_a_host(tmp_path):
-    """The proxies of two hosts would be one single point of failure."""
+def test_each_directory_with_the_same_service_is_a_host(tmp_path):
+    """The proxies of two hosts would be merged into a single point of failure."""
     proxy = "services: {front: {image: haproxy}}\n"
     files = {"compose.yaml": SERVERS, "lb1/compose.yaml": proxy, "lb2/compose.yaml": proxy}
     assert programs(deployment_of([write(tmp_path, files)]))["HAProxy"] == "lb1 lb2"
 
 
 def test_argo_cd_takes_values_from_the_repository(tmp_path):
-    """The chart's defaults, which have no Sentinel, would stand for the release."""
+    """The chart's defaults, which have no Sentinel, would replace the values of the release."""
     application = (
         "apiVersion: argoproj.io/v1alpha1\nkind: Application\nmetadata: {name: redis}\n"
         "spec: {sources: [{chart: redis, helm: {valueFiles: [$values/redis/own.yaml]}}]}\n"
@@ -253,7 +253,7 @@ def test_argo_cd_takes_values_from_the_repository(tmp_path):
 
 
 @pytest.mark.parametrize(("other", "is_found"), [("mysqld", False), ("mysqld {0}", True)])
-def test_a_bootstrap_in_one_branch_is_no_error(other, is_found, tmp_path):
+def test_a_conditional_bootstrap_is_not_an_error(other, is_found, tmp_path):
     """The usual first-start check of Galera would be reported as a new cluster at each start."""
     script = f"if first_start; then mysqld {{0}}; else {other}; fi".format("--wsrep-new-cluster")
     files = SUPERVISED | {"Dockerfile": f"FROM mariadb\nCOPY galera.cnf /etc/\nCMD {script}\n"}
@@ -261,7 +261,7 @@ def test_a_bootstrap_in_one_branch_is_no_error(other, is_found, tmp_path):
 
 
 def test_the_etcd_of_another_cluster_has_no_vote(tmp_path):
-    """Three members and that of a standby cluster would be an even number."""
+    """Three members plus that of a standby cluster would be reported as an even number."""
     peers = ",".join(f"{name}=http://{name}:2380" for name in "abc")
     lists = dict.fromkeys("abc", peers) | {"d": "d=http://d:2380"}
     compose = (
@@ -320,7 +320,7 @@ SPRING = "spring:\n  redis:\n    cluster:\n      nodes: ['localhost:7000']\n"
     ],
 )
 def test_only_real_servers_are_counted(files, hosts, tmp_path):
-    """A wildcard address, a spare container, a client's settings or a sample would count."""
+    """A wildcard address, spare container, client setting or sample would count as a server."""
     assert programs(deployment_of([write(tmp_path, files)])) == hosts
 
 
@@ -340,7 +340,7 @@ Vagrant.configure("2") { |config| config.vm.provision "shell", inline: $setup }
 
 
 def test_a_longer_member_list_makes_the_reading_inconclusive(tmp_path):
-    """Two of three nodes would pass for the cluster, if the third one's file is missing."""
+    """Two of three nodes would be treated as the whole cluster if the third file is missing."""
     command = "--wsrep-cluster-address=gcomm://a,b,c"
     nodes = "".join(f"  {name}: {{image: mariadb, command: '{command}'}}\n" for name in "ab")
     summary = summarise(deployment_of([write(tmp_path, {"compose.yaml": f"services:\n{nodes}"})]))
@@ -355,8 +355,8 @@ def test_each_replica_keeps_its_priority_under_the_old_name(tmp_path):
     assert design_of(folder).redis["redis"].replica_priorities == {"near": 10, "far": 0}
 
 
-def test_targets_of_prometheus_are_no_application(tmp_path):
-    """Its URLs would draw a warning about timeouts, and replace the assumed application."""
+def test_prometheus_targets_are_not_an_application(tmp_path):
+    """Its URLs would trigger a warning about timeouts, and replace the assumed application."""
     targets = "scrape_configs:\n- static_configs:\n  - targets:\n    - redis://main:6379\n"
     folder = write(tmp_path, {"compose.yaml": SERVERS, "prometheus.yml": targets})
     assert "no-answer-timeout" not in rules(folder)
@@ -380,7 +380,7 @@ def test_an_old_group_has_the_defaults_of_its_version(tag, tries, tmp_path):
     assert (group.group_replication_member_expel_timeout == 0) == (tries == 0)
 
 
-def test_a_shell_script_is_not_blamed_as_python(tmp_path):
+def test_a_shell_script_is_not_reported_as_invalid_python(tmp_path):
     """A variable with the name of Django's setting would give "not valid Python here"."""
     script = "DATABASES=$(psql -Atc 'select 1')\nfor name in $DATABASES; do echo; done\n"
     folder = write(tmp_path, {"compose.yaml": SERVERS, "backup.sh": script})

@@ -16,7 +16,7 @@ from tests.support.config_rule_cases import CASES, SITES
 ODD = ("${A}", "#", "0", "-1", "9" * 20, "{", "}", "\n", "5s", "[a, b]", ":", "::1", "[::1]:5")
 
 
-def damaged(text: str, random: Random) -> str:
+def damage_text(text: str, random: Random) -> str:
     """Return the text with some words removed or replaced by unusual ones."""
     words = text.split(" ")
     for place in random.choices(range(len(words)), k=random.randint(1, 3)):
@@ -25,14 +25,14 @@ def damaged(text: str, random: Random) -> str:
 
 
 @pytest.mark.filterwarnings("ignore:.*using its default")
-def test_damaged_files_end_in_no_traceback() -> None:
+def test_damaged_files_cause_no_traceback() -> None:
     """A typo would hide the findings in all other files, or exhaust memory."""
     random = Random(1)
     sets = [entry for case in CASES.values() for entry in (case.bad, case.good)]
     read = 0
     for files in random.choices(sets, k=600):
         try:
-            texts = {name: damaged(text, random) for name, text in files.items()}
+            texts = {name: damage_text(text, random) for name, text in files.items()}
             configs = [entry for name, text in texts.items() for entry in parse_configs(text, name)]
         except SpecError:
             continue

@@ -54,7 +54,7 @@ PODS = {"CloudNativePG": "shop-1 shop-2 shop-3"}
 def test_inventory_rules_and_design_agree(
     name: str, hosts: dict[str, str], expected: set[str]
 ) -> None:
-    """Servers would be miscounted, or the rules would judge another system than is simulated."""
+    """Servers would be miscounted, or the rules would check a different system from the design."""
     deployment = deployment_of([DATA / name])
     assert (programs(deployment), summarise(deployment).uncertain) == (hosts, ())
     assert rules(DATA / name) == expected
@@ -95,11 +95,11 @@ def test_a_guessed_store_is_inconclusive(
     ],
 )
 def test_guesses_are_named(name: str, guess: str) -> None:
-    """A choice that decides the answer would be made in silence."""
+    """A guess that determines the result would go unreported."""
     assert guess in str(summarise(deployment_of([DATA / name]))).partition("Guessed: ")[2]
 
 
-def test_a_saved_design_still_says_what_was_guessed(
+def test_a_saved_design_records_its_guesses(
     tmp_path: Path, capsys: pytest.CaptureFixture[str]
 ) -> None:
     """A reader of the YAML alone would mistake its numbers for those of the real system."""
@@ -112,7 +112,7 @@ def test_a_saved_design_still_says_what_was_guessed(
 
 
 def test_provenance_reaches_the_json(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
-    """A script would get the numbers without the guesses; brackets in a name would be a range."""
+    """A script would get the numbers without the guesses, or brackets would be read as a range."""
     text = "[mysqld]\nserver_id = 1\nlog_bin = binlog\ninnodb_doublewrite = 0\n"
     draft = sengu.draft(write(tmp_path, {"my[1].cnf": text}))
     saved = write(tmp_path, {"saved.yaml": draft}) / "saved.yaml"
@@ -237,14 +237,14 @@ def test_containers_are_counted_by_what_they_run(kind: str, tmp_path: Path) -> N
 
 
 def test_the_rules_count_the_sentinels_of_compose(tmp_path: Path) -> None:
-    """Two containers with a quorum of two would pass, as their file has never met the other."""
+    """Two containers with a quorum of two would pass, because their file lists no peers."""
     files = COMPOSED["Dockerfile and replicas"][0]
     write(tmp_path, files | {"compose.yaml": files["compose.yaml"].replace("s: 3", "s: 2")})
     assert "too-few-sentinels-left" in rules(tmp_path)
 
 
-def test_a_development_database_is_no_cluster(tmp_path: Path) -> None:
-    """An application beside its MySQL and its test database would get a failover."""
+def test_a_development_database_is_not_a_cluster(tmp_path: Path) -> None:
+    """An application with a MySQL and a test database would be treated as a cluster."""
     text = (
         "services:\n  db: {image: mysql, command: --max-connections=9}\n  test: {image: mysql}\n"
         "  web: {image: shop, environment: ['URL=mysql://db/shop']}\n"
@@ -327,7 +327,7 @@ def test_the_production_overlay_is_applied(patch: str, tmp_path: Path) -> None:
 
 
 def test_helm_conditions_follow_the_values(tmp_path: Path) -> None:
-    """A conditional cluster would get the other branch's pods, or an unknown count no warning."""
+    """A conditional cluster would get the wrong pods, or an unknown count would go unreported."""
     template = (
         f"{CLUSTER}  {{{{- if .Values.ha }}}}\n  instances: {{{{ .Values.pods | default 3 }}}}\n"
         "  {{- else }}\n  instances: 1\n  {{- end }}\n"
@@ -381,14 +381,14 @@ def test_settings_behind_reported_outages_are_named(name: str, reported: str) ->
     assert reported in "\n".join(list_not_simulated(deployment_of([DATA / name])))
 
 
-def test_a_number_with_a_point_is_read() -> None:
+def test_a_decimal_number_is_read() -> None:
     """``"InstancePollSeconds": 2.0`` would be dropped, and the default of 5 s simulated."""
     orchestrator = design_of(DATA / "number-with-a-point").orchestrator["mysql"]
     assert orchestrator.instance_poll_seconds == 2 * 10**9
 
 
 def test_a_single_declared_sentinel_stays_single(tmp_path: Path) -> None:
-    """Two more would be assumed, and an old image would end the rule on its version in an error."""
+    """Two more would be assumed, and an old image would crash the rule that checks its version."""
     files = COMPOSED["Dockerfile and replicas"][0] | {".env": "TAG=3.2.1\n"}
     files["compose.yaml"] = files["compose.yaml"].replace("s: 3", "s: 1")
     files["watch/Dockerfile"] = files["watch/Dockerfile"].replace("QUORUM 2", "QUORUM 1")
@@ -410,7 +410,7 @@ def test_sentinels_below_their_quorum(tmp_path: Path) -> None:
     assert design.provenance and "2 more Sentinels than the 1" in design.provenance.uncertain[0]
 
 
-def test_a_template_of_services_brings_consul_template() -> None:
+def test_a_service_template_implies_consul_template() -> None:
     """The design would lack consul-template, which exits while Consul is unavailable."""
     design = design_of(DATA / "consul-template")
     assert design.names and design.names.consul_template.restart is None
@@ -458,7 +458,7 @@ def test_other_files_of_a_repository_change_nothing(tmp_path: Path) -> None:
                 "db/galera.cnf": "[mysqld]\nwsrep_cluster_address = gcomm://a,b,c\n",
                 "maxscale/run": "x",
             },
-            "that MaxScale plays no part (see maxscale/run)",
+            "that MaxScale is irrelevant (see maxscale/run)",
         ),
         (
             dict.fromkeys(
@@ -468,10 +468,10 @@ def test_other_files_of_a_repository_change_nothing(tmp_path: Path) -> None:
         ),
     ],
 )
-def test_what_a_repository_hints_at_is_a_guess(
+def test_hints_in_a_repository_are_reported_as_guesses(
     files: dict[str, str], guess: str, tmp_path: Path
 ) -> None:
-    """A program without a readable file, or two templates taken for two servers, would pass."""
+    """A program without a readable file, or templates counted as servers, would go unreported."""
     assert summarise(deployment_of([write(tmp_path, files)])).uncertain == (guess,)
 
 
@@ -563,8 +563,8 @@ def test_programs_run_where_they_are_deployed(
     assert {name: " ".join(group.hosts) for name, group in summary.programs} == hosts
 
 
-def test_two_sentinels_on_one_host_of_a_design_are_two() -> None:
-    """The rules would count a Sentinel less than the design has."""
+def test_two_sentinels_on_one_host_are_both_counted() -> None:
+    """The rules would count one Sentinel fewer than the design has."""
     values = [finding.breach.values for finding in sengu.check("deck-redis", "sentinel-2-hosts")]
     assert any("3 known - 2 on a02" in text for text in values)
     assert any("Sentinels of foo: 3 - 2 at west" in text for text in values)
@@ -581,4 +581,4 @@ def test_different_image_tags_are_a_guess(tmp_path: Path) -> None:
     """One container's version would silently apply to all."""
     folder = write(tmp_path, COMPOSED["Dockerfile and replicas"][0])
     guesses = summarise(deployment_of([folder])).guesses
-    assert "that all run Redis 7.2.4 (compose.yaml:2)" in guesses
+    assert "that all servers run Redis 7.2.4 (compose.yaml:2)" in guesses

@@ -245,7 +245,7 @@ ERRORS: Final[tuple[tuple[str, tuple[str, ...]], ...]] = (
 
 
 @cache
-def refused(sets: tuple[str, ...]) -> tuple[str, str]:
+def capture_error(sets: tuple[str, ...]) -> tuple[str, str]:
     """Return the error message for the design, and the source line that raises it."""
     try:
         parse_spec(SHOP.read_text(encoding="utf-8"), "shop.yaml", DesignSpec, sets)
@@ -266,7 +266,7 @@ def refused(sets: tuple[str, ...]) -> tuple[str, str]:
 @pytest.mark.parametrize(("text", "sets"), ERRORS)
 def test_an_inconsistency_is_reported(text: str, sets: tuple[str, ...]) -> None:
     """If this fails, an impossible design is simulated, or its author is misled."""
-    assert text in refused(sets)[0]
+    assert text in capture_error(sets)[0]
 
 
 def test_each_error_is_covered() -> None:
@@ -282,7 +282,7 @@ def test_each_error_is_covered() -> None:
         for node in ast.walk(check)
         if isinstance(node, ast.Raise) and "FieldError" in ast.unparse(node)
     }
-    assert raised == {refused(sets)[1] for _, sets in ERRORS}
+    assert raised == {capture_error(sets)[1] for _, sets in ERRORS}
 
 
 OTHERS: Final = {

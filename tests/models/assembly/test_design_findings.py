@@ -1,4 +1,4 @@
-"""The rules for configuration files hold for designs, too."""
+"""The rules for configuration files also apply to designs."""
 
 from __future__ import annotations
 
@@ -24,28 +24,34 @@ the steady state, and its Router always asks the group."""
 def test_a_design_has_the_weak_points_of_its_files(name: str) -> None:
     """The same two Sentinels would be an error in sentinel.conf, and fine in its design."""
     rule, advice = name.partition(",")[0], ADVICE[name]
-    before = {one.rule.name for one in check_design(design(advice.files))}
-    after = {one.rule.name for one in check_design(design({**advice.files, **advice.write}))}
+    before = {finding.rule.name for finding in check_design(design(advice.files))}
+    after = {
+        finding.rule.name for finding in check_design(design({**advice.files, **advice.write}))
+    }
     assert rule in before
     assert rule not in after
 
 
 def test_a_finding_names_the_line_of_the_design() -> None:
-    """Nobody would know which of several groups is meant."""
-    found = [one for one in sengu.check("deck-full") if one.rule.name == "too-few-sentinels-left"]
+    """Users could not tell which of several groups a finding refers to."""
+    found = [
+        finding
+        for finding in sengu.check("deck-full")
+        if finding.rule.name == "too-few-sentinels-left"
+    ]
     lines = sengu.Design.of("deck-full")._document.text.splitlines()
-    assert [lines[one.breach.mark.line - 1].strip() for one in found] == ["quorum: 2"] * 2
+    assert [lines[finding.breach.mark.line - 1].strip() for finding in found] == ["quorum: 2"] * 2
 
 
-def test_a_time_of_a_design_is_that_time() -> None:
-    """A second between fast checks would count as 11 days, and each such design get a warning."""
+def test_durations_in_a_design_keep_their_unit() -> None:
+    """An interval of one second would be read as 11 days, and trigger a false warning."""
     files = {
         "patroni.yml": "scope: shop\netcd3: {hosts: 'a:2379,b:2379,c:2379'}\n",
         "haproxy.cfg": "defaults\n timeout connect 4s\n timeout check 3s\nlisten shop\n"
         " option httpchk GET /primary\n default-server inter 3s fastinter 1s fall 3 port 8008\n"
         " server a 192.0.2.11:5432 check\n server b 192.0.2.12:5432 check\n",
     }
-    rules = {one.rule.name for one in check_design(design(files))}
+    rules = {finding.rule.name for finding in check_design(design(files))}
     assert "proxy-slower-than-lease" not in rules
 
 

@@ -41,7 +41,7 @@ def breaches(root: Path, version: str = "7.0.15") -> dict[str, Breach]:
     return {finding.rule.name: finding.breach for finding in findings}
 
 
-def drafted(root: Path, version: str = "7.0.15") -> sengu.Design:
+def draft_design(root: Path, version: str = "7.0.15") -> sengu.Design:
     return sengu.parse_design(sengu.draft(root, versions={"redis": version}))
 
 
@@ -65,10 +65,10 @@ def drafted(root: Path, version: str = "7.0.15") -> sengu.Design:
 def test_a_blocker_is_an_error_and_the_draft_has_no_failover(
     tmp_path: Path, rule: str, version: str, bad: dict[str, str], good: dict[str, str]
 ) -> None:
-    """A failover in seconds would be promised for Sentinels that never perform one."""
+    """A fast failover would be predicted for Sentinels that never perform one."""
     for lines, is_blocked in ((bad, True), (good, False)):
         three_hosts(tmp_path, **lines)
-        findings, design = breaches(tmp_path, version), drafted(tmp_path, version)
+        findings, design = breaches(tmp_path, version), draft_design(tmp_path, version)
         assert (rule in findings) == is_blocked
         assert "too-few-sentinels-left" not in findings
         master = design.spec.redis["shop"].master
@@ -96,14 +96,14 @@ def test_other_versions_are_not_blocked(
     tmp_path: Path, version: str, lines: dict[str, str]
 ) -> None:
     """A working deployment would be drafted without its Sentinels."""
-    assert drafted(three_hosts(tmp_path, **lines), version).spec.sentinel
+    assert draft_design(three_hosts(tmp_path, **lines), version).spec.sentinel
 
 
 def test_restrictive_acls_are_reported(tmp_path: Path) -> None:
-    """An ACL that denies Sentinel its commands would pass in silence."""
+    """An ACL that denies the commands that Sentinel needs would go unreported."""
     for rules, is_reported in (("+@all", False), ("+@all -config", True)):
         three_hosts(tmp_path, redis=f"user default on nopass ~* {rules}")
-        assert ("user" in str(drafted(tmp_path).spec.provenance.not_simulated)) == is_reported
+        assert ("user" in str(draft_design(tmp_path).spec.provenance.not_simulated)) == is_reported
 
 
 TWO_SITES = {
@@ -113,7 +113,7 @@ TWO_SITES = {
 
 
 def test_the_write_quorum_follows_from_the_sites(tmp_path: Path) -> None:
-    """A value of 1 would be advised, which saves no write while a replica is with the master."""
+    """A value of 1 would be advised, which saves no writes if a replica is at the master's site."""
     advice = breaches(write_hosts(tmp_path, TWO_SITES))["cut-off-master-takes-writes"].instead
     assert "to-write 2 " in advice
     assert advice.endswith("the loss of dc2 then stops all writes")
@@ -122,7 +122,7 @@ def test_the_write_quorum_follows_from_the_sites(tmp_path: Path) -> None:
     for value in (1, 2):
         write_hosts(tmp_path, TWO_SITES, redis=f"min-slaves-to-write {value}")
         assert ("cut-off-master-takes-writes" in breaches(tmp_path)) == (value == 1)
-        design = drafted(tmp_path)
+        design = draft_design(tmp_path)
         cut = sengu.inject(design, "cut dc1-dc2 at 60s for 3min", until="5min").milestones
         lost[value] = cut["lost_in_the_end"].iloc[0]
         trial = sengu.inject(design, "down dc2 at 60s", until="4min")
@@ -132,6 +132,6 @@ def test_the_write_quorum_follows_from_the_sites(tmp_path: Path) -> None:
 
 
 def test_a_single_replica_gets_no_write_quorum_without_a_second(tmp_path: Path) -> None:
-    """The advice would make the loss of either server an outage, without saying so."""
+    """The advice would turn the loss of either server into an outage, without a warning."""
     write_hosts(tmp_path, {"r1": HOSTS[0], "r2": HOSTS[1]})
     assert "once there are 2 replicas" in breaches(tmp_path)["cut-off-master-takes-writes"].instead

@@ -90,7 +90,7 @@ class World:
         self.board.script(ScriptedFault(kind, target, from_seconds(at_s), lasts_ns), effect)
 
     def run(self, until_s: float) -> None:
-        """Run to just after an instant."""
+        """Run until just after the given time."""
         self.kernel.run_until(from_seconds(until_s) + 1)
 
     def closed(self) -> dict[str, str]:
@@ -186,7 +186,7 @@ OPTIONS: dict[str, dict[str, object]] = {
 
 
 @pytest.mark.parametrize(("kind", "target", "lasts_s", "during", "after", "late", "events"), ROWS)
-def test_what_a_fault_does_to_a_process(
+def test_the_effect_of_each_fault_on_a_process(
     kind: str,
     target: str,
     lasts_s: float,
@@ -248,7 +248,7 @@ def test_every_row_of_the_table_is_tested() -> None:
     ],
 )
 @pytest.mark.parametrize("refuse", [False, True])
-def test_which_paths_a_cut_closes(
+def test_a_partition_blocks_the_right_paths(
     kind: str, target: str, options: dict[str, object], closed: list[str], refuse: bool
 ) -> None:
     """If this fails, a partition blocks the wrong paths, or refuses where it should drop."""
@@ -280,7 +280,7 @@ def test_slowness_and_stalls_of_a_host_add_up_and_end_exactly() -> None:
     ]
 
 
-def test_a_stall_of_unknown_length_is_as_long_as_linux_waits_for_a_command() -> None:
+def test_an_open_ended_stall_uses_the_linux_command_timeout() -> None:
     """If this fails, a stall that lasts until a crew repairs it delays no fsync."""
     world = World()
     world.order("disk-stall", "a01", 10.0, None)
@@ -479,7 +479,7 @@ def test_the_board_rejects_invalid_transitions() -> None:
 def test_an_invalid_effect_is_rejected(
     kind: str, target: str, options: dict[str, object], message: str
 ) -> None:
-    """If this fails, an option of a profile is accepted that nothing reads."""
+    """If this fails, a profile accepts an option that has no effect."""
     world = World()
     with pytest.raises(ValueError, match=message):
         effect_of("c", kind, target, world.targets, FaultOptions(**options))  # type: ignore[arg-type]

@@ -1,4 +1,4 @@
-"""Whatever a reader skips reaches the "Guessed" line, and no input escapes the limits."""
+"""Everything that a reader skips appears on the "Guessed" line, and all input is size-limited."""
 
 from __future__ import annotations
 
@@ -49,7 +49,7 @@ def with_script(directory: Path, script: str) -> Path:
         f"D=7000; if {UNKNOWN}; then OTHER=1; fi\n{WRITE}",
     ],
 )
-def test_a_script_that_is_decided_is_conclusive(script: str, tmp_path: Path) -> None:
+def test_a_fully_evaluated_script_is_conclusive(script: str, tmp_path: Path) -> None:
     """Variables would leak out of their scope, or ordinary scripts would all be inconclusive."""
     assert read(with_script(tmp_path, script))[:2] == (7000, "")
 
@@ -77,8 +77,8 @@ def test_a_script_that_is_decided_is_conclusive(script: str, tmp_path: Path) -> 
         (f"D=$(nproc)\n{WRITE}", "a placeholder"),
     ],
 )
-def test_what_a_script_leaves_open_is_reported(script: str, guess: str, tmp_path: Path) -> None:
-    """A value from an undecided branch or an unknown command would pass for a fact."""
+def test_uncertain_values_in_a_script_are_reported(script: str, guess: str, tmp_path: Path) -> None:
+    """A value from an uncertain branch or an unknown command would be treated as a fact."""
     assert guess in read(with_script(tmp_path, script))[1]
 
 
@@ -122,8 +122,8 @@ def with_task(task: str) -> dict[str, str]:
         ),
     ],
 )
-def test_what_a_playbook_leaves_open_is_reported(files, guess: str, tmp_path: Path) -> None:
-    """An unknown filter, module, fact or keyword would change a setting in silence."""
+def test_uncertain_values_in_a_playbook_are_reported(files, guess: str, tmp_path: Path) -> None:
+    """An unknown filter, module, fact or keyword would silently change a setting."""
     assert guess in read(write(tmp_path, files))[1]
 
 
@@ -140,7 +140,7 @@ def test_what_a_playbook_leaves_open_is_reported(files, guess: str, tmp_path: Pa
     ],
 )
 def test_variable_precedence_and_large_inventories(files, tmp_path: Path) -> None:
-    """A weaker variable would win, or an inventory with many other hosts would be dropped."""
+    """A lower-precedence variable would win, or an inventory with many hosts would be dropped."""
     assert read(write(tmp_path, files))[:2] == (7000, "")
 
 
@@ -151,7 +151,7 @@ def test_an_oversized_inventory_names_the_limit(tmp_path: Path) -> None:
 
 
 def test_example_values_are_a_guess(tmp_path: Path) -> None:
-    """Values of ``.env.example``, which Compose never reads, would pass for facts."""
+    """Values from ``.env.example``, which Compose never reads, would be treated as facts."""
     write(tmp_path, {"compose.yaml": compose_file(down="${D}"), ".env.example": "D=7000"})
     down_ms, uncertain, _ = read(tmp_path)
     assert (down_ms, "example values" in uncertain) == (7000, True)
@@ -164,7 +164,7 @@ def test_the_command_for_compose_file_names_no_file(tmp_path: Path) -> None:
     assert "&& docker compose config) | sengu check -" in draft
 
 
-def test_a_file_outside_is_named(tmp_path: Path) -> None:
+def test_a_file_outside_the_directory_is_reported(tmp_path: Path) -> None:
     """The result would depend on a file of this machine that the output never mentions."""
     write(tmp_path, {"local.env": f"{DOWN}=7000"})
     files = {"compose.yaml": compose_file(f"env_file: {tmp_path}/local.env", "-")}
@@ -172,7 +172,7 @@ def test_a_file_outside_is_named(tmp_path: Path) -> None:
 
 
 def test_linked_directories(tmp_path: Path) -> None:
-    """Variables behind a link would be lost, a loop would not end, or a link be ignored."""
+    """Variables behind a symlink would be lost, a loop would hang, or a link would be ignored."""
     root = write(tmp_path / "shop", playbook() | {"../common/all.yml": "down: 7000"})
     (root / "group_vars").symlink_to("../common")
     (root / "loop").symlink_to("..")
@@ -183,7 +183,7 @@ def test_linked_directories(tmp_path: Path) -> None:
 
 @pytest.mark.parametrize("function", ["listdir", "lstat"])
 def test_an_unreadable_directory_is_reported(function: str, tmp_path: Path, monkeypatch) -> None:
-    """A directory of mode 000 would be skipped in silence; one of mode 644 would end the run."""
+    """A directory with mode 000 would be skipped silently; one with mode 644 would end the run."""
     write(tmp_path, {"compose.yaml": compose_file(), "private/a.txt": ""})
     real = getattr(os, function)
 
@@ -224,8 +224,8 @@ EXCESSIVE = [
 ]
 
 
-def test_excessive_files_are_refused(tmp_path: Path) -> None:
-    """One small file in a pull request would hold a CI job, or exhaust its memory."""
+def test_oversized_files_are_refused(tmp_path: Path) -> None:
+    """One small file in a pull request would hang a CI job, or exhaust its memory."""
     for number, (name, text) in enumerate(EXCESSIVE):
         files = playbook() if name == VARIABLES else PAIRS["helm-no-is-false"].files
         write(tmp_path / str(number), files | {name: text})
@@ -247,7 +247,7 @@ def test_excessive_files_are_refused(tmp_path: Path) -> None:
 
 
 def test_a_client_replaces_assumed_timeouts(tmp_path: Path) -> None:
-    """``--set ...client=`` would lose to the timeouts that the draft only assumed."""
+    """``--set ...client=`` would be overridden by the timeouts that the draft only assumed."""
     text = sengu.draft(write(tmp_path, {"compose.yaml": compose_file()}))
     (draft := tmp_path / "draft.yaml").write_text(text)
     use = "applications.app.stores.mymaster"

@@ -19,7 +19,7 @@ from sengu.models.assembly.systems import SYSTEMS
 from sengu.models.patroni.system import PATRONI, propose_default_lease
 
 
-def design_of(text: str) -> DesignSpec:
+def draft_design(text: str) -> DesignSpec:
     return sengu.parse_design(draft_yaml(Deployment(parse_configs(text, "orders.yaml")))).spec
 
 
@@ -40,9 +40,9 @@ RESOURCES = {
 
 
 @pytest.mark.parametrize("operator", RESOURCES)
-def test_a_resource_is_the_cluster_that_its_operator_makes(operator: str) -> None:
+def test_a_resource_is_read_as_the_cluster_its_operator_creates(operator: str) -> None:
     """Users without PostgreSQL's own files would get no result, or that of another cluster."""
-    design = design_of(RESOURCES[operator])
+    design = draft_design(RESOURCES[operator])
     servers = design.postgresql["orders"]
     assert len(servers.hosts) == 3
     assert len({design.hosts[host].site for host in servers.hosts}) == 3
@@ -65,14 +65,14 @@ def test_a_single_instance_is_down_until_its_node_is_back() -> None:
     assert replaced_s < 2 * 60
 
 
-def test_the_values_of_a_chart_count_with_its_defaults() -> None:
+def test_chart_values_are_merged_with_the_defaults() -> None:
     """The chart's default of 60 s, which values files rarely mention, would be missed."""
     values = "redis:\n  architecture: replication\n  sentinel: {enabled: true, quorum: 2}\n"
-    design = design_of(values)
+    design = draft_design(values)
     assert len(design.redis["mymaster"].hosts) == 3
     assert design.sentinel["mymaster"].down_after_milliseconds == 60_000_000_000
     assert len(design.sentinel["mymaster"].processes) == 3
-    pods = design_of("cluster: {instances: 2}\n").postgresql["cluster"].hosts
+    pods = draft_design("cluster: {instances: 2}\n").postgresql["cluster"].hosts
     assert pods == ("cluster-1", "cluster-2")
 
 
@@ -81,10 +81,10 @@ def test_pods_are_in_one_zone_unless_spread() -> None:
     text = RESOURCES["CloudNativePG"].replace(ZONES, "affinity: {}")
     deployment = Deployment(parse_configs(text, "orders.yaml"))
     assert "simulated in one zone" in " ".join(list_not_simulated(deployment))
-    assert len(design_of(text).sites) == 1
+    assert len(draft_design(text).sites) == 1
 
 
-def test_pods_are_drained_and_not_logged_in_to() -> None:
+def test_pods_are_drained_instead_of_rebooted_over_ssh() -> None:
     """The runbook would contain ``ssh redis-node-0 systemctl reboot``."""
     design = sengu.parse_design(
         draft_yaml(Deployment(parse_configs("redis: {architecture: replication}\n", "values.yaml")))
@@ -110,7 +110,7 @@ def test_kubectl_output_places_the_pods() -> None:
 
 def test_an_upgrade_of_the_control_plane_is_a_fault_of_its_own() -> None:
     """An upgrade that stops the writes of untouched databases would not be simulated."""
-    design = sengu.parse_design(draft_yaml(deployment_of(**{"a.yaml": RESOURCES["Zalando"]})))
+    design = sengu.parse_design(draft_yaml(read_deployment(**{"a.yaml": RESOURCES["Zalando"]})))
     tried = {entry.name: entry.orders for entry in possible_faults(design.spec, REPAIRED_NS)}
     assert {"drain orders-0", "evict orders-0"} <= tried.keys()
     result = sengu.inject(design, [*tried["upgrade kubernetes"]], until="35min")
@@ -120,13 +120,13 @@ def test_an_upgrade_of_the_control_plane_is_a_fault_of_its_own() -> None:
     assert result.rows[0]["down_s"] == 0
 
 
-def deployment_of(**texts: str) -> Deployment:
+def read_deployment(**texts: str) -> Deployment:
     return Deployment(
         [entry for name, text in texts.items() for entry in parse_configs(text, name)]
     )
 
 
-def found_in(*texts: str) -> set[str]:
+def find_rule_names(*texts: str) -> set[str]:
     configs = [finding for text in texts for finding in parse_configs(text, "orders.yaml")]
     return {finding.rule.name for finding in check_configs(configs)}
 
@@ -143,27 +143,27 @@ PINNED = (
 
 def test_pods_that_are_pinned_to_a_zone_are_not_spread() -> None:
     """The design would survive a zone loss that the real cluster does not."""
-    design = design_of(cnpg(f"instances: 3, affinity: {{{PINNED}}}, {ZONES}"))
+    design = draft_design(cnpg(f"instances: 3, affinity: {{{PINNED}}}, {ZONES}"))
     assert {entry.site for entry in design.hosts.values() if entry.pod} == {"a"}
 
 
 def test_surplus_pods_share_zones() -> None:
     """Five pods would get five zones instead of three."""
-    assert len(design_of(cnpg(f"instances: 5, {ZONES}")).sites) == 3
+    assert len(draft_design(cnpg(f"instances: 5, {ZONES}")).sites) == 3
 
 
 def test_values_may_repeat_the_default_of_their_chart() -> None:
     """Pods that the values keep in three zones would be simulated in one."""
     values = "cluster: {instances: 3, affinity: {topologyKey: topology.kubernetes.io/zone}}\n"
-    assert len(design_of(values).sites) == 3
+    assert len(draft_design(values).sites) == 3
 
 
-def test_options_are_read_where_the_resource_has_them() -> None:
-    """An old way to ask for synchronous replicas would be simulated as none."""
+def test_options_are_read_from_any_location_in_the_resource() -> None:
+    """A legacy setting for synchronous replicas would be ignored."""
     settings = (
         "instances: 3, maxSyncReplicas: 1, stopDelay: 60, primaryLease: {leaseDurationSeconds: 9}"
     )
-    cluster = design_of(cnpg(settings)).cloudnative_pg["orders"]
+    cluster = draft_design(cnpg(settings)).cloudnative_pg["orders"]
     assert (cluster.stop_delay, cluster.lease_duration) == (60 * 10**9, 9 * 10**9)
     assert cluster.synchronous is not None
     assert cluster.synchronous.data_durability == "preferred"
@@ -199,9 +199,9 @@ BUDGET = HEAD.format("policy/v1", "PodDisruptionBudget") + (
     ],
 )
 def test_findings_in_manifests(rule: str, expected: list[str], right: list[str]) -> None:
-    """A problem would first show in an outage, or be reported for correct files."""
-    assert rule in found_in(*expected)
-    assert rule not in found_in(*right)
+    """A problem would go unnoticed until an outage, or be reported for correct files."""
+    assert rule in find_rule_names(*expected)
+    assert rule not in find_rule_names(*right)
 
 
 @pytest.mark.parametrize(
@@ -209,7 +209,7 @@ def test_findings_in_manifests(rule: str, expected: list[str], right: list[str])
 )
 def test_no_replica_is_assumed_beside_a_single_pod(text: str) -> None:
     """A single pod would appear to fail over."""
-    assert [entry.pod for entry in design_of(text).hosts.values()].count(True) == 1
+    assert [entry.pod for entry in draft_design(text).hosts.values()].count(True) == 1
 
 
 SETTINGS = HEAD.format("v1", "ConfigMap") + (
@@ -223,9 +223,9 @@ STATEFUL_SET = HEAD.format("apps/v1", "StatefulSet") + (
 )
 
 
-def test_a_stateful_set_says_how_many_pods_read_a_config_map() -> None:
+def test_a_stateful_set_determines_how_many_pods_read_a_config_map() -> None:
     """The output of Helm and Kustomize would be simulated on invented hosts."""
-    text = draft_yaml(deployment_of(**{"a.yaml": SETTINGS, "b.yaml": STATEFUL_SET}))
+    text = draft_yaml(read_deployment(**{"a.yaml": SETTINGS, "b.yaml": STATEFUL_SET}))
     design, pods = sengu.parse_design(text).spec, tuple(f"orders-{entry}" for entry in range(4))
     assert design.redis["shop"].hosts == tuple(design.sentinel["shop"].processes.values()) == pods
     assert design.redis["shop"].min_replicas_to_write == 1
@@ -245,7 +245,7 @@ def test_a_stateful_set_says_how_many_pods_read_a_config_map() -> None:
 )
 def test_values_are_read_inside_a_release(text: str) -> None:
     """Deployments with Flux or Argo CD, which have no values file, would not be read."""
-    assert design_of(text).redis["mymaster"].master == "orders-redis-node-0"
+    assert draft_design(text).redis["mymaster"].master == "orders-redis-node-0"
 
 
 def test_skipped_kinds_are_reported_once(tmp_path: Path) -> None:
@@ -278,7 +278,7 @@ def test_kubectl_output_gives_names_primary_and_operator() -> None:
     )
     nodes = "NAME  STATUS  ZONE\nn1  Ready  eu-a\nn2  Ready  eu-b\nn3  Ready  eu-b\n"
     files = {"a.yaml": cnpg("instances: 2"), "pods": pods, "nodes": nodes}
-    design = sengu.parse_design(draft_yaml(deployment_of(**files))).spec
+    design = sengu.parse_design(draft_yaml(read_deployment(**files))).spec
     assert design.postgresql["orders"].primary == "orders-7"
     assert design.postgresql["orders"].replicas == ("orders-4",)
     (operator,) = design.cloudnative_pg["orders"].operator
@@ -286,9 +286,9 @@ def test_kubectl_output_gives_names_primary_and_operator() -> None:
 
 
 def test_the_hook_of_a_chart_makes_a_drain_cheap() -> None:
-    """A drain would cost the chart's minute, as the loss of a node does."""
+    """A drain would cause a minute of downtime, like the loss of a node."""
     design = sengu.parse_design(
-        draft_yaml(deployment_of(**{"v.yaml": "sentinel: {enabled: true}"}))
+        draft_yaml(read_deployment(**{"v.yaml": "sentinel: {enabled: true}"}))
     )
     drained, lost = (
         sengu.inject(design, f"{kind} redis-node-0 at 60s for 2min", until="5min").rows[0]
@@ -301,7 +301,7 @@ def test_the_hook_of_a_chart_makes_a_drain_cheap() -> None:
 def test_proposed_changes_are_expressible_in_a_manifest() -> None:
     """`improve` would propose a replica on a given host, or a watchdog for a pod."""
     for text in (cnpg("instances: 2"), ZALANDO):
-        design = design_of(text)
+        design = draft_design(text)
         changes = [
             entry
             for system in SYSTEMS
@@ -322,10 +322,10 @@ def test_every_command_accepts_a_manifest(tmp_path: Path) -> None:
     assert (design.name, len(design.spec.postgresql["orders"].hosts)) == ("two", 2)
 
 
-def test_an_operators_budget_holds_a_second_drain_until_a_replica_is_back() -> None:
+def test_a_disruption_budget_delays_a_second_drain() -> None:
     """Draining quickly would show an outage that the disruption budget prevents."""
     drains = ["drain orders-0 at 60s for 2min", "drain orders-1 at 90s for 2min"]
-    design = sengu.parse_design(draft_yaml(deployment_of(**{"a.yaml": ZALANDO})))
+    design = sengu.parse_design(draft_yaml(read_deployment(**{"a.yaml": ZALANDO})))
     assert sengu.inject(design, drains, until="10min").rows[0]["down_s"] < 15
 
 
@@ -334,7 +334,7 @@ def test_a_runbook_switches_over_and_lifts_a_single_instances_budget() -> None:
     two, entry = (
         str(
             sengu.plan(
-                sengu.parse_design(draft_yaml(deployment_of(**{"a.yaml": text}))),
+                sengu.parse_design(draft_yaml(read_deployment(**{"a.yaml": text}))),
                 hosts=["orders-1"],
                 trials=1,
             )
@@ -350,9 +350,9 @@ def test_a_runbook_switches_over_and_lifts_a_single_instances_budget() -> None:
     )
 
 
-def test_a_long_lease_is_proposed_to_be_shorter_in_the_operators_words() -> None:
+def test_a_shorter_lease_is_proposed_with_the_operators_option() -> None:
     """`improve` would not propose a shorter lease, although each failover waits for it."""
-    design = design_of(RESOURCES["Crunchy Data"])
+    design = draft_design(RESOURCES["Crunchy Data"])
     (change,) = propose_default_lease(design, PATRONI)
     assert "leaderLeaseDurationSeconds" in change.text
     assert "patroni.orders.ttl=30s" in change.settings
@@ -361,7 +361,7 @@ def test_a_long_lease_is_proposed_to_be_shorter_in_the_operators_words() -> None
 def test_values_that_the_chart_drops_are_reported_and_not_simulated() -> None:
     """The cluster would look synchronous and safe from split brain, although it is neither."""
     values = "cluster: {instances: 3, smartShutdownTimeout: 0, maxSyncReplicas: 1, stopDelay: 60}\n"
-    cluster = design_of(values).cloudnative_pg["cluster"]
+    cluster = draft_design(values).cloudnative_pg["cluster"]
     assert (cluster.smart_shutdown_timeout, cluster.synchronous) == (180 * 10**9, None)
     assert (cluster.stop_delay, cluster.primary_update_method) == (60 * 10**9, "switchover")
     findings = check_configs(parse_configs(values, "values.yaml"))
@@ -374,7 +374,7 @@ def test_values_that_the_chart_drops_are_reported_and_not_simulated() -> None:
 @pytest.mark.parametrize(("patroni", "mib"), [("{}", 32), ("{maximum_lag_on_failover: 0}", 0)])
 def test_zalando_promotes_a_replica_with_the_lag_that_spilo_allows(patroni: str, mib: int) -> None:
     """With Patroni's own 1 MiB, a failover that loses up to 32 MiB would seem impossible."""
-    design = design_of(ZALANDO.replace(": 2", f": 2, patroni: {patroni}"))
+    design = draft_design(ZALANDO.replace(": 2", f": 2, patroni: {patroni}"))
     assert design.patroni["orders"].maximum_lag_on_failover == mib * 2**20
 
 
@@ -383,23 +383,25 @@ def test_the_role_of_a_pod_may_be_in_any_column(columns: str) -> None:
     """The guide's command lists the role labels of three operators, and two are empty."""
     table = f"NAME  IP  NODE  ROLE  SPILO-ROLE  ROLE\norders-1  10.0.0.1  n1  {columns}\n"
     table += "orders-0  10.0.0.2  n2  replica\n"
-    design = sengu.parse_design(draft_yaml(deployment_of(**{"a.yaml": ZALANDO, "pods.txt": table})))
+    design = sengu.parse_design(
+        draft_yaml(read_deployment(**{"a.yaml": ZALANDO, "pods.txt": table}))
+    )
     assert design.spec.postgresql["orders"].primary == "orders-1"
 
 
 def test_psql_in_a_pod_names_its_user() -> None:
     """Spilo's container runs as root, so the printed command would fail."""
-    design = sengu.parse_design(draft_yaml(deployment_of(**{"a.yaml": ZALANDO})))
+    design = sengu.parse_design(draft_yaml(read_deployment(**{"a.yaml": ZALANDO})))
     command = CommandRewriter(design, None)("ssh orders-0 runuser -u postgres psql")
     assert command == "kubectl exec -i orders-0 -- psql -U postgres"
 
 
 @pytest.mark.parametrize(("version", "grace_s"), [("v1.31.4-eks-2d5f260", 40), ("v1.32.0", 50)])
 def test_the_version_of_the_nodes_decides_the_grace_period(version: str, grace_s: int) -> None:
-    """A lost node of an older cluster would cost 10 s too much."""
+    """The loss of a node in an older cluster would cause 10 s too much downtime."""
     nodes = f"NAME  STATUS  VERSION  ZONE\nn1  Ready  {version}  a\n"
     files = {"a.yaml": cnpg("instances: 3"), "nodes.txt": nodes}
-    kubernetes = sengu.parse_design(draft_yaml(deployment_of(**files))).spec.kubernetes
+    kubernetes = sengu.parse_design(draft_yaml(read_deployment(**files))).spec.kubernetes
     assert kubernetes is not None
     assert kubernetes.node_monitor_grace_period == grace_s * 10**9
 

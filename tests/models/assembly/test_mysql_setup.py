@@ -20,7 +20,7 @@ def write(folder: Path, files: dict[str, str]) -> None:
         (folder / name).write_text(text)
 
 
-def design_of(folder: Path) -> DesignSpec:
+def draft_design(folder: Path) -> DesignSpec:
     return sengu.parse_design(sengu.draft(folder)).spec
 
 
@@ -56,18 +56,18 @@ def test_a_failover_script_does_not_change_the_source(tmp_path: Path) -> None:
     """The server that a drill promotes would be simulated as the first source."""
     scripts = {"setup.sh": "S=b\n" + follow("a", "$S") + follow("c", "$S")}
     write(tmp_path, {"compose.yaml": compose(), "failover.sh": follow("c", "a"), **scripts})
-    assert design_of(tmp_path).mysql["mysql"].master == "b"
+    assert draft_design(tmp_path).mysql["mysql"].master == "b"
     assert "source" not in guesses(tmp_path)
 
 
 def test_two_sources_are_reported(tmp_path: Path) -> None:
-    """A source-source pair would pass for a source with its replica."""
+    """A source-source pair would be mistaken for a source with its replica."""
     write(tmp_path, {"compose.yaml": compose(), "up.sh": follow("a", "b") + follow("b", "a")})
     assert "with a as the only source" in summarise(deployment_of([tmp_path])).inconclusive_reason
 
 
 def test_interleaved_keys_imply_two_sources(tmp_path: Path) -> None:
-    """A pair that is joined by hand would pass for a source with its replica."""
+    """A pair that is joined manually would be mistaken for a source with its replica."""
     options = "[mysqld]\nserver-id={0}\nauto_increment_increment=2\nauto_increment_offset={0}\n"
     write(tmp_path, {f"db{number}.cnf": options.format(number) for number in (1, 2)})
     assert "several MySQL sources" in summarise(deployment_of([tmp_path])).inconclusive_reason
@@ -83,7 +83,7 @@ CHANGE MASTER TO MASTER_HOST='a', MASTER_DELAY=60;
 END
 done"""
     write(tmp_path, {"compose.yaml": compose(), "up.sh": script})
-    spec = design_of(tmp_path).mysql["mysql"]
+    spec = draft_design(tmp_path).mysql["mysql"]
     assert spec.rpl_semi_sync_master_enabled
     assert spec.read_only == "replicas"
     assert not rules(tmp_path)
@@ -105,13 +105,13 @@ def test_mysql_shell_makes_a_group_of_all_servers(tmp_path: Path, name: str, tex
         "Group Replication": "a b c",
         "MySQL Router": "r",
     }
-    assert design_of(tmp_path).group_replication["mysql"].group_replication_member_expel_timeout > (
-        19 * 10**6
-    )
+    assert draft_design(tmp_path).group_replication[
+        "mysql"
+    ].group_replication_member_expel_timeout > (19 * 10**6)
     assert not rules(tmp_path)
 
 
-def test_a_replica_set_is_no_group(tmp_path: Path) -> None:
+def test_a_replica_set_is_not_a_group(tmp_path: Path) -> None:
     """Its Router would turn asynchronous replication into Group Replication."""
     router = "r: {image: mysql/mysql-router, environment: {MYSQL_HOST: a}}"
     write(tmp_path, {"compose.yaml": compose(router), "up.js": "dba.createReplicaSet('x')"})
@@ -131,7 +131,7 @@ INSERT INTO scheduler (id, filename) VALUES (1, 'check');
     servers = compose("p: {image: proxysql/proxysql}", flags="--wsrep-on=ON")
     text = f"mysql -P6032 <<END\n{sql}END\n" if name == "up.sh" else sql
     write(tmp_path, {"compose.yaml": servers, name: text})
-    spec = design_of(tmp_path).proxysql["mysql"]
+    spec = draft_design(tmp_path).proxysql["mysql"]
     assert (spec.hosts, spec.max_writers, spec.weights["b"]) == (("p",), 2, 9)
     assert spec.monitor_galera_healthcheck_max_timeout_count == 7
     assert f"{name}: scheduler" in list_not_simulated(deployment_of([tmp_path]))
@@ -141,12 +141,12 @@ def test_proxysql_without_settings_is_simulated_with_guesses(tmp_path: Path) -> 
     """Clients would bypass a proxy that the Compose file declares."""
     servers = compose("p: {image: proxysql/proxysql}")
     write(tmp_path, {"compose.yaml": servers, "up.sh": follow("b", "a")})
-    assert design_of(tmp_path).proxysql["mysql"].hosts == ("p",)
+    assert draft_design(tmp_path).proxysql["mysql"].hosts == ("p",)
     assert "replicas are read-only" in guesses(tmp_path)
     assert "ProxySQL follows the writer" in guesses(tmp_path)
 
 
-def test_the_backend_of_orchestrator_is_no_replica(tmp_path: Path) -> None:
+def test_the_orchestrator_backend_is_not_a_replica(tmp_path: Path) -> None:
     """Orchestrator would promote its own database."""
     manager = "o: {image: openarkcode/orchestrator}"
     write(tmp_path, {"compose.yaml": compose(manager, "meta: {image: 'mysql:8.0'}")})
@@ -161,13 +161,13 @@ def test_garbd_in_a_container_only_votes(tmp_path: Path, variable: str, garbd: s
     """An arbitrator would hold data, or its vote would be missing."""
     node = f"{{image: mariadb, environment: {{{variable}}}}}"
     write(tmp_path, {"compose.yaml": f"services:\n  a: {node}\n  b: {node}\n  g: {{{garbd}}}"})
-    spec = design_of(tmp_path).galera["mysql"]
+    spec = draft_design(tmp_path).galera["mysql"]
     assert (spec.members, spec.garbd) == (("a", "b"), ("g",))
     assert "even-number-of-nodes" not in rules(tmp_path)
 
 
-def test_php_ini_is_no_option_file() -> None:
-    """A PHP application would bring a MySQL server into the design."""
+def test_php_ini_is_not_an_option_file() -> None:
+    """A PHP application would add a MySQL server to the design."""
     assert program_of("[PHP]\nengine = On\n[mysqlnd]\nmysqlnd.debug = 0\n", "php.ini") is None
 
 
@@ -177,15 +177,15 @@ def test_fixed_hostgroups_are_reported() -> None:
     assert "mysql_galera_hostgroups" in "; ".join(summary.guesses)
 
 
-def test_an_unrelated_database_is_no_replica(tmp_path: Path) -> None:
-    """Beside a proxy, the database of a monitoring tool would be promoted."""
+def test_an_unrelated_database_is_not_a_replica(tmp_path: Path) -> None:
+    """With a proxy in the deployment, the database of a monitoring tool would be promoted."""
     extra = ("p: {image: proxysql}", "z: {image: mysql}", "t: {image: percona/percona-toolkit}")
     write(tmp_path, {"compose.yaml": compose(*extra), "up.sh": follow("b", "a")})
     assert programs(tmp_path)["MySQL replication"] == "a c b"
 
 
 def test_two_shards_are_inconclusive(tmp_path: Path) -> None:
-    """Two pairs would pass for one source with three replicas."""
+    """Two pairs would be mistaken for one source with three replicas."""
     servers = compose("d: {image: mysql, command: --server-id=4}")
     write(tmp_path, {"compose.yaml": servers, "up.sh": follow("b", "a") + follow("d", "c")})
     assert summarise(deployment_of([tmp_path])).uncertain

@@ -12,7 +12,7 @@ CONSUL = {"servers": ["lb1", "lb2", "db1"]}
 
 
 def test_consul_and_keepalived_can_be_combined() -> None:
-    """If this fails, a design with both ends in a traceback."""
+    """If this fails, a design that has both causes a traceback."""
     assert failures(PAIR.set("consul", CONSUL)) == 0
 
 
@@ -28,7 +28,7 @@ def test_a_track_script_must_name_a_local_program(other: str) -> None:
         PAIR.set("consul", CONSUL).set("keepalived.shop-address.track-script.haproxy.of", other)
 
 
-def test_a_sentinel_is_no_server_of_its_group() -> None:
+def test_a_sentinel_is_not_a_server_of_its_group() -> None:
     """If this fails, a script that checks the role on a host without Redis ends in a traceback."""
     with_sentinels = PAIR.set("sentinel.cart.processes", {"s1": "lb1", "s2": "lb2", "s3": "db1"})
     with pytest.raises(sengu.SpecError, match="nothing called 'cart' runs on lb1, lb2"):

@@ -191,15 +191,15 @@ def test_instances_are_on_their_hosts(tmp_path: Path, case: str) -> None:
 def test_other_stores_are_a_stated_approximation(
     tmp_path: Path, store: str, name: str, members: str
 ) -> None:
-    """The answer would pass for one about ZooKeeper, or have other voters."""
+    """The result would appear to be about ZooKeeper itself, or would have the wrong voters."""
     reading = Reading(tmp_path, servers(store))
     assert reading.hosts == PATRONI | {name: members}
     assert reading.design.etcd and " ".join(reading.design.etcd.members) == members
     assert name in reading.summary.uncertain[0]
 
 
-def test_poolers_behind_haproxy_are_no_servers(tmp_path: Path) -> None:
-    """PgBouncers would count as replicas, and a right check be called wrong."""
+def test_poolers_behind_haproxy_are_not_servers(tmp_path: Path) -> None:
+    """PgBouncers would count as replicas, and a correct check would be reported as wrong."""
     pool = "listen db\n server a pgbouncer1:6432 check\n server b pgbouncer2:6432 check\n"
     reading = Reading(tmp_path, servers() | {"haproxy.cfg": pool})
     assert reading.hosts == WITH_ETCD
@@ -234,7 +234,7 @@ def section(name: str, *hosts: str) -> str:
 
 
 def test_writes_go_only_to_the_servers_that_a_section_lists(tmp_path: Path) -> None:
-    """Writes would be spread over read-only replicas, or take the section of the readers."""
+    """Writes would be spread over read-only replicas, or use the section for reads."""
     proxy = {"haproxy.cfg": section("read", "db2") + section("write", "db1")}
     design = deployments.design_of(deployments.write(tmp_path, REPLICATION | proxy))
     assert design.applications["app"].stores["mysql"].haproxy == "write"
@@ -259,7 +259,7 @@ def test_proxies_with_different_checks_are_reported(tmp_path: Path) -> None:
     ids=["HAProxy", "keepalived"],
 )
 def test_master_master_clients_bypass_the_proxy(front: dict[str, str], tmp_path: Path) -> None:
-    """Writes would go to the server that the design makes a replica: down without any fault."""
+    """Writes would go to the simulated replica, causing downtime without any fault."""
     script = "".join(
         f"mysql -h {host} -e \"CHANGE MASTER TO MASTER_HOST='{source}'\"\n"
         for host, source in (("db1", "db2"), ("db2", "db1"))

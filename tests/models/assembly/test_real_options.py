@@ -19,7 +19,7 @@ ENGINES = ("naive", "fast", "audit")
 NAME = "master.foo-redis.service.dc1.consul"
 
 
-def _lost_at_a_power_loss(appendfsync: str) -> float:
+def _count_writes_lost_at_power_off(appendfsync: str) -> float:
     options = RedisSpec.model_validate({"appendonly": True, "appendfsync": appendfsync})
     world = RedisWorld(1, options, boot_s=5.0)
     world.run(100.0)
@@ -30,10 +30,10 @@ def _lost_at_a_power_loss(appendfsync: str) -> float:
 
 def test_appendfsync_bounds_the_loss_at_a_power_failure() -> None:
     """The safest setting would lose as many writes as the others."""
-    everysec = _lost_at_a_power_loss("everysec")
+    everysec = _count_writes_lost_at_power_off("everysec")
     assert 0 < everysec <= RATE_PER_S
-    assert _lost_at_a_power_loss("always") == 0
-    assert _lost_at_a_power_loss("no") == pytest.approx(30 * everysec)
+    assert _count_writes_lost_at_power_off("always") == 0
+    assert _count_writes_lost_at_power_off("no") == pytest.approx(30 * everysec)
 
 
 @pytest.mark.parametrize("engine", ENGINES)
@@ -78,7 +78,7 @@ def test_super_read_only_is_refused_where_unsupported() -> None:
         ("new", {"allow-stale": False}, 0),
     ],
 )
-def test_allow_stale_decides_for_how_long_names_survive_the_leader(
+def test_allow_stale_sets_how_long_names_resolve_without_a_leader(
     era: Era, options: dict[str, object], answers_s: int
 ) -> None:
     """Without a leader, Consul would answer queries that it really rejects, or the reverse."""

@@ -78,14 +78,14 @@ def test_live_objects_as_json(tmp_path: Path) -> None:
     assert "assumed to configure" not in sengu.draft(tmp_path / "source")
 
 
-def test_rendered_compose_beats_its_source(tmp_path, monkeypatch) -> None:
-    """The exact output would lose to the source that sengu reads incompletely."""
+def test_rendered_compose_overrides_its_source(tmp_path, monkeypatch) -> None:
+    """The exact output would be overridden by the source, which sengu reads incompletely."""
     rendered = (RENDERED / "compose-include.txt").read_text()
     monkeypatch.chdir(write(tmp_path, PAIRS["compose-include"].files | {"out.yaml": rendered}))
     assert read(".") == read("out.yaml")
 
 
-def test_a_reply_of_redis_is_not_its_file(tmp_path: Path) -> None:
+def test_redis_cli_output_is_not_read_as_redis_conf(tmp_path: Path) -> None:
     """The output of ``CONFIG GET`` would be read as a redis.conf with every switch on."""
     write(tmp_path, {"reply.txt": "port\n6379\nappendonly\nno\nappendfsync\neverysec\n"})
     with pytest.raises(sengu.SpecError, match="output of redis-cli"):

@@ -1,4 +1,4 @@
-"""The tables of what the real programs decide."""
+"""The tables that map the decision logic of the real programs to the models."""
 
 from __future__ import annotations
 
@@ -8,9 +8,9 @@ from tests.validation.real_programs.source_rules import VERSIONS, read_rules
 
 
 @pytest.mark.parametrize("program", VERSIONS)
-def test_each_function_has_its_place_or_a_reason(program: str) -> None:
-    """If this fails, a table names what the model no longer has, or leaves something out unsaid."""
+def test_each_function_is_modelled_or_explained(program: str) -> None:
+    """If this fails, a table names code that no longer exists, or omits a rule without a reason."""
     rules = read_rules(program)
-    assert len({(one.file, one.function) for one in rules}) == len(rules) > 20
-    assert [one.function for one in rules if one.model and not one.exists] == []
-    assert [one.function for one in rules if not one.model and not one.remark] == []
+    assert len({(rule.file, rule.function) for rule in rules}) == len(rules) > 20
+    assert [rule.function for rule in rules if rule.model and not rule.exists] == []
+    assert [rule.function for rule in rules if not rule.model and not rule.remark] == []

@@ -29,7 +29,7 @@ def config_map(name: str, files: dict[str, str]) -> str:
     return resource("ConfigMap", name, "data:\n" + "\n".join(entries))
 
 
-def mounting(image: str, name: str, path: str, extra: str = "") -> str:
+def container_with_mount(image: str, name: str, path: str, extra: str = "") -> str:
     container = f"name: main, image: '{image}', volumeMounts: [{{name: c, mountPath: {path}}}]"
     volume = f"name: c, configMap: {{name: {name}}}"
     return f"containers: [{{{container}, {extra}}}], volumes: [{{{volume}}}]"
@@ -68,7 +68,7 @@ GALERA = "[galera]\nwsrep_on=ON\nwsrep_cluster_address=gcomm://peers.default.svc
 REDIS = "containers: [{{name: main, image: 'redis:7.2.4', command: [redis-server, {}]}}]"
 WATCH = "sentinel monitor shop cache 6379 2\nsentinel down-after-milliseconds shop 4000"
 SENTINELS = config_map("watch", {"s.conf": WATCH}) + workload(
-    "watch", 3, mounting("redis", "watch", "/c", "command: [redis-sentinel, /c/s.conf]")
+    "watch", 3, container_with_mount("redis", "watch", "/c", "command: [redis-sentinel, /c/s.conf]")
 )
 PAIR = {
     "master/all.yaml": workload("cache-master", 1, REDIS.format("--port, '6379'"), "Deployment")
@@ -94,7 +94,9 @@ CASES = {
     "an init container picks the file": ({"a.yaml": BY_ORDINAL}, {"MySQL replication": THREE}),
     "a hand-made ConfigMap, and a headless Service": (
         {
-            "a.yaml": workload("db", 3, mounting("mariadb:11.4", "by-hand", "/etc/mysql/conf.d"))
+            "a.yaml": workload(
+                "db", 3, container_with_mount("mariadb:11.4", "by-hand", "/etc/mysql/conf.d")
+            )
             + service("peers", "db"),
             "galera.cnf": GALERA,
         },
@@ -136,7 +138,12 @@ CASES = {
             "pg.yaml": workload("pg", 2, PATRONI),
             "kv.yaml": workload("kv", 3, ETCD) + service("kv", "kv"),
             "lb.yaml": config_map("lb", {"haproxy.cfg": HAPROXY})
-            + workload("lb", 2, mounting("haproxy", "lb", "/usr/local/etc/haproxy"), "Deployment"),
+            + workload(
+                "lb",
+                2,
+                container_with_mount("haproxy", "lb", "/usr/local/etc/haproxy"),
+                "Deployment",
+            ),
         },
         {"Patroni": "pg-0 pg-1", "etcd": "kv-0 kv-1 kv-2", "HAProxy": "lb-0 lb-1"},
     ),
@@ -240,14 +247,14 @@ def test_the_settings_of_a_pod_keep_their_lines(tmp_path: Path) -> None:
 
 
 def test_the_choice_among_clusters_is_reported(tmp_path: Path) -> None:
-    """Examples in several folders would be added up to one cluster."""
+    """Examples in several directories would be merged into one cluster."""
     sharded = workload("db", 3, REDIS.format("--cluster-enabled, 'yes'"))
     programs, guesses, _ = read(tmp_path, PAIR | {"sharded/a.yaml": sharded})
     assert programs == {"Redis Cluster": THREE} and "intended one, not cache-master" in guesses
 
 
-def test_independent_pods_are_no_certain_replicas(tmp_path: Path) -> None:
-    """Three servers that know nothing of each other would pass for a master with replicas."""
+def test_independent_pods_are_only_guessed_to_be_replicas(tmp_path: Path) -> None:
+    """Three independent servers would be mistaken for a master with replicas."""
     guesses = read(tmp_path, {"a.yaml": workload("db", 3, REDIS.format("--port, '6379'"))})[1]
     assert "UNCERTAIN that db-0 has replicas" in guesses
 
@@ -279,7 +286,7 @@ def test_templates_are_rendered_like_helm(template: str, output: str, tmp_path: 
     ],
     ids=["recursion", "loops", "open tags", "spaces"],
 )
-def test_rendering_ends(template: str, tmp_path: Path) -> None:
+def test_rendering_terminates(template: str, tmp_path: Path) -> None:
     """A broken template would hang the whole run."""
     (tmp_path / "values.yaml").write_text("n: 2\n")
     assert len(render(template, str(tmp_path / "templates/a.yaml")) or ()) < 2
@@ -297,8 +304,8 @@ def test_an_init_container_that_only_writes_a_file_counts(tmp_path):
     assert "down-after-milliseconds: 4s" in design
 
 
-def test_a_redis_without_a_role_is_no_replica(tmp_path):
-    """A development server beside ``cache-primary`` would count as a further replica."""
+def test_a_redis_without_a_role_is_not_a_replica(tmp_path):
+    """A development server next to ``cache-primary`` would count as another replica."""
     roles = {"cache-primary": "--port, '6379'", "cache": "--port, '6379'"}
     roles["cache-replica"] = "--replicaof, cache-primary-0, '6379'"
     text = "".join(workload(name, 1, REDIS.format(flags)) for name, flags in roles.items())

@@ -22,7 +22,7 @@ from sengu.sim.engine import Kernel
 
 
 class Shard(ManagerOf[Store]):
-    """The manager of one shard, in which a majority of the cluster's nodes promotes."""
+    """The manager of one shard, where promotion needs a majority of the cluster's nodes."""
 
     def would_promote(self, replica: Server, without: str) -> bool:
         return len(_NODES) > 2
@@ -60,7 +60,7 @@ def test_several_stores_can_share_their_managers(monkeypatch: pytest.MonkeyPatch
 
 
 def test_manual_failover_has_no_detection_time() -> None:
-    """If this fails, an outage would be given time for a failure detector that does not exist."""
+    """If this fails, an outage is attributed to a failure detector that does not exist."""
     design, calm = sengu.design("deck-full-manual").spec, sengu.profile("no-faults").spec
     world = building.build_world(design, calm, Kernel(), traced=False)
     assert {manager.detection_ns for manager in world.managers.values()} == {0}

@@ -35,31 +35,32 @@ WRITE_OUT = [
 ]
 
 
-def evaluated(script, mounts=()):
+def evaluate_script(script, mounts=()):
     shell = Shell({"ROLE": "replica"}, Files(read_text_or_empty, [*mounts]))
     shell.run(lines_at(script, Mark("setup.sh", 1, 1), numbered=True))
     return shell
 
 
-def started(script, mounts=()):
-    commands = evaluated(script, mounts).commands
+def started_commands(script, mounts=()):
+    commands = evaluate_script(script, mounts).commands
     return [(c.host, " ".join(span.text for span in c.spans)) for c in commands]
 
 
 @pytest.mark.skipif(not shutil.which("bash"), reason="needs bash")
 @pytest.mark.parametrize("script", WRITE_OUT)
-def test_files_are_those_that_bash_writes(script, tmp_path):
+def test_written_files_match_bash(script, tmp_path):
     """A design would have settings that the deployment does not have."""
     environment = {"ROLE": "replica", "PATH": "/usr/bin:/bin"}
     subprocess.run([shutil.which("bash"), "-c", script], cwd=tmp_path, env=environment, check=True)
     assert (
-        join_lines(evaluated(script).files.written["/out"]) + "\n" == (tmp_path / "out").read_text()
+        join_lines(evaluate_script(script).files.written["/out"]) + "\n"
+        == (tmp_path / "out").read_text()
     )
 
 
-def test_a_written_line_keeps_its_place():
+def test_a_written_line_keeps_its_source_position():
     """A finding would point to the wrong line of the script."""
-    written = evaluated("cat > a <<EOF\none\ntwo\nEOF\necho three >> a").files.written["/a"]
+    written = evaluate_script("cat > a <<EOF\none\ntwo\nEOF\necho three >> a").files.written["/a"]
     assert [line.mark.line for line in written] == [2, 3, 5]
 
 
@@ -77,17 +78,17 @@ def test_a_written_line_keeps_its_place():
     ],
 )
 def test_commands_are_recorded_with_their_host(script, commands):
-    """A command behind a wrapper would be missed, or an unknown value taken for a real one."""
-    assert started(script) == commands
+    """A command behind a wrapper would be missed, or an unknown value mistaken for a real one."""
+    assert started_commands(script) == commands
 
 
 def test_only_mounted_files_are_read_and_none_is_written(tmp_path):
-    """A script in a foreign repository could copy any file into a design, or change one."""
+    """A script in an untrusted repository could copy any file into a design, or modify one."""
     (tmp_path / "in").mkdir()
     (tmp_path / "in" / "a").write_text("inside\n")
     (tmp_path / "secret").write_text("outside\n")
     script = f"cat /m/a /m/../secret {tmp_path}/secret > /m/b; echo x > /m/a; touch {tmp_path}/c"
-    shell = evaluated(script, [("/m", str(tmp_path / "in"))])
+    shell = evaluate_script(script, [("/m", str(tmp_path / "in"))])
     assert join_lines(shell.files.written["/m/b"]) == "inside"
     assert sorted(path.name for path in tmp_path.rglob("*")) == ["a", "in", "secret"]
     assert (tmp_path / "in" / "a").read_text() == "inside\n"
@@ -108,7 +109,7 @@ def test_only_mounted_files_are_read_and_none_is_written(tmp_path):
 )
 def test_work_is_bounded(script):
     """One script would hang `sengu .`, or exhaust its memory."""
-    shell = evaluated(script)
+    shell = evaluate_script(script)
     assert sum(len(join_lines(text)) for text in shell.files.written.values()) < 10_000_000
     assert len(shell.commands) <= 20_000
 
@@ -119,5 +120,5 @@ def test_a_broken_script_raises_nothing(scripts, data):
     """A half-edited script would end in a traceback."""
     text = "\n".join(scripts)
     start = data.draw(st.integers(0, len(text)))
-    shell = evaluated(text[:start] + text[data.draw(st.integers(start, len(text))) :])
+    shell = evaluate_script(text[:start] + text[data.draw(st.integers(start, len(text))) :])
     assert all(command.spans for command in shell.commands)

@@ -1,4 +1,4 @@
-"""Aliases in an inventory: several names, often one for each role, of the same machine.
+"""Inventory aliases: several names for the same machine, often one for each role.
 
 Source: Ansible's "How to build your inventory", "Inventory aliases".
 """
@@ -14,7 +14,7 @@ from sengu.models.base.files.hosts import is_address, is_generic_host
 
 
 def find_aliases(inventory: AnsibleInventory) -> dict[tuple[str, str], list[str]]:
-    """Return the names that share an ``ansible_host``, by that address and the SSH port."""
+    """Return the host names that share an ``ansible_host``, keyed by address and SSH port."""
     by_address: dict[tuple[str, str], list[str]] = {}
     for name, variables in inventory.host_vars.items():
         address = str(variables.get("ansible_host"))

@@ -17,7 +17,7 @@ from sengu.models.assembly.configs.ansible.sources import as_list, load_yaml
 
 
 def is_true(value: object) -> bool:
-    """Convert a value as the filter ``bool`` does."""
+    """Convert a value to a Boolean, like Ansible's ``bool`` filter."""
     return str(value).lower() in ("true", "yes", "on", "1")
 
 
@@ -38,7 +38,7 @@ def _combine(*tables: Any, recursive: bool = False) -> dict[Any, Any]:
     return combined
 
 
-def _version(value: object, other: object, sign: str = "eq", **kwargs: Any) -> Any:
+def _compare_versions(value: object, other: object, sign: str = "eq", **kwargs: Any) -> Any:
     signs = {"<": "lt", "<=": "le", ">": "gt", ">=": "ge", "==": "eq", "=": "eq", "!=": "ne"}
     sign = kwargs.get("operator", sign)
     numbers = ([*map(int, re.findall(r"\d+", str(text)))] for text in (value, other))
@@ -52,7 +52,7 @@ def _to_json(value: object, indent: int | None = None, **_: Any) -> str:
 TESTS: Final[dict[str, Callable[..., Any]]] = {
     "match": lambda value, pattern: bool(re.match(pattern, str(value))),
     **dict.fromkeys(("search", "regex"), lambda value, text: bool(re.search(text, str(value)))),
-    **dict.fromkeys(("version", "version_compare"), _version),
+    **dict.fromkeys(("version", "version_compare"), _compare_versions),
     **dict.fromkeys(("changed", "success", "succeeded"), lambda result: "skipped" not in result),
     "skipped": lambda result: "skipped" in result,
     "failed": lambda result: False,

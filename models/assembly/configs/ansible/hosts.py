@@ -115,7 +115,7 @@ class AnsibleInventory:
 
     def groups(self) -> dict[str, list[str]]:
         """Return the hosts of each group, including those of its children."""
-        hosts_of = {}
+        hosts_by_name = {}
         for group in dict.fromkeys((*self.children, *self.members)):
             descendants = [group]
             for name in descendants:
@@ -123,13 +123,13 @@ class AnsibleInventory:
                     child for child in self.children.get(name, ()) if child not in descendants
                 )
             hosts = (host for name in descendants for host in self.members.get(name, ()))
-            hosts_of[group] = [*dict.fromkeys(hosts)]
-        hosts_of.pop("all", None)
-        return {"all": [*self.marks]} | hosts_of
+            hosts_by_name[group] = [*dict.fromkeys(hosts)]
+        hosts_by_name.pop("all", None)
+        return {"all": [*self.marks]} | hosts_by_name
 
     def match_pattern(self, pattern: object) -> list[str]:
-        """Return the hosts of a pattern such as ``db[0]:&east:!db3``."""
-        hosts_of = {host: [host] for host in self.marks} | self.groups()
+        """Return the hosts that match a pattern such as ``db[0]:&east:!db3``."""
+        hosts_by_name = {host: [host] for host in self.marks} | self.groups()
         hosts: list[str] = []
         # Ansible applies intersections and exclusions last, wherever they are written.
         for word in sorted(split_pattern(pattern), key=lambda word: word[0] in "!&"):
@@ -139,7 +139,7 @@ class AnsibleInventory:
             name, _, index = word.lstrip("!&").rstrip("]").partition("[")
             named = [
                 host
-                for key, members in hosts_of.items()
+                for key, members in hosts_by_name.items()
                 if fnmatchcase(key, name)
                 for host in members
             ]
@@ -154,7 +154,7 @@ class AnsibleInventory:
 
 
 def split_pattern(pattern: object) -> list[str]:
-    """Split a pattern of hosts."""
+    """Split a host pattern into its terms."""
     text = ",".join(map(str, pattern)) if isinstance(pattern, list) else str(pattern)
     return re.findall(r"(?:\[[^\]]*\]|[^\s:,\[])+", text)
 
@@ -171,7 +171,7 @@ def read_hosts(
         if file.endswith("Vagrantfile"):
             _add_vagrant_machines(inventory, text)
         elif is_resolved(text):
-            _add_resolved(inventory, text)
+            _add_json_listing(inventory, text)
         elif re.search(r"(?m)^\s+\"?(?:hosts|children)\"?:", text):
             lines = reversed([*enumerate(text.split("\n"), 1)])
             numbers = {line.strip().partition(":")[0]: number for number, line in lines}
@@ -181,7 +181,7 @@ def read_hosts(
             _add_ini(inventory, text, terraform)
     except (ValueError, RecursionError):
         return None
-    # A role's test has only localhost.
+    # The test inventory of a role has only localhost.
     hosts = [host for host in inventory.marks if not is_generic_host(host)]
     if len(hosts) > _MAX_HOSTS:
         reason = f"it has {len(hosts):,} hosts; the limit is {_MAX_HOSTS:,}"
@@ -199,8 +199,8 @@ def is_resolved(text: str) -> bool:
     return text.lstrip().startswith("{") and '"_meta"' in text and '"hostvars"' in text
 
 
-def _add_resolved(inventory: AnsibleInventory, text: str) -> None:
-    """Read the JSON of ``ansible-inventory --list``, whose host variables are merged."""
+def _add_json_listing(inventory: AnsibleInventory, text: str) -> None:
+    """Read the output of ``ansible-inventory --list``, whose variables are already merged."""
     groups = json.loads(text, object_hook=lambda table: table.get("__ansible_unsafe", table))
     variables = as_mapping(as_mapping(groups.pop("_meta", None)).get("hostvars"))
     inventory.is_resolved = True
@@ -225,7 +225,7 @@ def _add_group(
 
 
 def _add_ini(inventory: AnsibleInventory, text: str, terraform: str) -> None:
-    """Read the INI format; raises ValueError for a line that no inventory has."""
+    """Parse an INI inventory. Raises ValueError for an invalid line."""
     group, kind, loop = "ungrouped", None, ""
     for number, raw in enumerate(text.split("\n"), 1):
         line = re.sub(r"\$\{[^}]*\}", "<terraform>", re.split(r"\s[#;]", raw)[0].strip())
@@ -239,7 +239,7 @@ def _add_ini(inventory: AnsibleInventory, text: str, terraform: str) -> None:
         elif kind == "children":
             inventory.children.setdefault(group, []).append(line)
         elif "<terraform>" in line.split()[0]:
-            names = [*_terraform_hosts(f"{loop} {raw}", terraform)]
+            names = [*_find_terraform_hosts(f"{loop} {raw}", terraform)]
             for name in names:
                 inventory.add(group, name, _parse_variables(shlex.split(line)[1:]), number)
             if not names:
@@ -261,8 +261,8 @@ def _parse_variables(pairs: Iterable[str]) -> Variables:
     return variables
 
 
-def _terraform_hosts(words: str, terraform: str) -> Iterator[str]:
-    """Yield the machines of the resource that a line of a Terraform template refers to."""
+def _find_terraform_hosts(words: str, terraform: str) -> Iterator[str]:
+    """Yield the host names of the Terraform resource that a template line refers to."""
     variable = re.search(r"(?: in |\$\{)\s*(\w+)", words)  # "for x in NAME", or "${NAME"
     if not variable:
         return
@@ -286,7 +286,7 @@ def _add_vagrant_machines(inventory: AnsibleInventory, text: str) -> None:
     text = re.sub(r"(?m)^\s*#.*", "", text)
     parts = text.split(".vm.define")[1:]
     names = [*filter(None, (re.match(r"""[ (]*["':]([\w.-]+)["',\s]""", part) for part in parts))]
-    for name in names if len(names) == len(parts) else ():  # else a loop defines further ones
+    for name in names if len(names) == len(parts) else ():  # otherwise a loop defines more
         addresses = re.findall(r"""\bip\W+([\d.]+)["']""", name.string)[:1]
         inventory.add("ungrouped", name[1], {"ansible_host": "".join(addresses)})
     tables = re.findall(r"\.(groups|host_vars) *= *(\{(?:[^{}]|\{[^{}]*\})*\})", text)

@@ -28,7 +28,7 @@ from sengu.models.assembly.configs.ansible.sandbox import (
     LimitExceeded,
 )
 from sengu.models.base.files.errors import Mark
-from sengu.models.base.files.gaps import Gap, unevaluated_gap, with_gap
+from sengu.models.base.files.gaps import Gap, attach_gap, unevaluated_gap
 from sengu.models.base.files.shell.files import Span, Text, lines_at, taint_lines
 
 _LINE: Final = re.compile("\x1e(\\d+)\x1f")
@@ -57,7 +57,7 @@ class UncertainValue(NamedTuple):
 
 
 class Renderer:
-    """A Jinja environment that compiles each template once; ``include`` loads included ones.
+    """A Jinja environment that caches compiled templates; ``include`` loads included files.
 
     Attributes:
         undefined: the names of the placeholders that were printed or tested.
@@ -86,7 +86,7 @@ class Renderer:
             optimized=False,
             loader=FunctionLoader(lambda name: include(name, self.file)),
             cache_size=0,
-            undefined=_placeholder_type(self),
+            undefined=_make_placeholder_class(self),
             finalize=lambda value: "" if value is None else budget.measure(value),
             extensions=["jinja2.ext.loopcontrols", "jinja2.ext.do"],
         )
@@ -101,7 +101,7 @@ class Renderer:
                     if is_aware
                     else _propagate_undefined(budget.with_limits(name, function))
                 )
-        environment.filters |= dict.fromkeys(("default", "d"), self._default)
+        environment.filters |= dict.fromkeys(("default", "d"), self._apply_default)
         environment.filters |= {
             "ternary": FILTERS["ternary"],
             "_measure": budget.measure,
@@ -111,7 +111,7 @@ class Renderer:
         environment.tests["undefined"] = self._is_missing
         self._compiled = cache(self._compile)
 
-    def _default(self, value: Any, default: Any = "", boolean: bool = False) -> Any:
+    def _apply_default(self, value: Any, default: Any = "", boolean: bool = False) -> Any:
         if not isinstance(value, Undefined):
             return default if boolean and not value else value
         self._record_runtime_value(value, str(default))
@@ -123,9 +123,7 @@ class Renderer:
         return _is_undefined(value)
 
     def _record_runtime_value(self, value: Undefined, replacement: str) -> None:
-        """Record a gap if a value that is undefined here may be known to Ansible: a fact or a
-        lookup.
-        """
+        """Record a gap if an undefined value may be a fact or a lookup that Ansible would know."""
         name = str(value._undefined_name)
         is_fact = name.startswith("ansible_") or (
             isinstance(value._undefined_obj, Scope) and "os_family" in value._undefined_obj
@@ -141,7 +139,7 @@ class Renderer:
         return self.environment.undefined(_AT_RUN_TIME, name=name)
 
     def evaluate(self, text: str, scope: Scope, *, marked: bool = False) -> Any:
-        """Return the text of a template, or the value of one that is a single expression."""
+        """Render a template. A template that is a single expression returns its native value."""
         try:
             if self.oversized_template:
                 raise LimitExceeded
@@ -208,7 +206,7 @@ class Scope(Mapping[str, Any]):
             if isinstance(value, UncertainValue):
                 gaps.append(replace(value.gap, value=str(value.value)))
                 value = value.value
-            self._known[name] = self._renderer.environment.undefined(name=name)  # ends a cycle
+            self._known[name] = self._renderer.environment.undefined(name=name)  # breaks cycles
             self._known[name] = value if name in ("groups", "hostvars") else self.value(value)
             self._gaps[name] = gaps[first:]
         else:
@@ -226,7 +224,7 @@ class Scope(Mapping[str, Any]):
         return len(self._values)
 
     def value(self, raw: Any) -> Any:
-        """Evaluate the templates in a value; one that fails is a placeholder."""
+        """Evaluate the templates in a value, replacing any that fail with a placeholder."""
         try:
             if isinstance(raw, dict):
                 return {self.value(key): self.value(item) for key, item in raw.items()}
@@ -253,8 +251,9 @@ class Scope(Mapping[str, Any]):
         return is_met
 
     def render(self, template: str, file: str) -> tuple[Text, Text, list[str]]:
-        """Render a template twice, with unknown conditions false and true; also list undefined
-        names.
+        """Render a template twice, treating unknown conditions first as false and then as true.
+
+        Return both results, and the names of the undefined variables.
         """
         renderer, texts = self._renderer, []
         renderer.undefined, renderer.file, self._known = {}, file, {}
@@ -268,7 +267,7 @@ class Scope(Mapping[str, Any]):
                     )
             except _FAILURES:
                 gap = unevaluated_gap(
-                    "a template that fails", Mark(file, 1, 1), REMEDY, hides_lines=True
+                    "a template that fails to render", Mark(file, 1, 1), REMEDY, hides_lines=True
                 )
                 texts.append(taint_lines(lines_at(template, Mark(file, 1, 1), numbered=True), gap))
         renderer.truth_values = repeat(False)
@@ -281,16 +280,16 @@ class Scope(Mapping[str, Any]):
             line if line in in_other_variant else taint_lines((line,), gap)[0] for line in texts[0]
         )
         for gap in renderer.gaps[first_gap:][:20]:
-            certain = taint_uses(certain, gap)
+            certain = taint_lines_with_value(certain, gap)
         return certain, texts[-1], [*renderer.undefined]
 
 
-def taint_uses(lines: Text, gap: Gap) -> Text:
-    """Attach a variable's gap to the lines that contain its value, or to all lines if none does."""
+def taint_lines_with_value(lines: Text, gap: Gap) -> Text:
+    """Attach a variable's gap to the lines that contain its value, or else to all lines."""
     word = re.compile(rf"(?<![\w.]){re.escape(gap.value)}(?![\w.])")
     uses = {line for line in lines if gap.value and word.search(line.text)}
     return tuple(
-        Span(line.text, with_gap(line.mark, gap)) if line in uses or not uses else line
+        Span(line.text, attach_gap(line.mark, gap)) if line in uses or not uses else line
         for line in lines
     )
 
@@ -303,11 +302,11 @@ def _is_undefined(value: object) -> bool:
     return isinstance(value, Undefined) and not _is_set_at_run_time(value)
 
 
-def _placeholder_type(renderer: Renderer) -> type[Undefined]:
-    """Build the class of undefined values, which report each use to the renderer."""
+def _make_placeholder_class(renderer: Renderer) -> type[Undefined]:
+    """Build the ``Undefined`` subclass, which reports each use to the renderer."""
 
     class Placeholder(ChainableUndefined):
-        unsafe_callable = alters_data = False  # the sandbox asks before a call
+        unsafe_callable = alters_data = False  # checked by the sandbox before a call
 
         def __str__(self) -> str:
             name = re.sub(r"\W+", "_", str(self._undefined_name))

@@ -1,4 +1,4 @@
-"""The effect of Ansible's modules on a host, as files written and equivalent commands.
+"""Ansible modules, emulated as file writes and equivalent shell commands on a host.
 
 Sources: the documentation of each module in ansible.builtin, community.general, community.docker,
 community.mysql and community.proxysql.
@@ -29,9 +29,10 @@ class Host:
 
     Attributes:
         names: its name in the inventory, then its addresses.
-        variables: those of the inventory, and gathered facts.
-        facts: those of ``set_fact`` and ``register``; ``included``: those of ``include_vars``.
-        rendered: for the text of a template, its other variant and its undefined variables.
+        variables: its inventory variables and gathered facts.
+        facts: the variables from ``set_fact`` and ``register``.
+        included: the variables from ``include_vars``.
+        rendered: for each rendered template, its conditional variant and undefined variables.
         unread: files whose source is missing, or that cannot be parsed.
     """
 
@@ -57,12 +58,12 @@ class ModuleCall:
     directories: list[Path]
 
     def text(self, *names: str) -> str:
-        """Return the first of these arguments that is given."""
+        """Return the value of the first of these arguments that is set, or an empty string."""
         values = (self.arguments.get(name) for name in names)
         return next((str(value) for value in values if value is not None), "")
 
     def run(self, *words: str) -> None:
-        """Evaluate the equivalent command."""
+        """Evaluate a command in the host's emulated shell."""
         self.host.shell.call([Span(word, self.mark) for word in words])
 
 
@@ -78,17 +79,17 @@ def _copy(call: ModuleCall) -> None:
         directory = r"(?:/|\.d|>)$" if call.module == "template" else r"(?:/[^.]*|\.d)$"
         is_directory = re.search(directory, target)
         shell.write(
-            f"{target}/{Path(file).name}" if is_directory else target, _file_content(call, file)
+            f"{target}/{Path(file).name}" if is_directory else target, _render_file(call, file)
         )
     else:
         if target.endswith((".cnf", ".conf", ".cfg", ".yml")):
             call.host.unread.append(target)
         for file in call.sources.glob(f"{source}/*", call.directories):
             call.sources.used.add(file)
-            shell.write(f"{target}/{Path(file).name}", _file_content(call, file))
+            shell.write(f"{target}/{Path(file).name}", _render_file(call, file))
 
 
-def _file_content(call: ModuleCall, file: str) -> Text:
+def _render_file(call: ModuleCall, file: str) -> Text:
     if call.module != "template":
         return lines_at(call.sources.text(file), Mark(file, 1, 1), numbered=True)
     certain, with_conditionals, undefined = call.scope.render(call.sources.text(file), file)
@@ -96,8 +97,10 @@ def _file_content(call: ModuleCall, file: str) -> Text:
     return certain
 
 
-def _editing_module(edit: Callable[[ModuleCall, list[Span]], None]) -> Callable[[ModuleCall], None]:
-    """Build a module that edits a file in place. A package's file is unknown, and starts empty."""
+def _make_editing_module(
+    edit: Callable[[ModuleCall, list[Span]], None],
+) -> Callable[[ModuleCall], None]:
+    """Build a module that edits a file in place. A file from a package is treated as empty."""
 
     def module(call: ModuleCall) -> None:
         shell, path = call.host.shell, call.text("path", "dest", "destfile", "name")
@@ -111,20 +114,22 @@ def _editing_module(edit: Callable[[ModuleCall, list[Span]], None]) -> Callable[
     return module
 
 
-def _matching_indexes(pattern: str, lines: list[Span]) -> list[int]:
+def _find_matching_lines(pattern: str, lines: list[Span]) -> list[int]:
     return [index for index, line in enumerate(lines) if pattern and re.search(pattern, line.text)]
 
 
 def _is_package_file(call: ModuleCall, lines: list[Span]) -> bool:
-    """Return whether a task edits a package's file, whose content is unknown."""
+    """Return whether a task edits a file from a package, whose content is unknown."""
     return lines[0].text in ("", "[mysqld]") and lines[0].mark.source.endswith((".yml", ".yaml"))
 
 
-def _line_in_file(call: ModuleCall, lines: list[Span]) -> None:
-    """Apply ``lineinfile``, or ``blockinfile``, whose block replaces no line."""
+def _apply_lineinfile(call: ModuleCall, lines: list[Span]) -> None:
+    """Apply ``lineinfile`` or ``blockinfile``; the latter only inserts lines."""
     new = call.text("line", "value", "block", "content")
     pattern = call.text("regexp", "regex") or re.escape(call.text("search_string"))
-    matching = _matching_indexes(pattern, lines) or _matching_indexes(f"^{re.escape(new)}$", lines)
+    matching = _find_matching_lines(pattern, lines) or _find_matching_lines(
+        f"^{re.escape(new)}$", lines
+    )
     if call.text("state") == "absent":
         lines[1:] = [line for index, line in enumerate(lines) if index and index not in matching]
     elif matching:
@@ -133,8 +138,8 @@ def _line_in_file(call: ModuleCall, lines: list[Span]) -> None:
             match.expand(new) if match else new, call.mark
         )
     elif not is_true(call.text("backrefs")) or (_is_package_file(call, lines) and "\\" not in new):
-        after = [index + 1 for index in _matching_indexes(call.text("insertafter"), lines)]
-        before = _matching_indexes(call.text("insertbefore"), lines)
+        after = [index + 1 for index in _find_matching_lines(call.text("insertafter"), lines)]
+        before = _find_matching_lines(call.text("insertbefore"), lines)
         index = (before or after or [len(lines)])[-1]
         lines[index:index] = lines_at(new, call.mark)
 
@@ -144,13 +149,13 @@ def _replace(call: ModuleCall, lines: list[Span]) -> None:
     texts = pattern.sub(new, join_lines(tuple(lines))).split("\n")
     if len(texts) != len(lines):
         lines[:] = [Span(text, lines[0].mark) for text in texts]
-    elif _is_package_file(call, lines) and not _matching_indexes(pattern.pattern, lines):
+    elif _is_package_file(call, lines) and not _find_matching_lines(pattern.pattern, lines):
         lines += lines_at(re.sub("^", new, ""), call.mark)
     else:
         lines[:] = [Span(text, line.mark) for text, line in zip(texts, lines, strict=True)]
 
 
-def _ini_file(call: ModuleCall, lines: list[Span]) -> None:
+def _apply_ini_file(call: ModuleCall, lines: list[Span]) -> None:
     if call.text("state") != "absent":  # a later section of the same name overrides
         text = f"[{call.text('section')}]\n{call.text('option')} = {call.text('value')}"
         lines += lines_at(text, call.mark)
@@ -160,7 +165,7 @@ def _run_shell(call: ModuleCall) -> None:
     shell, script = call.host.shell, call.text("cmd", "free_form")
     if call.module == "script":
         name, _, rest = script.partition(" ")
-        shell.write("/task.sh", _file_content(call, call.sources.find(name, call.directories)))
+        shell.write("/task.sh", _render_file(call, call.sources.find(name, call.directories)))
         script = f"sh /task.sh {rest}"
     shell.directory = posixpath.join("/", call.text("chdir"))
     if words := as_list(call.arguments.get("argv")):
@@ -180,7 +185,7 @@ def _run_container(call: ModuleCall) -> None:
 
 
 def _run_sql(call: ModuleCall) -> None:
-    """Run the statement that a module of MySQL or ProxySQL sends."""
+    """Evaluate a MySQL or ProxySQL module as the SQL statement that it would send."""
     statement = ";".join(map(str, as_list(call.arguments.get("query"))))
     if call.text("mode") in ("changemaster", "changeprimary"):
         host = call.text("primary_host", "master_host")
@@ -209,8 +214,11 @@ _TABLES: Final = {
 
 MODULES: Final[dict[str, Callable[[ModuleCall], None]]] = {
     **dict.fromkeys(("template", "copy"), _copy),
-    **dict.fromkeys(("lineinfile", "blockinfile"), _editing_module(_line_in_file)),
-    **{"replace": _editing_module(_replace), "ini_file": _editing_module(_ini_file)},
+    **dict.fromkeys(("lineinfile", "blockinfile"), _make_editing_module(_apply_lineinfile)),
+    **{
+        "replace": _make_editing_module(_replace),
+        "ini_file": _make_editing_module(_apply_ini_file),
+    },
     **dict.fromkeys(("shell", "command", "raw", "script"), _run_shell),
     "docker_container": _run_container,
     **dict.fromkeys(("mysql_replication", "mysql_variables", "mysql_query"), _run_sql),

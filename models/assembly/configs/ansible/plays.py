@@ -1,4 +1,4 @@
-"""Follow plays task by task for all their hosts, as Ansible's linear strategy does.
+"""Evaluate plays task by task across all their hosts, like Ansible's linear strategy.
 
 A task runs unless its condition is certainly false. If the condition is unknown, the lines and
 variables that the task changes carry a gap.
@@ -19,16 +19,21 @@ from jinja2 import Undefined
 
 from sengu.models.assembly.configs.ansible.filters import is_true
 from sengu.models.assembly.configs.ansible.hosts import AnsibleInventory
-from sengu.models.assembly.configs.ansible.jinja import REMEDY, Scope, UncertainValue, taint_uses
+from sengu.models.assembly.configs.ansible.jinja import (
+    REMEDY,
+    Scope,
+    UncertainValue,
+    taint_lines_with_value,
+)
 from sengu.models.assembly.configs.ansible.modules import MODULES, ModuleCall
 from sengu.models.assembly.configs.ansible.results import COMPONENT_NAME
 from sengu.models.assembly.configs.ansible.sources import Sources, Variables, as_list, as_mapping
 from sengu.models.assembly.configs.ansible.task_gaps import (
     edits_settings,
-    unknown_arguments,
-    unknown_in_play,
-    unknown_keywords,
-    unknown_module,
+    find_unknown_arguments,
+    find_unknown_in_play,
+    find_unknown_keywords,
+    find_unknown_module,
 )
 from sengu.models.assembly.configs.ansible.variables import Frame, InventoryState
 from sengu.models.assembly.configs.processes import CONFIG_NAME
@@ -77,14 +82,14 @@ class PlaybookRun(InventoryState):
         self.undefined_conditions: set[str] = set()
         self.gaps: list[Gap] = []
         for file, plays in playbooks.items():
-            self._top, before = file, self._origins()
+            self._top, before = file, self._store_file_sources()
             self._run_playbook(file, plays)
-            for (host, path), origin in self._origins().items():
+            for (host, path), origin in self._store_file_sources().items():
                 if before.get((host, path), origin) != origin:
                     self.overwritten.append((path, Path(file).name))
 
-    def _origins(self) -> dict[tuple[str, str], str]:
-        """Return the template of each data store's file, by host and path."""
+    def _store_file_sources(self) -> dict[tuple[str, str], str]:
+        """Return the source file of each data store configuration, keyed by host and path."""
         return {
             (name, path): text[0].mark.source
             for name, host in self.hosts.items()
@@ -94,11 +99,11 @@ class PlaybookRun(InventoryState):
 
     @property
     def is_exhausted(self) -> bool:
-        """Whether the run was cut short."""
+        """Whether the run has exceeded its work or size limit."""
         is_long = self.renderer.work + self.sources.loaded // 4 > _MAX_WORK
         return is_long or bool(self.renderer.oversized_template)
 
-    def _skip(self, subject: str, file: str, located: object) -> None:
+    def _record_skipped(self, subject: str, file: str, located: object) -> None:
         mark = Mark(file, getattr(located, "line", 1), 1)
         self.gaps.append(unevaluated_gap(subject, mark, REMEDY))
 
@@ -108,7 +113,7 @@ class PlaybookRun(InventoryState):
             self.renderer.work += 20
             if "hosts" in play:
                 self._run_play(play, frame)
-            elif not self.is_exhausted and any(self._iterations(play, "localhost", frame)):
+            elif not self.is_exhausted and any(self._expand_loop(play, "localhost", frame)):
                 name = next(
                     (play[key] for key in play if re.search("playbook$|^include", str(key))), ""
                 )
@@ -116,8 +121,8 @@ class PlaybookRun(InventoryState):
                 self._run_playbook(other, self.sources.load(other), depth + 1)
 
     def _run_play(self, play: Variables, frame: Frame) -> None:
-        for subject in unknown_in_play(play):
-            self._skip(subject, frame.file, play)
+        for subject in find_unknown_in_play(play):
+            self._record_skipped(subject, frame.file, play)
         variables = {
             key: value
             for part in as_list(play.get("vars"))
@@ -135,15 +140,15 @@ class PlaybookRun(InventoryState):
             return
         names = ("play_hosts", "ansible_play_hosts", "ansible_play_hosts_all", "ansible_play_batch")
         self.special |= dict.fromkeys(names, hosts)
-        for names_or_name in as_list(play.get("vars_files")):  # of a list, the first that exists
+        for names_or_name in as_list(play.get("vars_files")):  # the first of a list that exists
             values = as_list(self.scope(hosts[0], frame).value(names_or_name))
             file = next(
                 filter(None, (self.find(name, frame.search("vars")) for name in values)), ""
             )
-            frame.variables.update(self.sources.variables_in(file))
+            frame.variables.update(self.sources.load_variables(file))
             if not file and not re.search("secret|vault|pass", str(values)):
-                self._skip("a missing file in vars_files", frame.file, play)
-        roles = _as_tasks(play.get("roles"))
+                self._record_skipped("a missing file in vars_files", frame.file, play)
+        roles = _roles_to_tasks(play.get("roles"))
         for task in roles:  # all roles of a play see each other's defaults and variables
             if role := self.sources.role(str(task["import_role"]["name"]), Path(frame.file)):
                 self.role_defaults |= self.sources.variables(role / "defaults" / "main")
@@ -160,13 +165,13 @@ class PlaybookRun(InventoryState):
             self.renderer.work += len(hosts)
             key = next((word for word in task if str(word).rpartition(".")[2] in _ACTIONS), "")
             if key:
-                for keyword in unknown_keywords(task, key) if key != "include" else ():
-                    self._skip(keyword, frame.file, task)
+                for keyword in find_unknown_keywords(task, key) if key != "include" else ():
+                    self._record_skipped(keyword, frame.file, task)
                 self._run_task(
                     task, key, hosts[:1] if is_true(task.get("run_once")) else hosts, frame
                 )
-            elif module := unknown_module(task):
-                self._skip(f"the module {module}", frame.file, task)
+            elif module := find_unknown_module(task):
+                self._record_skipped(f"the module {module}", frame.file, task)
             if "register" in task:
                 self._register(str(task["register"]), str(task.get(key)), hosts)
 
@@ -192,9 +197,9 @@ class PlaybookRun(InventoryState):
         )
         included: dict[object, tuple[Variables, Frame, list[str]]] = {}
         for host in hosts:
-            for number, (inner, scope) in enumerate(self._iterations(task, host, frame)):
+            for number, (inner, scope) in enumerate(self._expand_loop(task, host, frame)):
                 self.renderer.gaps.clear()
-                arguments = {} if module == "block" else _arguments(task, key, scope)
+                arguments = {} if module == "block" else _evaluate_arguments(task, key, scope)
                 if module in (
                     *_INCLUDES,
                     "block",
@@ -233,7 +238,7 @@ class PlaybookRun(InventoryState):
         written, value_gaps = call.host.shell.files.written, [*self.renderer.gaps]
         before = dict(written)
         MODULES[call.module](call)
-        unknown = unknown_arguments(call.module, call.arguments)
+        unknown = find_unknown_arguments(call.module, call.arguments)
         for path in [path for path in written if written[path] is not before.get(path)]:
             keeps_existing = (
                 path in before and "force" in call.arguments and not is_true(call.text("force"))
@@ -245,17 +250,17 @@ class PlaybookRun(InventoryState):
                 )
             for value_gap in value_gaps[:5]:
                 if not value_gap.value or value_gap.value not in path:
-                    written[path] = taint_uses(written[path], value_gap)
+                    written[path] = taint_lines_with_value(written[path], value_gap)
             if gap and (path in before or call.module not in ("template", "copy")):
                 written[path] = taint_changed_lines(before.get(path, ()), written[path], gap)
             elif gap and COMPONENT_NAME.search(path) and CONFIG_NAME.search(path):
                 guess = f"that {Path(path).name} is installed despite an unknown condition"
                 self.gaps.append(Gap(guess, gap.place, is_minor=True))
 
-    def _iterations(
+    def _expand_loop(
         self, task: Variables, host: str, frame: Frame
     ) -> Iterator[tuple[Frame, Scope]]:
-        """Yield the context of each loop item for which the task's condition may hold."""
+        """Yield the frame and scope of each loop item, unless the task's condition is false."""
         frames, control = [frame], as_mapping(task.get("loop_control"))
         for key in (key for key in task if key == "loop" or str(key).startswith("with_")):
             scope = self.scope(host, frame)
@@ -294,14 +299,14 @@ class PlaybookRun(InventoryState):
             self.inventory.add(call.text("key"), host, {})
             self.groups |= self.inventory.groups()
             if self.sources.variables(Path(self._top).parent / "group_vars" / call.text("key")):
-                self._skip("the variables of a group_by group", call.mark.source, task)
+                self._record_skipped("the variables of a group_by group", call.mark.source, task)
         elif call.module == "include_vars":
             name = call.text("file", "free_form") or f"{call.text('dir')}/*"
             file = self.find(name, call.directories)
-            facts = self.sources.variables_in(file)
+            facts = self.sources.load_variables(file)
             facts = {call.text("name"): facts} if call.text("name") else facts
-            if unknown := unknown_arguments(call.module, call.arguments):
-                self._skip(f"{unknown[0]} of include_vars", call.mark.source, task)
+            if unknown := find_unknown_arguments(call.module, call.arguments):
+                self._record_skipped(f"{unknown[0]} of include_vars", call.mark.source, task)
             elif "<" in name or not file:
                 self.gaps.append(
                     Gap(f"the file of include_vars {name}", call.mark.source, is_minor=True)
@@ -335,20 +340,20 @@ class PlaybookRun(InventoryState):
         )
         handlers = self.sources.find("main", [role / "handlers"])
         if edits_settings(self.sources.load(handlers, "template|infile|replace|copy")):
-            self._skip("handlers that edit files", handlers, None)
+            self._record_skipped("handlers that edit files", handlers, None)
         self.role_defaults |= defaults | variables
         variables = frame.variables | variables | {"role_path": f"/{role}"}
         frame = frame._replace(
             directories=(role, *frame.directories), variables=variables, defaults=defaults
         )
-        self._run_tasks(_as_tasks(meta.get("dependencies")), hosts, frame)
+        self._run_tasks(_roles_to_tasks(meta.get("dependencies")), hosts, frame)
         file = self.sources.find(start, [role / "tasks"])
         return self._run_tasks(
             self.sources.load(file, _RELEVANT_MODULE), hosts, frame._replace(file=file)
         )
 
 
-def _as_tasks(roles: object) -> list[Variables]:
+def _roles_to_tasks(roles: object) -> list[Variables]:
     """Rewrite ``roles`` or ``dependencies`` as tasks."""
     entries = (role if isinstance(role, dict) else {"role": role} for role in as_list(roles))
     return [
@@ -359,7 +364,7 @@ def _as_tasks(roles: object) -> list[Variables]:
     ]
 
 
-def _arguments(task: Variables, key: str, scope: Scope) -> Variables:
+def _evaluate_arguments(task: Variables, key: str, scope: Scope) -> Variables:
     """Evaluate the arguments of a module, which may be written as ``name=value`` words."""
     raw = task[key]
     if isinstance(raw, str):

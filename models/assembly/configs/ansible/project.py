@@ -21,8 +21,8 @@ from sengu.models.assembly.configs.ansible.hosts import (
 )
 from sengu.models.assembly.configs.ansible.results import (
     COMPONENT_NAME,
+    collect_configs,
     collect_guesses,
-    configs_of,
 )
 from sengu.models.assembly.configs.ansible.sources import Sources, Variables
 from sengu.models.assembly.configs.config import Config
@@ -67,7 +67,7 @@ class Project:
 
     Attributes:
         configs: the configuration of each program on each host.
-        used: the files that went into these.
+        used: the files from which they were built.
         skipped: the unused inventories and templates, each with the reason.
     """
 
@@ -77,13 +77,13 @@ class Project:
 
 
 def read_project(files: Sequence[str], parse: Parser) -> Project:
-    """Read what the playbooks among some files deploy; empty if that is no known data store."""
+    """Read the deployment that the playbooks set up; empty if it has no known data store."""
     sources = Sources(files)
     playbooks = _find_playbooks(sources)
     inventories = _find_inventories(sources, playbooks)
     ansible_files = {file for file in sources.files if _ANSIBLE_PATH.search(file)}
     skipped: dict[str, str] = {}
-    for inventory, plays in _candidates(sources, inventories, playbooks):
+    for inventory, plays in _iter_candidates(sources, inventories, playbooks):
         from sengu.models.assembly.configs.ansible.plays import (
             PlaybookRun,  # Jinja is slow to import
         )
@@ -92,7 +92,7 @@ def read_project(files: Sequence[str], parse: Parser) -> Project:
         if run.renderer.oversized_template:
             _refuse_template(run.renderer.oversized_template, sources)
             return Project([], {*sources.files})
-        configs = configs_of(run, parse)
+        configs = collect_configs(run, parse)
         programs = (config.program for config in configs)
         if any(program.store or program in (CONSUL_FILES, TOPOLOGY_FILES) for program in programs):
             _report_gaps(run, inventories)
@@ -101,7 +101,7 @@ def read_project(files: Sequence[str], parse: Parser) -> Project:
             project.skipped |= dict.fromkeys(broken, "a playbook that is not valid YAML")
             return project
         if names := ", ".join(filter(COMPONENT_NAME.search, run.missing)):
-            reason = f"needs {names}, which is missing; try ansible-galaxy install -p roles"
+            reason = f"missing roles or tasks: {names}; try ansible-galaxy install -p roles"
             skipped.setdefault(next(iter(plays)), reason)
     unused = {
         hosts.file: "Ansible installs no supported data store on these hosts"
@@ -111,7 +111,7 @@ def read_project(files: Sequence[str], parse: Parser) -> Project:
 
 
 def _refuse_template(template: str, sources: Sources) -> None:
-    """Refuse the file that holds a template which exceeded the limits."""
+    """Refuse the file that contains a template that exceeded the limits."""
     words = re.findall(r"\w+", template)[:50]
     files = sorted(file for file in sources.used if file)
     file = max(files, key=lambda file: sum(word in sources.text(file) for word in words))
@@ -120,12 +120,12 @@ def _refuse_template(template: str, sources: Sources) -> None:
 
 
 def _report_gaps(run: PlaybookRun, inventories: list[AnsibleInventory]) -> None:
-    from sengu.models.assembly.configs.ansible.task_gaps import unknown_settings
+    from sengu.models.assembly.configs.ansible.task_gaps import find_unknown_settings
 
     sources, chosen = run.sources, run.inventory
     gaps = [*run.gaps, *sources.gaps.values()]
     for file in (file for file in sources.files if file.endswith("ansible.cfg")):
-        settings = unknown_settings(sources.text(file))
+        settings = find_unknown_settings(sources.text(file))
         gaps += (
             unevaluated_gap(name, Mark(file, line, 1), _LIST_COMMAND) for name, line in settings
         )
@@ -134,7 +134,7 @@ def _report_gaps(run: PlaybookRun, inventories: list[AnsibleInventory]) -> None:
         gaps.append(
             Gap(
                 f"that the inventory is {chosen.file}",
-                "there are several",
+                "several were found",
                 _LIST_COMMAND,
                 is_minor=True,
             )
@@ -145,8 +145,8 @@ def _report_gaps(run: PlaybookRun, inventories: list[AnsibleInventory]) -> None:
         report_gap(gap)
 
 
-def _configured_inventory(sources: Sources) -> AnsibleInventory | None:
-    """Merge the files of the inventory directory, or list of files, that ``ansible.cfg`` names."""
+def _read_configured_inventory(sources: Sources) -> AnsibleInventory | None:
+    """Merge the inventory files or directories that are listed in ``ansible.cfg``."""
     for settings in (file for file in sources.files if file.endswith("ansible.cfg")):
         names = "".join(re.findall(r"(?m)^inventory *= *(.+)", sources.text(settings))[:1])
         roots = [
@@ -191,8 +191,8 @@ def _find_playbooks(sources: Sources) -> list[str]:
     return sorted(playbooks, key=lambda file: not _MAIN.search(Path(file).stem))
 
 
-def _host_patterns(sources: Sources) -> list[str]:
-    """List the hosts and groups that plays name."""
+def _find_host_patterns(sources: Sources) -> list[str]:
+    """List the hosts and groups that the plays target."""
     patterns = (
         pattern for file in sources.yaml for pattern in _PATTERN.findall(sources.text(file))
     )
@@ -201,16 +201,16 @@ def _host_patterns(sources: Sources) -> list[str]:
 
 
 def _find_inventories(sources: Sources, playbooks: list[str]) -> list[AnsibleInventory]:
-    """Parse and rank the inventories, preferring production ones with the plays' groups."""
-    names = _host_patterns(sources) if playbooks else []
-    # An inventory of any name has a connection variable, YAML's "hosts:", or a group of the plays.
+    """Parse and rank the inventories, preferring those for production that match the plays."""
+    names = _find_host_patterns(sources) if playbooks else []
+    # Whatever its name, an inventory has a connection variable, "hosts:", or a targeted group.
     headings = (rf"^\[{re.escape(name)}\]" for name in names)
     signature = "|".join((r"ansible_\w+=|\A[^-]*?^ +hosts:", *headings))
     settings = "\n".join(sources.text(cfg) for cfg in sources.files if cfg.endswith("ansible.cfg"))
     default = [os.path.normpath(name) for name in re.findall(r"(?m)^inventory *= *(\S+)", settings)]
     directories = (directory for playbook in playbooks for directory in Path(playbook).parents[:2])
     vagrant = dict.fromkeys(str(directory / "Vagrantfile") for directory in directories)
-    inventories: list[AnsibleInventory] = [*filter(None, [_configured_inventory(sources)])]
+    inventories: list[AnsibleInventory] = [*filter(None, [_read_configured_inventory(sources)])]
     for file in (
         *sort_production_first({*sources.files} - {*vagrant, *sources.inventory_parts}),
         *vagrant,
@@ -243,7 +243,7 @@ def _find_inventories(sources: Sources, playbooks: list[str]) -> list[AnsibleInv
     return sorted(inventories, key=rank)
 
 
-def _candidates(
+def _iter_candidates(
     sources: Sources, inventories: list[AnsibleInventory], playbooks: list[str]
 ) -> Iterator[tuple[AnsibleInventory, Variables]]:
     """Yield inventories with their playbooks, the most likely first and the fallbacks last."""
@@ -252,14 +252,14 @@ def _candidates(
         file: max((shared_path_depth(file, other) for other in inventory_files), default=0)
         for file in playbooks
     }
-    for inventory in inventories[:3]:  # of several projects, a playbook belongs to the nearest
+    for inventory in inventories[:3]:  # each playbook belongs to the nearest inventory
         nearest = [
             file
             for file in playbooks
             if shared_path_depth(file, inventory.file) >= best[file] or inventory.is_resolved
         ]
         yield inventory, {file: sources.load(file) for file in nearest or playbooks}
-    names = _host_patterns(sources) if playbooks else []
+    names = _find_host_patterns(sources) if playbooks else []
     if playbooks and not (inventories and all(map(inventories[0].match_pattern, names))):
         assumed = AnsibleInventory(playbooks[0])
         is_sharded = any("--cluster-replicas" in sources.text(file) for file in sources.yaml)
@@ -269,7 +269,7 @@ def _candidates(
     for inventory in inventories[:1]:
         guess = "which hosts get the templates that no task installs"
         plays = {file: sources.load(file) for file in playbooks}
-        plays[inventory.file] = [*_template_plays(sources, inventory)]
+        plays[inventory.file] = [*_make_template_plays(sources, inventory)]
         yield replace(inventory, guesses=(guess,)), plays
 
 
@@ -281,7 +281,7 @@ def _find_templates(sources: Sources) -> Iterator[tuple[str, str]]:
             yield file, "|".join(filter(None, (program.images, program.store, program.block)))
 
 
-def _template_plays(sources: Sources, inventory: AnsibleInventory) -> Iterator[Variables]:
+def _make_template_plays(sources: Sources, inventory: AnsibleInventory) -> Iterator[Variables]:
     for file, pattern in (pair for pair in _find_templates(sources) if pair[0] not in sources.used):
         task = {"template": {"src": f"/{file}", "dest": f"/etc/{file.removesuffix('.j2')}"}}
         roles = (role for role in sources.roles if Path(file).is_relative_to(role))

@@ -1,4 +1,4 @@
-"""The configurations that result from a host's files and commands after all plays."""
+"""Derive each host's configurations from the files and commands that the plays produced."""
 
 from __future__ import annotations
 
@@ -20,7 +20,7 @@ from sengu.models.assembly.configs.processes import (
 )
 from sengu.models.assembly.configs.programs import SYSTEMD
 from sengu.models.assembly.configs.repository import is_false_match
-from sengu.models.assembly.configs.scripts import containers_of
+from sengu.models.assembly.configs.scripts import read_docker_runs
 from sengu.models.base.files.containers import Container
 from sengu.models.base.files.directives import Directive
 from sengu.models.base.files.errors import SpecError
@@ -57,28 +57,30 @@ _IGNORED_PATH: Final = re.compile(
 """Paths of scripts, backups and other files that configure no program."""
 
 _HOSTNAME: Final = re.compile(r"(?m)^[^#\n]*ansible_(?:hostname|fqdn) *[=!]= *['\"]([\w.-]+)['\"]")
-"""A comparison of a host's own name, which need not be its name in the inventory."""
+"""A comparison with the host name of a machine, which may differ from its inventory name."""
 
 
-def configs_of(run: PlaybookRun, parse: Parser) -> list[Config]:
-    """Return the configurations of all hosts, and what their commands set up."""
+def collect_configs(run: PlaybookRun, parse: Parser) -> list[Config]:
+    """Return the configurations of all hosts, including those that commands create."""
     marks = {name: mark for name, mark in run.inventory.marks.items() if not is_generic_host(name)}
     configs: list[Config] = []
     for name, mark in marks.items():
-        configs += _configs_on(run.hosts[name], Instance(mark, inventory=run.inventory.file), parse)
-    configs += _missing_role_configs(run, configs)
+        configs += _collect_host_configs(
+            run.hosts[name], Instance(mark, inventory=run.inventory.file), parse
+        )
+    configs += _assume_missing_roles(run, configs)
     configs = merge_aliases(run.inventory, configs)
     commands = [
         replace(command, host=name)
         for name, host in run.hosts.items()
         for command in host.shell.commands
-        if not _proxysql_rows(command)
+        if not _parse_proxysql_rows(command)
     ]
     return [*dict.fromkeys(configs), *configs_from_commands(commands)]
 
 
-def _missing_role_configs(run: PlaybookRun, known: list[Config]) -> list[Config]:
-    """Assume that a missing role installs the program of its name, with default settings."""
+def _assume_missing_roles(run: PlaybookRun, known: list[Config]) -> list[Config]:
+    """Assume that a missing role installs the program it is named after, with its defaults."""
     present = {config.program for config in known if config.root.inside}
     marks = run.inventory.marks
     configs = {
@@ -98,7 +100,7 @@ def _missing_role_configs(run: PlaybookRun, known: list[Config]) -> list[Config]
     return [*configs.values()]
 
 
-def _proxysql_rows(command: Command) -> tuple[Directive, ...]:
+def _parse_proxysql_rows(command: Command) -> tuple[Directive, ...]:
     """Return the rows that a command inserts into a ProxySQL on its own host."""
     is_local = is_generic_host(command.option("-h", "--host"))
     return (*ADMIN_SQL.in_script(command),) if is_local else ()
@@ -117,7 +119,7 @@ def collect_guesses(
     for name, host in run.hosts.items():
         for path in host.unread:
             unread.setdefault(path, []).append(name)
-    for parts, reason in ((run.missing, "it is not here"), (unread, "it cannot be read")):
+    for parts, reason in ((run.missing, "it was not found"), (unread, "it cannot be read")):
         for name, hosts in parts.items():
             if part := COMPONENT_NAME.search(name.replace("my.cnf", "mysql")):
                 listed = ", ".join(dict.fromkeys(hosts))
@@ -130,8 +132,8 @@ def collect_guesses(
         if (count := len(placed.intersection(names))) > 1:
             guesses[f"that the {count} hosts at {address} are separate machines"] = False
     for name in sorted(run.undefined_conditions)[:3]:
-        guesses[f"that each condition on {name} holds (no file defines it)"] = True
-    for name, file in [*_unknown_hostnames(run)][:3]:
+        guesses[f"that each condition on {name} is true (no file defines it)"] = True
+    for name, file in [*_find_unknown_hostnames(run)][:3]:
         guesses[f"that no host is called {name} (a condition in {file})"] = False
     if run.is_exhausted:
         guesses["what the last tasks do (the playbooks are too long)"] = True
@@ -139,27 +141,31 @@ def collect_guesses(
     return on_store, tuple(guess for guess in guesses if not guesses[guess])
 
 
-def _unknown_hostnames(run: PlaybookRun) -> Iterator[tuple[str, str]]:
-    """Yield the names, each with its file, that conditions expect and the inventory lacks."""
+def _find_unknown_hostnames(run: PlaybookRun) -> Iterator[tuple[str, str]]:
+    """Yield the host names that conditions test but the inventory lacks, each with its file."""
     known = {name for host in run.hosts.values() for name in host.names}
     for file in sorted(run.sources.used):
         names = dict.fromkeys(_HOSTNAME.findall(run.sources.text(file)))
         yield from ((name, Path(file).name) for name in names if name not in known)
 
 
-def _configs_on(host: Host, instance: Instance, parse: Parser) -> list[Config]:
+def _collect_host_configs(host: Host, instance: Instance, parse: Parser) -> list[Config]:
     """Return one configuration for each program of a host; for Redis, one for each port."""
     by_key: dict[tuple[object, ...], Config] = {}
     files = [*_parse_files(host, parse)]
     with_file = {config.program for config in files}
-    started = [config for config in _flag_configs(host, files) if config.program not in with_file]
-    if rows := [row for command in host.shell.commands for row in _proxysql_rows(command)]:
+    started = [
+        config
+        for config in _parse_command_line_configs(host, files)
+        if config.program not in with_file
+    ]
+    if rows := [row for command in host.shell.commands for row in _parse_proxysql_rows(command)]:
         root = Directive((), rows[0].mark, (*rows,))
         started.append(Config(PROXYSQL_FILES, root.mark.source, root, instance=instance))
     for path, lines in host.shell.files.written.items():
         if lines and re.search(r"pgbouncer[^/]*\.ini$", path):
             started.append(Config(PGBOUNCER, lines[0].mark.source, Directive((), lines[0].mark)))
-    for config in (*files, *containers_of(host.shell), *started):
+    for config in (*files, *read_docker_runs(host.shell), *started):
         program = config.program
         if config.instance and config.instance.is_container and config.hosts:
             key: tuple[object, ...] = program, config.hosts[0]
@@ -178,7 +184,7 @@ def _configs_on(host: Host, instance: Instance, parse: Parser) -> list[Config]:
 
 
 def _assign_host(config: Config, host: Host, instance: Instance, on_host: list[Config]) -> Config:
-    """Put a program on its host, unless it is one of several containers there."""
+    """Assign a program to its host, unless it runs in one of several containers there."""
     declared = config.instance
     if (
         declared
@@ -196,9 +202,7 @@ def _assign_host(config: Config, host: Host, instance: Instance, on_host: list[C
 
 
 def _parse_files(host: Host, parse: Parser) -> Iterator[Config]:
-    """Parse the written files. Files in a directory such as ``conf.d`` come last, since they
-    override.
-    """
+    """Parse the files written to a host. Drop-in files, as in ``conf.d``, come last."""
     written = host.shell.files.written
     for path in sorted(written, key=lambda path: path if ".d/" in path else ""):
         if _IGNORED_PATH.search(path) or join_lines(lines := written[path]).startswith("#!"):
@@ -210,7 +214,7 @@ def _parse_files(host: Host, parse: Parser) -> Iterator[Config]:
             host.unread.append(path)
         for config in configs or ():
             if not is_false_match(replace(config, name=path), join_lines(lines)):
-                # The files that it includes are among the written ones, or of a package.
+                # Included files were either written by other tasks, or come from a package.
                 notes = [note for note in config.unread if "not read" not in note]
                 if undefined:
                     missing = ", ".join(undefined[:5])
@@ -227,8 +231,8 @@ def _try_parse(lines: Text, path: str, parse: Parser) -> list[Config] | None:
         return [] if hasattr(error, "left_out") else None  # unrelated, or invalid
 
 
-def _flag_configs(host: Host, files: list[Config]) -> Iterator[Config]:
-    """Yield the programs whose settings are flags, in a systemd unit or in a task."""
+def _parse_command_line_configs(host: Host, files: list[Config]) -> Iterator[Config]:
+    """Yield the configurations given as command-line flags, in a systemd unit or in a task."""
     units = (config.root for config in files if config.program is SYSTEMD)
     lines = filter(None, (unit.at("service", "execstart") for unit in units))
     starts = [[Span(word, line.mark) for word in line.value.split()] for line in lines]
@@ -243,7 +247,11 @@ def _flag_configs(host: Host, files: list[Config]) -> Iterator[Config]:
 
 
 def _combine(first: Config, second: Config) -> Config:
-    """Merge MySQL's files, or a file with flags or tables. Otherwise the longer file wins."""
+    """Combine two configurations of one program.
+
+    MySQL option files are merged, and so is a file with flags or tables. Otherwise the longer file
+    wins.
+    """
     if not first.program.in_parts and not (second.hosts or second.instance):
         return max(second, first, key=lambda config: len([*config.root.everywhere()]))
     unread = (*first.unread, *second.unread)

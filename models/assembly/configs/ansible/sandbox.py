@@ -51,7 +51,7 @@ class Budget:
             raise LimitExceeded
 
     def measure(self, value: Any) -> Any:
-        """Return a value; raise LimitExceeded if it is too large."""
+        """Return the value unchanged; raise LimitExceeded if it is too large."""
         size = expanded_size(value, MAX_SIZE)
         self.spend(size // 20)
         if size > MAX_SIZE or (isinstance(value, int) and value.bit_length() > 1024):
@@ -59,7 +59,7 @@ class Budget:
         return value
 
     def iterate(self, items: Iterable[Any]) -> Iterator[Any]:
-        """Yield the items of a loop."""
+        """Yield the items of a loop, charging each to the budget."""
         for item in items:
             self.spend(3)
             yield item
@@ -131,7 +131,7 @@ class BoundedEnvironment(SandboxedEnvironment):
 
 
 class Instrumenter(NodeTransformer):
-    """Route loops through the filter ``_iterate``, and new containers through ``_measure``."""
+    """An AST transformer that wraps loops in ``_iterate`` and new containers in ``_measure``."""
 
     def generic_visit(self, node: nodes.Node, *arguments: Any, **kwargs: Any) -> nodes.Node:
         """Instrument a node after its children."""

@@ -1,4 +1,4 @@
-"""The files of an Ansible repository: found by the names that tasks use, and loaded on demand."""
+"""Find and lazily load the files of an Ansible repository, by the names that tasks use."""
 
 from __future__ import annotations
 
@@ -20,7 +20,7 @@ _ENDING: Final = re.compile(r"(?:\.ya?ml|\.json)?(?:[.-](?:example|sample|dist))
 _ROLE: Final = ("tasks", "meta")
 
 
-def load_yaml(text: str, name: str = "an expression of Ansible") -> Any:
+def load_yaml(text: str, name: str = "an Ansible expression") -> Any:
     """Load YAML as Ansible does; None if the text is invalid or too large."""
     from sengu.models.base.files.formats.yaml_1_1 import load  # ruamel is slow to import
 
@@ -45,7 +45,7 @@ class Sources:
     Attributes:
         roles: the directories that have ``tasks`` or ``meta``.
         used: the files that were found or loaded; ``loaded`` is the total length of the latter.
-        gaps: the files of variables that were unreadable, or are only examples.
+        gaps: the variables files that are unreadable, or are only examples.
         inventory_parts: the files that ``ansible.cfg`` combines into one inventory.
     """
 
@@ -77,24 +77,24 @@ class Sources:
         return bool({"test", "tests", "molecule"} & {*Path(file).parts[self._depth : -1]})
 
     def load(self, file: str, needed: str = "") -> Any:
-        """Return the content of a YAML file. To save time, return None if it lacks ``needed``."""
+        """Load a YAML file. To save time, return None if its text does not match ``needed``."""
         self.used.add(file)
         if file not in self._content and re.search(needed, text := self.text(file)):
             self._content[file], self.loaded = load_yaml(text, file), self.loaded + len(text)
         return self._content.get(file)
 
     def variables(self, path: Path) -> Variables:
-        """Return the variables in a file with any suffix, or in the files below a directory."""
+        """Load the variables from a file (the suffix is optional), or from a directory of files."""
         name = os.path.normpath(path)
         if name in self._directories:
             files = sorted(file for file in self.files if file.startswith(f"{name}/"))
             files = [file for file in files if Path(file).suffix in ("", ".yml", ".yaml", ".json")]
         else:
             files = [*filter(None, [self._by_stem.get(name)])]
-        return {key: value for file in files for key, value in self.variables_in(file).items()}
+        return {key: value for file in files for key, value in self.load_variables(file).items()}
 
-    def variables_in(self, file: str) -> Variables:
-        """Return the variables in a file; note a gap if it is encrypted, invalid or an example."""
+    def load_variables(self, file: str) -> Variables:
+        """Load a variables file, recording a gap if it is encrypted, invalid or an example."""
         content = self.load(file)
         if not isinstance(content, dict) and re.search(r"(?m)^[\w$]", self.text(file)):
             is_vault = self.text(file).startswith("$ANSIBLE_VAULT")
@@ -118,7 +118,7 @@ class Sources:
         return []
 
     def find(self, name: object, directories: Sequence[Path]) -> str:
-        """Return the file with a name. An absolute path is matched by its trailing components."""
+        """Find a file by name. An absolute path is matched by its trailing components."""
         parts = str(name).split("/")
         starts = [0] if parts[0] else range(len(parts))
         tails = ("/".join(parts[start:]) for start in starts)
@@ -134,7 +134,7 @@ class Sources:
         return self.text(file)
 
     def role(self, name: str, playbook: Path) -> Path | None:
-        """Return the nearest role with a name. A repository that is a role matches any name."""
+        """Find the nearest role with this name, or else the role that contains the playbook."""
         names = {Path(name).name, name.rpartition(".")[2]}
         named = [role for role in self.roles if role.name in names]
         enclosing = [role for role in self.roles if playbook.is_relative_to(role)]

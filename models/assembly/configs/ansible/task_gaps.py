@@ -58,7 +58,7 @@ _SETTINGS: Final = re.compile(
 )
 
 
-def unknown_in_play(play: Variables) -> Iterator[str]:
+def find_unknown_in_play(play: Variables) -> Iterator[str]:
     """Yield the keywords of a play that are not evaluated."""
     yield from (str(key) for key in play if not _PLAY_KEYS.fullmatch(str(key)))
     if "~" in str(play.get("hosts")):
@@ -75,7 +75,7 @@ def edits_settings(handlers: object) -> bool:
     )
 
 
-def unknown_module(task: Variables) -> str:
+def find_unknown_module(task: Variables) -> str:
     """Return the module of a task if it is not evaluated and may change a known program."""
     for key, arguments in task.items():
         module = str(key).rpartition(".")[2]
@@ -90,14 +90,14 @@ def unknown_module(task: Variables) -> str:
     return ""
 
 
-def unknown_keywords(task: Variables, module: str) -> list[str]:
-    """Return the keywords beside a task's module that are not evaluated."""
+def find_unknown_keywords(task: Variables, module: str) -> list[str]:
+    """Return the keywords of a task that are not evaluated."""
     others = (str(key) for key in task if key not in (module, "role parameters"))
     unknown = [key for key in others if not _TASK_KEYWORDS.fullmatch(key)]
     return unknown + ["check_mode"] * (task.get("check_mode") is True and module != "block")
 
 
-def unknown_arguments(module: str, arguments: Variables) -> list[str]:
+def find_unknown_arguments(module: str, arguments: Variables) -> list[str]:
     """Return the arguments of a module that are not evaluated."""
     if module not in _ARGUMENTS:
         return []
@@ -107,7 +107,7 @@ def unknown_arguments(module: str, arguments: Variables) -> list[str]:
     return names + ["state"] * removes + ["insertbefore"] * (arguments.get("insertbefore") == "BOF")
 
 
-def unknown_settings(text: str) -> Iterator[tuple[str, int]]:
+def find_unknown_settings(text: str) -> Iterator[tuple[str, int]]:
     """Yield the settings of ``ansible.cfg`` that may change a result, each with its line."""
     section = ""
     for number, line in enumerate(text.split("\n"), 1):

@@ -1,4 +1,4 @@
-"""The variables that a task sees on a host: those of the inventory, facts, plays, roles, lookups.
+"""Ansible variable scopes: inventory variables, facts, play and role variables, and lookups.
 
 Sources: Ansible's "Understanding variable precedence", "Special Variables" and "Lookup plugins".
 """
@@ -34,8 +34,8 @@ class Frame(NamedTuple):
     Attributes:
         directories: the directories of its roles and its playbook.
         parameters: loop items and the parameters of roles and includes, which override all others.
-        variables: those of the play and its roles.
-        task_variables: those of blocks and tasks.
+        variables: the variables of the play and its roles.
+        task_variables: the variables of the enclosing blocks and the task.
         gap: set if it is uncertain whether the task runs.
     """
 
@@ -72,7 +72,7 @@ class InventoryState:
         self.groups, self.hostvars = inventory.groups(), dict[str, Scope]()
         self.special: Variables = {"groups": self.groups, "hostvars": self.hostvars, "omit": None}
         self.role_defaults: Variables = {}
-        # Roles have branches for several systems; only those of one are followed.
+        # Roles have branches for several distributions; follow only one.
         text = " ".join(map(sources.text, sources.yaml))
         is_red_hat = len(re.findall(r"\b(?:yum|dnf):", text)) > len(re.findall(r"\bapt:", text))
         self.family, self._system = ("RedHat", "CentOS") if is_red_hat else ("Debian", "Ubuntu")
@@ -82,17 +82,17 @@ class InventoryState:
         self._variables_at = cache(sources.variables)
         directories = [*dict.fromkeys(Path(file).parent for file in source_files)]
         declared = {
-            name: self._declared_variables(name, directories)
+            name: self._merge_declared_variables(name, directories)
             for name in ("localhost", *inventory.marks)
         }
-        addresses = {name: self._addresses(values) for name, values in declared.items()}
+        addresses = {name: self._find_addresses(values) for name, values in declared.items()}
         counts = Counter(address for candidates in addresses.values() for address in candidates)
         self.hosts: dict[str, Host] = {}
         for name, values in declared.items():
             unique = (address for address in addresses[name] if counts[address] == 1)
             self._gather_facts((name, *unique), values)
 
-    def _declared_variables(self, host: str, directories: Sequence[Path]) -> Variables:
+    def _merge_declared_variables(self, host: str, directories: Sequence[Path]) -> Variables:
         """Merge the variables of the inventory and of ``group_vars`` and ``host_vars``."""
         groups = [group for group, hosts in self._members if host in hosts]
         layers = [self.inventory.group_vars.get(group, {}) for group in ("all", *groups)]
@@ -109,7 +109,7 @@ class InventoryState:
         layers.append({"group_names": sorted(groups)})
         return {key: value for layer in layers for key, value in layer.items()}
 
-    def _addresses(self, variables: Variables) -> list[str]:
+    def _find_addresses(self, variables: Variables) -> list[str]:
         scope = Scope(self.renderer, variables)
         values = (str(scope[name]) for name in variables if _OWN_ADDRESS.fullmatch(str(name)))
         usable = (text for text in values if re.fullmatch(r"[\w.-]+", text))
@@ -155,7 +155,7 @@ class InventoryState:
         return scope
 
     def lookup(self, kind: str, terms: list[Any], scope: Scope, frame: Frame) -> Any:
-        """Evaluate a lookup plugin, which is also what ``with_KIND`` loops over."""
+        """Evaluate a lookup plugin, for ``lookup()`` or for a ``with_KIND`` loop."""
         first = terms[0] if terms else ""
         match kind:
             case "file" | "template" if file := self.sources.find(first, frame.search(f"{kind}s")):

@@ -1,4 +1,4 @@
-"""Kubernetes: from manifests and charts to the configuration files that each pod would have.
+"""Translate Kubernetes manifests and Helm charts into the configuration files of each pod.
 
 manifests.py      the documents of a file; kustomize.py: overlays and patches
 kustomize_gaps.py the keys and patches of Kustomize that are evaluated or harmless

@@ -72,9 +72,9 @@ _CLUSTER_KEYS: Final = (
     r"|primaryUpdate\w+|stopDelay|logLevel|env|envFrom|certificates|\w*[sS]uperuser\w+|enablePDB"
     r"|plugins|monitoring|postgresql|replicationSlots|serviceAccountTemplate|\w*[sS]ecurityContext"
 )
-"""The keys under ``cluster`` that reach the resource: ``templates/cluster.yaml`` of 0.8.1."""
+"""The keys under ``cluster`` that ``templates/cluster.yaml`` (0.8.1) copies to the resource."""
 _OTHER_CLUSTER_KEYS: Final = r"services|roles|initdb|additionalLabels|annotations|console"
-"""The other keys under ``cluster`` in its ``values.yaml``."""
+"""The other keys under ``cluster`` in the chart's ``values.yaml``."""
 
 _NO_HAPROXY: Final = "that clients ask the Sentinels (the chart's HAProxy is not simulated)"
 _VOLATILE: Final = "disabled persistence: a deleted pod restarts without its data"
@@ -162,7 +162,7 @@ def _bitnami_redis_cluster_files(values: Directive, release: str) -> Iterator[Po
 
 
 def _redis_ha_files(values: Directive, release: str) -> Iterator[PodFile]:
-    """Yield the files of the chart ``redis-ha``, whose master rejects writes without a replica."""
+    """Yield the files of the ``redis-ha`` chart, whose master rejects writes without a replica."""
     mark, hard = values.mark, values.last("hardAntiAffinity")
     servers = replace(
         values, inside=tuple(entry for entry in values.inside if entry.words[0] != "haproxy")
@@ -208,7 +208,7 @@ def _redis_ha_files(values: Directive, release: str) -> Iterator[PodFile]:
 
 
 def _cloudnative_pg_files(values: Directive, release: str) -> Iterator[PodFile]:
-    """Yield the resources of the chart ``cluster``, which passes on only some keys of ``spec``."""
+    """Yield the resources of the ``cluster`` chart, which forwards only some keys to ``spec``."""
     cluster = values.section("cluster")
     mark = cluster.mark
     passed = [line for line in cluster.inside if re.fullmatch(_CLUSTER_KEYS, line.words[0])]
@@ -244,12 +244,12 @@ def _bitnami_galera_files(values: Directive, release: str) -> Iterator[PodFile]:
 def _refuse_repmgr(values: Directive, release: str) -> Iterator[PodFile]:
     raise values.mark.error(
         "repmgr and Pgpool are not simulated. With a single Pgpool pod (replicaCount), the loss of "
-        "its node stops all writes for 6 min, regardless of repmgr"
+        "its node stops all writes for 6 min, even with repmgr"
     )
 
 
 def _bitnami_mysql_files(values: Directive, release: str) -> Iterator[PodFile]:
-    """Yield the files of a primary and its replicas; the chart ``mariadb`` has the same values."""
+    """Yield the files of a primary and its replicas. The ``mariadb`` chart has the same values."""
     name, primary = _full_name(values, release, "mysql"), values.section("primary")
     first = _bitnami_pods(f"{name}-primary", primary, "", 1)
     replicas = _bitnami_pods(f"{name}-secondary", values.section("secondary"), "replicaCount", 1)
@@ -313,7 +313,7 @@ def _detect_chart(values: Directive) -> Chart | None:
     return next((chart for chart, is_evident in evidence.items() if is_evident), None)
 
 
-def charts_in(values: Directive, name: str = "") -> Iterator[tuple[Chart, Directive]]:
+def find_charts(values: Directive, name: str = "") -> Iterator[tuple[Chart, Directive]]:
     """Yield each known Helm chart with its values; ``name`` is the chart's name, if given."""
     if (enabled := values.last("enabled")) is not None and not is_enabled(enabled):
         return
@@ -321,10 +321,10 @@ def charts_in(values: Directive, name: str = "") -> Iterator[tuple[Chart, Direct
         yield chart, values
         return
     for line in values.inside:
-        yield from charts_in(line)
+        yield from find_charts(line)
 
 
-def charts_of_release(resource: Directive) -> Iterator[tuple[str, Directive]]:
+def read_release_charts(resource: Directive) -> Iterator[tuple[str, Directive]]:
     """Yield the charts and values of a Flux HelmRelease, a HelmChart or an Argo CD Application."""
     spec = resource.section("spec")
     for source in (spec, *spec.each("source"), *spec.each("sources")):

@@ -19,8 +19,8 @@ from typing import Any, Final, NamedTuple
 from sengu.models.assembly.configs.kubernetes.helm_chart import (
     VALUES,
     ChartFiles,
-    chart_of,
-    production_values,
+    find_chart_directory,
+    find_production_values,
 )
 from sengu.models.assembly.configs.kubernetes.helm_functions import (
     FUNCTIONS,
@@ -52,7 +52,7 @@ _COSMETIC: Final = re.compile(r"checksum/|sha256sum")
 
 
 class _Node(NamedTuple):
-    """Text (``action`` is empty), an action, or a block with its branches."""
+    """A node of a parsed template: text (``action`` is empty), an action, or a block."""
 
     action: str
     text: str
@@ -66,9 +66,9 @@ class _UnsupportedError(ValueError):
 
 
 def is_values_file(path: str) -> bool:
-    """Return whether a file holds values that are applied to the templates beside it."""
+    """Return whether a file is a values file that applies to the templates next to it."""
     file = Path(path)
-    is_applied = file.name == VALUES or file == production_values(file.parent)
+    is_applied = file.name == VALUES or file == find_production_values(file.parent)
     return is_applied and file.with_name("templates").is_dir()
 
 
@@ -77,7 +77,7 @@ def render(text: str, path: str, *, reports: bool = True) -> Text | None:
 
     If ``reports`` is false, actions that fail are not reported as gaps.
     """
-    if (directory := chart_of(path)) is None:
+    if (directory := find_chart_directory(path)) is None:
         return None
     files = ChartFiles(directory)
     if reports:
@@ -110,7 +110,7 @@ def _parse(text: str, *, marked: bool = False) -> list[_Node]:
         if trims:
             plain = plain.rstrip()
         if marked and not any(block and block.action.startswith("define") for _, block in blocks):
-            plain = _with_line_numbers(plain, first_line)
+            plain = _add_line_markers(plain, first_line)
         branch, parent = blocks[-1]
         branch.append(_Node("", plain, [], []))
         number += before.count("\n")
@@ -130,7 +130,7 @@ def _parse(text: str, *, marked: bool = False) -> list[_Node]:
     return top
 
 
-def _with_line_numbers(text: str, first: int) -> str:
+def _add_line_markers(text: str, first: int) -> str:
     lines = enumerate(text.split("\n"), first)
     return "\n".join(f"{line}\0{number}\0" if line else "" for number, line in lines)
 
@@ -180,7 +180,7 @@ class _Chart:
             **dict.fromkeys(("include", "template"), self._include),
             "tpl": lambda text, dot: self.run(_parse(text), dot),
             **dict.fromkeys((".Files.Get", "$.Files.Get"), self._read_file),
-            "semverCompare": self._assume_recent,
+            "semverCompare": self._assume_version_matches,
         }
 
     def record_skipped(self, subject: str) -> None:
@@ -188,7 +188,7 @@ class _Chart:
         if not self._is_cosmetic:
             self.skipped.setdefault(subject, self._line)
 
-    def _assume_recent(self, *_: Any) -> bool:
+    def _assume_version_matches(self, *_: Any) -> bool:
         self.record_skipped("the function semverCompare")
         return True
 
@@ -264,11 +264,11 @@ class _Chart:
             return self._evaluate_pipeline(_TOKEN.findall(source)[::-1], dot, variables)
         except _ERRORS as error:
             is_named = isinstance(error, _UnsupportedError)
-            self.record_skipped(str(error) if is_named else "an action that fails")
+            self.record_skipped(str(error) if is_named else "a template action that fails")
             return fallback
 
     def _range_items(self, value: Any) -> list[tuple[Any, Any]]:
-        """Return the keys and items of ``range``; Go visits a mapping in the order of its keys."""
+        """Return the key-item pairs for ``range``. Go iterates over a mapping in key order."""
         if isinstance(value, dict):
             return sorted(value.items(), key=lambda pair: str(pair[0]))
         if isinstance(value, list):
@@ -284,7 +284,7 @@ class _Chart:
         return text
 
     def _evaluate_pipeline(self, tokens: list[str], dot: Any, variables: ChainMap[str, Any]) -> Any:
-        """Evaluate tokens, the last one first, up to a closing parenthesis."""
+        """Evaluate a pipeline up to a closing parenthesis; ``tokens`` is in reverse order."""
         piped: list[Any] = []
         while True:
             function = self.functions.get(tokens[-1])

@@ -32,8 +32,8 @@ _KNOWN_REPOSITORIES: Final = re.compile("bitnami|dandydeveloper|cloudnative-pg")
 _PLAIN_DEPENDENCY: Final = {"name", "version", "repository"}
 
 
-def chart_of(template: str) -> Path | None:
-    """Return the directory of the chart that has this template; None if it is in no chart."""
+def find_chart_directory(template: str) -> Path | None:
+    """Return the directory of the chart that contains this template, or None."""
     parents = Path(template).absolute().parents
     templates = next((parent for parent in parents if parent.name == "templates"), None)
     if templates is None or not any(
@@ -43,12 +43,14 @@ def chart_of(template: str) -> Path | None:
     return templates.parent if os.path.isabs(template) else Path(os.path.relpath(templates.parent))
 
 
-def production_values(directory: Path) -> Path | None:
+def find_production_values(directory: Path) -> Path | None:
     """Return a chart's values file for production, which is applied over its defaults."""
-    return next((file for file in _variants(directory) if _PRODUCTION.search(file.name)), None)
+    return next(
+        (file for file in _find_values_files(directory) if _PRODUCTION.search(file.name)), None
+    )
 
 
-def _variants(directory: Path) -> list[Path]:
+def _find_values_files(directory: Path) -> list[Path]:
     return sorted(directory.glob("*values?*.yaml"))
 
 
@@ -74,22 +76,20 @@ class ChartFiles:
         )
         self.parent = ChartFiles(outer) if has_parent else None
         self.top: Path = self.parent.top if self.parent else directory
-        production = production_values(self.top)
+        production = find_production_values(self.top)
         options = ("-f", str(production)) if production else ()
         self.remedy = f"helm template {join((str(self.top), *options))} | sengu check -"
         inherited = self.parent.values if self.parent else {}
         self.values: dict[str, Any] = merge_values(
             {"global": inherited.get("global") or {}},
             inherited.get(self.name) or {},
-            self._overrides(),
+            self._load_overrides(),
             _load(directory / VALUES),
         )
         self._report_dependencies()
 
     def report_unevaluated(self, subject: str, mark: Mark, affects: str = "") -> None:
-        """Report a construct that is not evaluated. ``affects`` defaults to the file that contains
-        it.
-        """
+        """Report an unevaluated construct. ``affects`` defaults to the file that contains it."""
         gap = unevaluated_gap(subject, mark, self.remedy)
         report_gap(replace(gap, scope=(str(self.top),), affects=(affects or mark.source,)))
 
@@ -101,10 +101,10 @@ class ChartFiles:
             if pattern and any(fnmatch(name, pattern) for name in (inner, *Path(inner).parts)):
                 self.report_unevaluated(".helmignore", Mark(str(file), number, 1), template)
 
-    def _overrides(self) -> dict[str, Any]:
-        """Return the values for production, or else those on which all environments agree."""
-        files, overrides = _variants(self.directory), {}
-        if production := production_values(self.directory):
+    def _load_overrides(self) -> dict[str, Any]:
+        """Return the production values, or else the values that all environments share."""
+        files, overrides = _find_values_files(self.directory), {}
+        if production := find_production_values(self.directory):
             overrides, guess = _load(production), f"that {production.name} is applied"
         elif len(files) > 1:
             first, *others = map(_load, files)
@@ -123,7 +123,7 @@ class ChartFiles:
         return overrides
 
     def _report_dependencies(self) -> None:
-        """Report conditions, aliases and imports of subcharts, and subcharts that are packed."""
+        """Report unevaluated subchart features: conditions, aliases, imports and archives."""
         legacy = _load(self.directory / "requirements.yaml")
         declared = self.metadata.get("dependencies") or legacy.get("dependencies")
         mark = Mark(str(self.directory / "Chart.yaml"), 1, 1)

@@ -1,6 +1,6 @@
 """The Helm template functions that sengu implements; a call to any other is reported.
 
-A function raises ValueError for arguments with which it would differ from Helm's.
+A function raises ValueError if its result might differ from Helm's for the given arguments.
 
 Source: Helm's "Template Function List".
 """
@@ -33,7 +33,7 @@ def load_values(text: str, name: str = "a Helm template") -> dict[str, Any]:
 
 
 def _plain_copy(value: Any, large: Callable[[Any], Any] = lambda number: number) -> Any:
-    """Copy a value without aliases and with text as keys; ``large`` converts large integers."""
+    """Deep-copy a value, converting keys to strings and large integers with ``large``."""
     if isinstance(value, int | float) and _SCIENTIFIC_FROM <= value < 2**53 and value % 1 == 0:
         return large(value)
     if isinstance(value, dict):
@@ -51,7 +51,7 @@ def _dump(value: Any) -> str:
 
 
 def as_text(value: Any) -> str:
-    """Format a value as a template prints it."""
+    """Format a value as a Go template would print it."""
     if value is None:
         return ""
     if isinstance(value, float) and value.is_integer():
@@ -62,7 +62,7 @@ def as_text(value: Any) -> str:
 
 
 def _has_kind(kind: str, value: Any) -> bool:
-    """Compare Go's name for a type. Numbers are not supported: their type depends on the source."""
+    """Implement ``kindIs`` and ``typeIs``, except for numbers, whose type depends on the source."""
     kinds = {dict: "map", list: "sli", str: "str", bool: "boo", type(None): "inv"}
     if type(value) not in kinds and kind[:3] not in kinds.values():
         raise ValueError
@@ -112,7 +112,7 @@ def _check_size(value: Any) -> Any:
 
 
 def merge_values(first: Any, *others: Any) -> Any:
-    """Merge mappings; the earlier one wins."""
+    """Merge mappings recursively; earlier ones take precedence."""
     if not isinstance(first, dict):
         return first
     tables = [table for table in (first, *others) if isinstance(table, dict)]
@@ -121,7 +121,7 @@ def merge_values(first: Any, *others: Any) -> Any:
 
 
 def index(value: Any, *keys: Any) -> Any:
-    """Look up nested keys or positions; a missing key gives None."""
+    """Look up nested keys or indices; return None for a missing key."""
     for key in keys:
         value = value.get(key) if isinstance(value, dict) else value and value[key]
     return value

@@ -1,9 +1,9 @@
-"""Apply the patches of Kustomize overlays to their resources; each value keeps its own line.
+"""Apply Kustomize patches to their resources, preserving the source line of each value.
 
-Of several overlays of one base, the one for production is read, and the others are reported.
+If a base has several overlays, the one for production is read, and the others are reported.
 Whatever is not implemented here is reported as a gap; see ``kustomize_gaps.py``.
 
-Sources: "The Kustomization File" in the reference of Kustomize (``resources``, ``patches``,
+Sources: "The Kustomization File" in the Kustomize reference (``resources``, ``patches``,
 ``replicas``); RFC 7386 (merge patch); RFC 6902 (JSON Patch: ``add``, ``replace``, ``remove``).
 """
 
@@ -20,8 +20,8 @@ from typing import Final, NamedTuple
 from sengu.models.assembly.configs.kubernetes.helm_chart import PROGRAM_NAMES
 from sengu.models.assembly.configs.kubernetes.kustomize_gaps import (
     MERGED_BY_NAME,
+    find_unknown_in_patch,
     report_unevaluated,
-    unknown_in_patch,
     unknown_keys,
 )
 from sengu.models.assembly.configs.kubernetes.pod_files import directive
@@ -38,7 +38,7 @@ _OPERATIONS: Final = re.compile(r"(?:\s*(?:#.*|---)\n)*\s*(?=-\s|\[)")
 
 
 class Patch(NamedTuple):
-    """A merge patch, or JSON Patch operations under ``ops``, with the kind and name it selects."""
+    """A merge patch, or JSON Patch operations under ``ops``, with its target's kind and name."""
 
     kind: str
     name: str
@@ -48,7 +48,7 @@ class Patch(NamedTuple):
 
 @dataclass
 class Overlays:
-    """The result of reading all kustomizations among some files.
+    """The result of reading all kustomizations in a set of files.
 
     Attributes:
         patches: the patches of each resource file, in order.
@@ -96,12 +96,12 @@ class _Build:
             elif os.path.isfile(path):
                 resources[path] = []
             else:
-                reason = "is included twice" if below else "is not here"
+                reason = "is included twice" if below else "was not found"
                 self.skipped.append((f"{line.value}, which {reason}", line.mark))
-        patches += self._patches(root, directory)
+        patches += self._read_patches(root, directory)
         return {path: [*earlier, *patches] for path, earlier in resources.items()}, patches
 
-    def _patches(self, root: Directive, directory: Path) -> Iterator[Patch]:
+    def _read_patches(self, root: Directive, directory: Path) -> Iterator[Patch]:
         for entry in (entry for key in _PATCHES for entry in root.each(key)):
             inline = entry.last("patch") or (entry if "\n" in entry.value else None)
             if inline is not None:
@@ -114,7 +114,7 @@ class _Build:
                 offset += start[0].count("\n") - 1
                 text = "ops:\n" + textwrap.indent(text[start[0].rfind("\n") + 1 :], " ")
             exact = read_documents(text, name, offset, exact=True)
-            self.skipped += (gap for body in exact for gap in unknown_in_patch(entry, body))
+            self.skipped += (gap for body in exact for gap in find_unknown_in_patch(entry, body))
             for body in read_documents(text, name, offset):
                 target = entry.last("target")
                 selected = target.text("name") if target else body.text("metadata", "name")
@@ -125,7 +125,7 @@ class _Build:
             yield Patch("", entry.text("name"), body, self.top)
 
     def report_gaps(self, files: Sequence[str]) -> None:
-        """Report what was skipped, and the manifests beside it that no kustomization lists."""
+        """Report skipped constructs, and nearby manifests that no kustomization lists."""
         directories = {os.path.dirname(file) for file in self.used if Path(file).name in _NAMES}
         for file in files:
             if os.path.dirname(file) in directories and file not in self.resources:
@@ -144,7 +144,7 @@ class _Build:
 
 
 def read_overlays(files: Sequence[str]) -> Overlays:
-    """Follow each kustomization that no other one includes down to its resource files."""
+    """Resolve each top-level kustomization to its resource files and their patches."""
     overlays, files = Overlays(), [*map(os.path.normpath, files)]
     builds: dict[str, _Build] = {}
     for file in (file for file in files if Path(file).name in _NAMES):
@@ -173,7 +173,12 @@ def read_overlays(files: Sequence[str]) -> Overlays:
             )
             guess = f"that the overlay {Path(conflicting[0].top).parent} is deployed"
             report_gap(
-                Gap(guess, "pass one overlay to choose", scope=(*build.resources,), is_minor=True)
+                Gap(
+                    guess,
+                    "to choose another, pass only that overlay",
+                    scope=(*build.resources,),
+                    is_minor=True,
+                )
             )
         else:
             chosen |= dict.fromkeys(build.resources, build)
@@ -197,7 +202,7 @@ def apply_patches(resource: Directive, patches: Sequence[Patch]) -> Directive:
             spec = (line for line in patch.body.inside if line.words[0] != "metadata")
             body = replace(patch.body, inside=tuple(spec))
             is_custom = "." in resource.text("apiVersion").replace(".k8s.io", "")
-            for line in _ambiguous_lists(resource, body, is_custom=is_custom):
+            for line in _find_ambiguous_lists(resource, body, is_custom=is_custom):
                 report_unevaluated(
                     f"a patch of the list {line.words[0]}",
                     line.mark,
@@ -210,7 +215,9 @@ def apply_patches(resource: Directive, patches: Sequence[Patch]) -> Directive:
     return resource
 
 
-def _ambiguous_lists(base: Directive, patch: Directive, *, is_custom: bool) -> Iterator[Directive]:
+def _find_ambiguous_lists(
+    base: Directive, patch: Directive, *, is_custom: bool
+) -> Iterator[Directive]:
     """Yield the lists that `_merge_patch` merges by ``name`` but Kustomize does not."""
     for key in dict.fromkeys(line.words[0] for line in patch.inside):
         old, new = [*base.each(key)], [*patch.each(key)]
@@ -222,11 +229,11 @@ def _ambiguous_lists(base: Directive, patch: Directive, *, is_custom: bool) -> I
         if key in MERGED_BY_NAME and not is_custom:
             items = {line.text("name"): line for line in old}
             for line in (line for line in new if line.text("name") in items):
-                yield from _ambiguous_lists(items[line.text("name")], line, is_custom=False)
+                yield from _find_ambiguous_lists(items[line.text("name")], line, is_custom=False)
         elif is_list or (is_custom and new[0].last("name") and key.endswith("s")):
             yield from new[: key not in ("ports", "tolerations", "volumeClaimTemplates")]
         else:
-            yield from _ambiguous_lists(old[0], new[0], is_custom=is_custom)
+            yield from _find_ambiguous_lists(old[0], new[0], is_custom=is_custom)
 
 
 def _merge_patch(base: Directive, patch: Directive) -> Directive:
@@ -248,7 +255,7 @@ def _merge_patch(base: Directive, patch: Directive) -> Directive:
 
 
 def _apply_operation(base: Directive, path: Sequence[str], operation: Directive) -> Directive:
-    """Apply one operation of JSON Patch; a number in its path selects an item of a list."""
+    """Apply one JSON Patch operation; a number in its path selects a list item."""
     if not path or operation.text("op") not in ("add", "replace", "remove"):
         return base
     key, *rest = path

@@ -1,6 +1,6 @@
 """The subset of Kustomize that sengu evaluates. Everything else is reported as a gap.
 
-Source: "The Kustomization File" in the reference of Kustomize.
+Source: "The Kustomization File" in the Kustomize reference.
 """
 
 from __future__ import annotations
@@ -39,7 +39,7 @@ def report_unevaluated(subject: str, mark: Mark, overlay: str, files: tuple[str,
 
 
 def unknown_keys(kustomization: Directive) -> Iterator[tuple[str, Mark]]:
-    """Yield the keys of a kustomization that may change a workload or its configuration."""
+    """Yield the unevaluated keys that may change a workload or its configuration."""
     for line in kustomization.inside:
         key = line.words[0]
         if key == "images":
@@ -53,7 +53,7 @@ def unknown_keys(kustomization: Directive) -> Iterator[tuple[str, Mark]]:
             yield key, line.mark
 
 
-def unknown_in_patch(entry: Directive, body: Directive) -> Iterator[tuple[str, Mark]]:
+def find_unknown_in_patch(entry: Directive, body: Directive) -> Iterator[tuple[str, Mark]]:
     """Yield the selectors, directives and operations of a patch that are not implemented."""
     for line in entry.inside:
         if line.words[0] not in ("path", "patch", "target"):

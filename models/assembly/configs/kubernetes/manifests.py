@@ -14,10 +14,15 @@ from typing import Final
 
 from sengu.models.assembly.configs.config import Config
 from sengu.models.assembly.configs.interpolation import interpolate_directive
-from sengu.models.assembly.configs.kubernetes.charts import Chart, charts_in, charts_of_release
+from sengu.models.assembly.configs.kubernetes.charts import Chart, find_charts, read_release_charts
 from sengu.models.assembly.configs.kubernetes.helm import render
-from sengu.models.assembly.configs.kubernetes.helm_chart import ChartFiles, chart_of
-from sengu.models.assembly.configs.kubernetes.operators import RESOURCES, kind_of, name_of, pods_of
+from sengu.models.assembly.configs.kubernetes.helm_chart import ChartFiles, find_chart_directory
+from sengu.models.assembly.configs.kubernetes.operators import (
+    RESOURCES,
+    kind_of,
+    resource_name,
+    translate_resource,
+)
 from sengu.models.assembly.configs.kubernetes.pod_files import PodFile, directive
 from sengu.models.base.files.directives import Directive
 from sengu.models.base.files.errors import Mark, SpecError
@@ -53,7 +58,7 @@ _STORE_IMAGES: Final = re.compile(r"redis|valkey|sentinel|cloudnative-pg")
 
 @dataclass(frozen=True)
 class Manifest(Config):
-    """A workload, or an object that one may refer to; ``lines`` are those of its file."""
+    """A workload, or an object that a workload may refer to; ``lines`` is the text of its file."""
 
     lines: Sequence[str] = ()
 
@@ -64,7 +69,7 @@ class Manifest(Config):
 
 
 def pod_manifests(resources: Iterable[Directive], name: str, text: str) -> list[Config]:
-    """Return the resources of a file from which pods are made."""
+    """Return the workloads in a file, and the objects that they may refer to."""
     lines, kinds = (
         text.split("\n"),
         "ConfigMap|Secret|Service|Pod|Job|StatefulSet|Deployment.*|Replica.+",
@@ -78,7 +83,7 @@ def pod_manifests(resources: Iterable[Directive], name: str, text: str) -> list[
     ]
 
 
-def rendered_documents(
+def render_documents(
     text: str, name: str, unread: list[SpecError]
 ) -> tuple[list[Directive], int | None]:
     """Return the documents of a file, and the line number of the first unresolved template tag."""
@@ -88,15 +93,15 @@ def rendered_documents(
         text, name, reports=not (kinds and all(map(_IRRELEVANT_KINDS.fullmatch, kinds)))
     ):
         documents = [
-            _with_source_lines(part, output)
-            for part in documents_in(join_lines(output), name, errors)
+            _restore_source_lines(part, output)
+            for part in parse_documents(join_lines(output), name, errors)
         ]
         if not errors:
             open_lines = (
                 line.mark.line for line in output if re.match(r"(?!.*checksum).*<value>", line.text)
             )
-            return documents or [_stub(Mark(name, 1, 1), "List")], next(open_lines, None)
-        if directory := chart_of(name):
+            return documents or [_make_stub(Mark(name, 1, 1), "List")], next(open_lines, None)
+        if directory := find_chart_directory(name):
             ChartFiles(directory).report_unevaluated(
                 "a template whose output is not valid YAML", Mark(name, 1, 1)
             )
@@ -104,24 +109,26 @@ def rendered_documents(
     stripped, template = strip_template(
         re.sub(r"(?m)(?<=: )\"?\$\{\w+:[-=](\d+)\}\"?$", r"\1", text)
     )
-    # A template often has a whole file in a condition.
+    # A template often wraps the whole file in a condition.
     texts = (stripped, strip_template(text, keep_conditionals=True).text)
-    return next(filter(None, ([*documents_in(part, name, unread)] for part in texts)), []), template
+    return next(
+        filter(None, ([*parse_documents(part, name, unread)] for part in texts)), []
+    ), template
 
 
-def _stub(mark: Mark, kind: str) -> Directive:
+def _make_stub(mark: Mark, kind: str) -> Directive:
     return directive(mark, inside=[directive(mark, "apiVersion"), directive(mark, "kind", kind)])
 
 
-def _with_source_lines(line: Directive, output: Text) -> Directive:
+def _restore_source_lines(line: Directive, output: Text) -> Directive:
     mark = replace(line.mark, line=output[min(line.mark.line, len(output)) - 1].mark.line)
     return Directive(
-        line.words, mark, tuple(_with_source_lines(inner, output) for inner in line.inside)
+        line.words, mark, tuple(_restore_source_lines(inner, output) for inner in line.inside)
     )
 
 
-def items_of(manifest: Directive) -> list[Directive]:
-    """Return the items of a list, the objects of an OpenShift template, or else the manifest."""
+def expand_items(manifest: Directive) -> list[Directive]:
+    """Expand a ``List`` or an OpenShift template into its objects; return others unchanged."""
     values = {
         line.text("name"): line.text("value") or line.text("name").lower()
         for line in manifest.each("parameters")
@@ -130,13 +137,13 @@ def items_of(manifest: Directive) -> list[Directive]:
     return [*manifest.each("items"), *objects] or [manifest]
 
 
-def documents_in(text: str, name: str, unread: list[SpecError]) -> Iterator[Directive]:
+def parse_documents(text: str, name: str, unread: list[SpecError]) -> Iterator[Directive]:
     """Yield the documents of a file; syntax errors are added to ``unread``."""
     offset = 0
     for part in _DOCUMENT_START.split(text):
         kind = IS_MANIFEST.search(part)
         if kind is not None and _IRRELEVANT_KINDS.fullmatch(kind[1]):
-            yield _stub(Mark(name, offset + 1, 1), kind[1])
+            yield _make_stub(Mark(name, offset + 1, 1), kind[1])
         else:
             try:
                 yield from read_documents(part, name, offset)
@@ -145,12 +152,12 @@ def documents_in(text: str, name: str, unread: list[SpecError]) -> Iterator[Dire
         offset += part.count("\n")
 
 
-def files_of_pods(resource: Directive) -> Iterator[PodFile]:
+def build_pod_files(resource: Directive) -> Iterator[PodFile]:
     """Yield the files of a resource's pods, or the resource itself if it configures other pods."""
-    yield from pods_of(resource)
+    yield from translate_resource(resource)
     kind, words = kind_of(resource)[1], [line.words for line in resource.everywhere() if line.words]
-    release = resource.text("spec", "releaseName") or name_of(resource)
-    for chart, values in _charts(resource):
+    release = resource.text("spec", "releaseName") or resource_name(resource)
+    for chart, values in _find_release_charts(resource):
         yield from chart(values, release)
     images = (line[-1] for line in words if line[0] == "image")
     if (
@@ -161,12 +168,12 @@ def files_of_pods(resource: Directive) -> Iterator[PodFile]:
         yield PodFile(MANIFESTS, resource)
 
 
-def _charts(resource: Directive) -> Iterator[tuple[Chart, Directive]]:
-    for name, values in charts_of_release(resource) if kind_of(resource)[1] in _RELEASES else ():
-        yield from charts_in(values, name)
+def _find_release_charts(resource: Directive) -> Iterator[tuple[Chart, Directive]]:
+    for name, values in read_release_charts(resource) if kind_of(resource)[1] in _RELEASES else ():
+        yield from find_charts(values, name)
 
 
-def unknown_kinds(documents: Iterable[Directive]) -> list[str]:
+def find_unknown_kinds(documents: Iterable[Directive]) -> list[str]:
     """List the distinct kinds that are not read but could change a result."""
     kinds: dict[str, None] = {}
     for document in documents:
@@ -175,13 +182,13 @@ def unknown_kinds(documents: Iterable[Directive]) -> list[str]:
             if any(map(document.last, _PATCHES)):
                 kinds["patches of a Kustomization: pass the output of kubectl kustomize"] = None
         elif kind in _RELEASES:
-            if not any(_charts(document)):
-                kinds[f"{kind}s of charts that sengu does not know"] = None
+            if not any(_find_release_charts(document)):
+                kinds[f"{kind}s of unsupported charts"] = None
         elif not (
             kind_of(document) in RESOURCES
             or _IRRELEVANT_KINDS.fullmatch(kind)
             or _SEARCHED_KINDS.fullmatch(kind)
         ):
             kinds[kind] = None
-        kinds |= dict.fromkeys(unknown_kinds(document.each("items")))
+        kinds |= dict.fromkeys(find_unknown_kinds(document.each("items")))
     return [*kinds]

@@ -29,17 +29,19 @@ _HAPROXY: Final = (
     "timeout server 28800s\nlisten galera-nodes\nbind *:3306\noption external-check\n"
     "external-check command haproxy_check_pxc.sh\ndefault-server check inter 10000 rise 1 fall 2\n"
 )
-_RECOVERY: Final = ("that the operator does not restart the cluster after all its pods stopped",)
+_RECOVERY: Final = (
+    "that the operator does not restart the cluster after all its pods have stopped",
+)
 _HARMLESS: Final = (
     r"pxc|haproxy|proxysql|crVersion|\w*[uU]nsafe\w+|size|configuration|backup\w*|pmm|logcollector"
     r"|upgradeOptions|expose|instances|router|version|mycnf|myCnf|podSpec|tls\w+|datadir\w+"
     r"|replicas|galera|username|database|\w+Service|\w*[cC]onnection|podDisruptionBudget"
 )
-"""Keys that are read here or change no failover; any other one is reported."""
+"""Keys that are read here or do not affect failover; any other key is reported."""
 
 
 def galera_files(pods: PodSet, options: Directive | None, *defaults: str) -> Iterator[PodFile]:
-    """Yield each node's option file: the member list, then the user's ``options``."""
+    """Yield each Galera node's option file, with the member list and the user's ``options``."""
     members = f"wsrep_cluster_address=gcomm://{','.join(pods.pods)}"
     return pod_files.mysql_files(pods, options, "wsrep_on=ON", members, *defaults)
 
@@ -80,7 +82,10 @@ def percona_files(resource: Directive, spec: Directive, name: str) -> Iterator[P
 
 
 def innodb_cluster_files(resource: Directive, spec: Directive, name: str) -> Iterator[PodFile]:
-    """Yield the files of an InnoDB Cluster. Expelled members abort; MySQL Shell sets the rest."""
+    """Yield the files of an InnoDB Cluster.
+
+    Expelled members shut down. MySQL Shell sets the remaining options.
+    """
     servers = replace(spec, inside=tuple(line for line in spec.inside if line.words != ("router",)))
     pods = numbered_pod_set("mysql", name, servers, "instances", 1)
     seeds = f"group_replication_group_seeds={','.join(f'{pod}:3306' for pod in pods.pods)}"
@@ -96,7 +101,7 @@ def innodb_cluster_files(resource: Directive, spec: Directive, name: str) -> Ite
 
 
 def mariadb_files(resource: Directive, spec: Directive, name: str) -> Iterator[PodFile]:
-    """Yield the files of mariadb-operator's MariaDB. Only its Galera mode is simulated."""
+    """Yield the files of a mariadb-operator resource. Only Galera mode is simulated."""
     if not is_enabled(spec.at("galera", "enabled")):
         raise spec.mark.error("mariadb-operator is simulated only with galera.enabled")
     pods = numbered_pod_set("mysql", name, spec, "replicas", 1)

@@ -62,7 +62,7 @@ Sources: ``PostgresSpec`` in Zalando's ``postgresql_type.go``, ``PostgresCluster
 
 
 def cloudnative_pg_files(resource: Directive, spec: Directive, name: str) -> Iterator[PodFile]:
-    """Yield a CloudNativePG cluster, whose default is preferred anti-affinity by node."""
+    """Yield the file of a CloudNativePG cluster. By default, pods prefer separate nodes."""
     pods = numbered_pod_set("postgresql", name, spec, "instances", 1, first=1)
     affinity = spec.section("affinity")
     anti_affinity: Spread = ()
@@ -119,7 +119,7 @@ def _zalando_files(resource: Directive, spec: Directive, name: str) -> Iterator[
 
 
 def pooler_file(section: Directive, key: str, default: int) -> PodFile:
-    """Return a PgBouncer deployment as a CloudNativePG ``Pooler`` resource."""
+    """Represent a PgBouncer deployment as a CloudNativePG ``Pooler`` resource."""
     mark = (section.last(key) or section).mark
     count = directive(mark, "instances", read_int(section.last(key), default))
     inside = directive(mark, "kind", "Pooler"), directive(mark, "spec", inside=[count])
@@ -127,7 +127,7 @@ def pooler_file(section: Directive, key: str, default: int) -> PodFile:
 
 
 def _crunchy_files(resource: Directive, spec: Directive, name: str) -> Iterator[PodFile]:
-    """Yield pods for each entry of ``instances``; the operator sets ``ttl`` and ``loop_wait``."""
+    """Yield the files of a Crunchy cluster. The operator sets ``ttl`` and ``loop_wait`` itself."""
     sets = [*spec.each("instances")] or [spec]
     overwritten = {"ttl": "leaderLeaseDurationSeconds", "loop_wait": "syncPeriodSeconds"}
     patroni = spec.section("patroni")
@@ -169,21 +169,24 @@ def _crunchy_files(resource: Directive, spec: Directive, name: str) -> Iterator[
 
 
 def _spotahome_files(resource: Directive, spec: Directive, name: str) -> Iterator[PodFile]:
-    """Yield Redis and Sentinel. The operator's timers apply only if ``customConfig`` is empty."""
+    """Yield the Redis and Sentinel files of a Spotahome ``RedisFailover``.
 
-    def pods_of(section: Directive, prefix: str) -> PodSet:
+    The operator's timers apply only if ``customConfig`` is empty.
+    """
+
+    def make_pod_set(section: Directive, prefix: str) -> PodSet:
         pods = numbered_pod_set("redis", f"{prefix}-{name}", section, "replicas", 3)
         custom = () if section.last("affinity") else PREFERS_NODES
         return replace(pods, group=name, apart=(*pods.apart, *custom))
 
     redis, sentinel = (spec.section(key) for key in ("redis", "sentinel"))
-    servers = replace(pods_of(redis, "rfr"), hands_over="plain")
+    servers = replace(make_pod_set(redis, "rfr"), hands_over="plain")
     saves = [directive(servers.mark, "save", *rule) for rule in ((900, 1), (300, 10))]
     yield from pod_files.redis_files(
         servers, [*saves, *parse_redis_lines(*redis.each("customConfig"))]
     )
     sentinel_pods = replace(
-        pods_of(sentinel, "rfs"), called=rf"rfs-{re.escape(name)}-\w+-\w+", more=""
+        make_pod_set(sentinel, "rfs"), called=rf"rfs-{re.escape(name)}-\w+-\w+", more=""
     )
     custom = {line.words[0]: line for line in parse_redis_lines(*sentinel.each("customConfig"))}
     down_ms, failover_ms = (1000, 3000) if custom else (5000, 10000)
@@ -197,7 +200,10 @@ def _spotahome_files(resource: Directive, spec: Directive, name: str) -> Iterato
 
 
 def _opstree_redis_files(resource: Directive, spec: Directive, name: str) -> Iterator[PodFile]:
-    """Yield Redis. A master fails over before its pod stops only if the resource has Sentinels."""
+    """Yield the files of an OpsTree Redis resource.
+
+    The master fails over before its pod stops only if the resource has Sentinels.
+    """
     sentinel = spec.last("sentinel")
     servers = replace(spec, inside=tuple(line for line in spec.inside if line is not sentinel))
     pods = replace(
@@ -270,13 +276,13 @@ def kind_of(resource: Directive) -> tuple[str, str]:
     return resource.text("apiVersion").rpartition("/")[0], resource.text("kind")
 
 
-def name_of(resource: Directive) -> str:
+def resource_name(resource: Directive) -> str:
     """Return the name of a resource, as a valid name in a design."""
     return as_name(resource.text("metadata", "name") or "database")
 
 
-def pods_of(resource: Directive) -> Iterator[PodFile]:
-    """Yield the files in the pods of a resource, if its operator is known."""
+def translate_resource(resource: Directive) -> Iterator[PodFile]:
+    """Yield the files of a custom resource's pods, if its operator is supported."""
     if translate := RESOURCES.get(kind_of(resource)):
         spec = resource.section("spec")
-        yield from translate(resource, spec, name_of(resource))
+        yield from translate(resource, spec, resource_name(resource))

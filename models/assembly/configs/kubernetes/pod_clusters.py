@@ -1,4 +1,4 @@
-"""Build the configuration files of each chosen cluster's pods, and of the proxies beside them.
+"""Build the configuration files for the pods of each selected cluster and of its proxies.
 
 Start scripts of Redis and Patroni ask the running cluster for their role. That cannot be evaluated,
 so the first pod is assumed to be the initial primary.
@@ -14,7 +14,7 @@ from itertools import chain
 from pathlib import PurePath
 from typing import Final
 
-from sengu.models.assembly.configs.config import Config, with_notes
+from sengu.models.assembly.configs.config import Config, attach_notes
 from sengu.models.assembly.configs.kubernetes import pod_files
 from sengu.models.assembly.configs.kubernetes.helm_chart import PROGRAM_NAMES
 from sengu.models.assembly.configs.kubernetes.manifests import Manifest
@@ -24,14 +24,17 @@ from sengu.models.assembly.configs.kubernetes.pod_files import PodFile, directiv
 from sengu.models.assembly.configs.kubernetes.pod_groups import (
     ROLE,
     choose_clusters,
-    clusters_of,
+    group_into_clusters,
     is_loose,
     is_sentinel_only,
     runs_redis_cluster,
     select_auxiliary_workloads,
-    store_of,
+    workload_store,
 )
-from sengu.models.assembly.configs.kubernetes.pod_names import pods_by_name, with_pod_names
+from sengu.models.assembly.configs.kubernetes.pod_names import (
+    map_names_to_pods,
+    substitute_pod_names,
+)
 from sengu.models.assembly.configs.paths import shared_path_depth, sort_production_first
 from sengu.models.assembly.configs.processes import configs_from_commands, overlay_settings
 from sengu.models.base.files.directives import Directive
@@ -54,18 +57,20 @@ def with_pods(configs: Sequence[Config], files: Sequence[str] = ()) -> list[Conf
     """Replace manifests with the configurations of their pods; ``files`` lists the repository."""
     manifests = [config for config in configs if isinstance(config, Manifest)]
     others = [config for config in configs if not isinstance(config, Manifest)]
-    if not (workloads := [*_workloads(manifests, files)]):
+    if not (workloads := [*_find_workloads(manifests, files)]):
         return others
     # The values of a custom chart may look like those of a well-known one.
     paths = (
-        workload.source.rpartition("templates/") for workload in workloads if store_of(workload)
+        workload.source.rpartition("templates/")
+        for workload in workloads
+        if workload_store(workload)
     )
     values = tuple(f"{chart}values" for chart, is_template, _ in paths if is_template)
     others = [config for config in others if not config.name.startswith(values)]
-    clusters = [*choose_clusters(clusters_of(workloads), others)]
+    clusters = [*choose_clusters(group_into_clusters(workloads), others)]
     servers = [workload for cluster, _ in clusters for workload in cluster]
     auxiliary = select_auxiliary_workloads(
-        [workload for workload in workloads if not store_of(workload)], servers
+        [workload for workload in workloads if not workload_store(workload)], servers
     )
     containers = [
         started.container
@@ -102,19 +107,21 @@ def with_pods(configs: Sequence[Config], files: Sequence[str] = ()) -> list[Conf
         if config.program in (running if config.name in sources else placed) - {MANIFESTS}
     }
     pod_configs += (config for config in others if id(config) not in spare)
-    names = pods_by_name([*servers, *auxiliary], manifests)
-    resolved = [replace(config, root=with_pod_names(config.root, names)) for config in pod_configs]
-    return with_notes(resolved, chain(*spare.values()))
+    names = map_names_to_pods([*servers, *auxiliary], manifests)
+    resolved = [
+        replace(config, root=substitute_pod_names(config.root, names)) for config in pod_configs
+    ]
+    return attach_notes(resolved, chain(*spare.values()))
 
 
 def _auxiliary_configs(workload: Workload, others: Sequence[Config]) -> list[Config]:
     if "pgbouncer" in workload.image:
         return [pod_config(pooler_file(workload.root.section("spec"), "replicas", 1))]
-    return [*_with_nearest_files(workload, others)]
+    return [*_attach_nearest_files(workload, others)]
 
 
-def _workloads(manifests: Sequence[Manifest], files: Sequence[str]) -> Iterator[Workload]:
-    """Yield the workloads that mention a known program; production first."""
+def _find_workloads(manifests: Sequence[Manifest], files: Sequence[str]) -> Iterator[Workload]:
+    """Yield the workloads that mention a known program, starting with production."""
     names = sort_production_first({manifest.name for manifest in manifests})
     order = {name: index for index, name in enumerate(names)}
     by_key: dict[tuple[str, str], list[Manifest]] = {}
@@ -127,8 +134,8 @@ def _workloads(manifests: Sequence[Manifest], files: Sequence[str]) -> Iterator[
                 yield Workload(manifest, by_key, files)
 
 
-def _with_nearest_files(workload: Workload, others: Sequence[Config]) -> Iterator[Config]:
-    """Yield a workload's programs; one without its file adopts the nearest loose files."""
+def _attach_nearest_files(workload: Workload, others: Sequence[Config]) -> Iterator[Config]:
+    """Yield a workload's configurations, using the nearest loose files where one is missing."""
 
     def rank(file: Config) -> tuple[int, int]:
         roles = {*ROLE.findall(workload.name)} & {*ROLE.findall(file.name)}
@@ -156,7 +163,7 @@ def _with_nearest_files(workload: Workload, others: Sequence[Config]) -> Iterato
 
 
 def _is_container_setting(file: Config, workload: Workload) -> bool:
-    """Return whether a loose configuration is only the command or environment of a container."""
+    """Return whether a loose configuration comes from a container's command or environment."""
     return file.root.mark in workload.container_marks
 
 
@@ -173,7 +180,7 @@ def _merge_pod_sets(workloads: Sequence[Workload], guesses: tuple[str, ...]) -> 
     zones = tuple(zone for pod_set in sets for zone in pod_set.zones)
     return replace(
         sets[0],
-        store=store_of(workloads[0]),
+        store=workload_store(workloads[0]),
         pods=pods,
         called="|".join(pod_set.called for pod_set in sets),
         apart=(*(pair for pod_set in sets for pair in pod_set.apart), *pinned),
@@ -189,11 +196,11 @@ def _merge_pod_sets(workloads: Sequence[Workload], guesses: tuple[str, ...]) -> 
 def _cluster_files(
     cluster: Sequence[Workload], others: Sequence[Config], guesses: tuple[str, ...]
 ) -> Iterator[Config]:
-    """Yield the files of a cluster's pods, with their roles at the first start."""
-    configs = [config for workload in cluster for config in _with_nearest_files(workload, others)]
+    """Yield the configurations of a cluster's pods, with their initial roles."""
+    configs = [config for workload in cluster for config in _attach_nearest_files(workload, others)]
     sentinels = [config for config in configs if config.program is SENTINEL_FILES]
     if sentinels and not sentinels[0].root.last("sentinel", "monitor"):
-        guesses += ("that the quorum of the Sentinels is a majority (no sentinel monitor found)",)
+        guesses += ("that the Sentinel quorum is a majority (no sentinel monitor found)",)
     servers = [member for member in cluster if not is_sentinel_only(member)]
     pods = sentinel_pods = _merge_pod_sets(servers, guesses)
     if sentinel_workloads := [*filter(is_sentinel_only, cluster)]:
@@ -206,7 +213,9 @@ def _cluster_files(
     is_created = not has_source and any(config.program is CLUSTER_NODES for config in others)
     is_sharded = is_created or runs_redis_cluster(cluster[0])
     if pods.store == "redis" and pods.pods[1:] and not (has_source or is_sharded):
-        pods = replace(pods, uncertain=(f"that {pods.pods[0]} has replicas (no file says so)",))
+        pods = replace(
+            pods, uncertain=(f"that {pods.pods[0]} has replicas (no file configures replication)",)
+        )
     for config in configs:
         pod, root = config.hosts[0], config.root
         if config.program is PATRONI_FILES:
@@ -240,7 +249,7 @@ def _sentinel_files(configs: Sequence[Config], pods: PodSet, master: str) -> Ite
     options: dict[str, Directive | int] = {"quorum": len(pods.pods) // 2 + 1}
     for line in (line for line in lines if line.value.isdecimal() and len(line.words) > 3):
         options["quorum" if line.words[1] == "monitor" else line.words[1]] = line
-    # Start scripts choose the master at run time. That leaves the quorum certain.
+    # Start scripts choose the master at run time, but the quorum is still known.
     quorums = {line.value for line in lines if line.words[1:2] == ("monitor",)}
     monitor = options["quorum"]
     if isinstance(monitor, Directive) and (gap := monitor.mark.gap):

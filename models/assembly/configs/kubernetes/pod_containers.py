@@ -16,16 +16,16 @@ from typing import Final
 
 from sengu.models.assembly.configs.config import Config, Instance
 from sengu.models.assembly.configs.dockerfile import Image, read_dockerfile
-from sengu.models.assembly.configs.embedded import entries_of, scalar_lines
+from sengu.models.assembly.configs.embedded import read_entries, scalar_lines
 from sengu.models.assembly.configs.kubernetes.manifests import Manifest
-from sengu.models.assembly.configs.kubernetes.operators import name_of
+from sengu.models.assembly.configs.kubernetes.operators import resource_name
 from sengu.models.assembly.configs.kubernetes.pod_files import numbered_pod_set
 from sengu.models.assembly.configs.parsing import parse_synthetic
 from sengu.models.assembly.configs.paths import shared_path_depth
 from sengu.models.assembly.configs.processes import (
     TOOLS,
     ContainerPrograms,
-    release_of,
+    parse_image_release,
     split_image,
 )
 from sengu.models.assembly.configs.text import read_text_or_empty
@@ -40,7 +40,7 @@ from sengu.models.redis.config import REDIS_FILES
 from sengu.models.sentinel.config import SENTINEL_FILES
 
 _SERVERS: Final = re.compile(r"(?:redis|valkey|mysql|mariadb)(?:-\w+)?|.*(?:patroni|spilo).*")
-"""Images that run a data store even without any setting; others may only be named after one."""
+"""Images that run a data store even without settings; other images may just have a similar name."""
 
 _SIGNATURES: Final = (
     (SENTINEL_FILES, r"^(?:26379 |\d{4,5}(?<!6379) )?/(?:\S*-)?sentinel |^26379 /"),
@@ -59,7 +59,7 @@ _WEB_PORTS: Final = {"80", "443", "3000", "5000", "8000", "8080"}
 
 
 class Workload:
-    """A StatefulSet, Deployment, Job or the like, among the other manifests and files.
+    """A StatefulSet, Deployment, Job or similar, with access to the other manifests and files.
 
     Attributes:
         spec: the specification of its pods.
@@ -75,7 +75,7 @@ class Workload:
         self.root, self.source, self._lines = manifest.root, manifest.name, manifest.lines
         self._others, self._files = others, files
         self._skipped: dict[Mark, list[tuple[str, Mark]]] = {}  # by container
-        self.name, self.kind = name_of(manifest.root), manifest.root.text("kind")
+        self.name, self.kind = resource_name(manifest.root), manifest.root.text("kind")
         self.namespace = manifest.root.text("metadata", "namespace")
         self._template = manifest.root.at("spec", "template") or manifest.root
         self.spec = self._template.section("spec")
@@ -87,14 +87,14 @@ class Workload:
 
     @cached_property
     def container_marks(self) -> set[Mark]:
-        """The positions inside the containers of all workloads, this one included."""
+        """The positions of all directives in the container definitions of any workload."""
         roots = (manifest.root for manifests in self._others.values() for manifest in manifests)
         containers = (
             line for root in roots for line in root.everywhere() if line.words == ("containers",)
         )
         return {line.mark for container in containers for line in container.everywhere()}
 
-    def selected_by(self, service: Directive) -> list[str]:
+    def select_pods(self, service: Directive) -> list[str]:
         """Return the pods that a Service selects."""
         wanted = labels_at(service, "spec", "selector").items()
         labels = labels_at(self._template, "metadata", "labels")
@@ -117,16 +117,22 @@ class Workload:
     def programs(self) -> list[Config]:
         """The configuration of each program in its first pod."""
         return [
-            config for processes in self.first_pod_containers for config in self._configs(processes)
+            config
+            for processes in self.first_pod_containers
+            for config in self._build_configs(processes)
         ]
 
     def configs(self) -> list[Config]:
         """Return the configuration of each program in each pod."""
-        further = (processes for pod in self.pods[1:] for processes in self._start_containers(pod))
-        configs = (config for processes in further for config in self._configs(processes))
+        other_containers = (
+            processes for pod in self.pods[1:] for processes in self._start_containers(pod)
+        )
+        configs = (
+            config for processes in other_containers for config in self._build_configs(processes)
+        )
         return [*self.programs, *configs]
 
-    def _configs(self, processes: ContainerPrograms) -> Iterator[Config]:
+    def _build_configs(self, processes: ContainerPrograms) -> Iterator[Config]:
         entry, image = processes.container.service, processes.container.image
         ports = {port.text("containerPort") for port in entry.each("ports")}
         name, label = image.rpartition("/")[2], f"{image} {entry.text('name')}"
@@ -142,7 +148,7 @@ class Workload:
             is_proxy = re.search("proxy|router|scale", label)
             if evident and not is_proxy:
                 processes.programs = evident[:1]
-        release = release_of(entry.text("image"), entry.section("image"))
+        release = parse_image_release(entry.text("image"), entry.section("image"))
         scripts = tuple({command.mark.source: None for command in processes.container.commands})
         instance = Instance(self.pod_set.mark, (), release, is_container=True, inputs=scripts)
         for config in processes.configs(instance):
@@ -163,10 +169,10 @@ class Workload:
     def _start_containers(self, pod: str) -> Iterator[ContainerPrograms]:
         """Evaluate a pod's containers in order; each sees what earlier ones wrote to volumes."""
         volumes = {
-            line.text("name"): dict(self._volume(line)) for line in self.spec.each("volumes")
+            line.text("name"): dict(self._read_volume(line)) for line in self.spec.each("volumes")
         }
         for entry in (*self.spec.each("initContainers"), *self.spec.each("containers")):
-            image = self._image(entry.text("image"))
+            image = self._find_image(entry.text("image"))
             mounts = [
                 (
                     volumes.setdefault(line.text("name"), {}),
@@ -177,24 +183,29 @@ class Workload:
             ]
             for volume, inner, target in mounts:
                 image.files.written |= _move_files(volume, inner, target)
-            container = self._container(entry, image, pod)
+            container = self._build_container(entry, image, pod)
             processes = ContainerPrograms(container, (pod,), self._lines)
             written = container.written_files()
             for volume, inner, target in mounts:
                 volume.update(_move_files(written, target, inner))
             yield processes
 
-    def _container(self, entry: Directive, image: Image, pod: str) -> Container:
-        variables = {"HOSTNAME": _directive_at(entry, "HOSTNAME", pod)} | image.variables
+    def _build_container(self, entry: Directive, image: Image, pod: str) -> Container:
+        variables = {"HOSTNAME": _make_directive(entry, "HOSTNAME", pod)} | image.variables
         for source in entry.each("envFrom"):
-            if (reference := source.last("configMapRef")) and not self._manifest(reference):
-                subject = f"the ConfigMap {reference.text('name')}, which is not here"
+            if (reference := source.last("configMapRef")) and not self._find_manifest(reference):
+                subject = f"the ConfigMap {reference.text('name')}, which was not found"
                 self._skipped.setdefault(entry.mark, []).append((subject, source.mark))
-            lines = self._data(source.last("configMapRef") or source.section("secretRef"))
+            lines = self._read_entries(source.last("configMapRef") or source.section("secretRef"))
             variables |= {source.text("prefix") + line.words[0]: line for line in lines}
         for line in entry.each("env"):
-            name, value = line.text("name"), line.last("value") or self._value_from(line, pod)
-            variables[name] = _directive_at(value, name, _expand_variables(value.value, variables))
+            name, value = (
+                line.text("name"),
+                line.last("value") or self._resolve_value_from(line, pod),
+            )
+            variables[name] = _make_directive(
+                value, name, _expand_variables(value.value, variables)
+            )
         command, arguments = (
             [Span(_expand_variables(line.value, variables), line.mark) for line in entry.each(key)]
             for key in ("command", "args")
@@ -206,7 +217,7 @@ class Workload:
         directory = entry.text("workingDir") or image.directory
         return Container(entry, base, variables, image.files, directory, start)
 
-    def _value_from(self, variable: Directive, pod: str) -> Directive:
+    def _resolve_value_from(self, variable: Directive, pod: str) -> Directive:
         """Evaluate ``valueFrom``. A pod's name is used in place of its IP address."""
         source = next(iter(variable.inside_of("valueFrom")), variable)
         fields = {
@@ -215,13 +226,15 @@ class Workload:
             "metadata.labels['apps.kubernetes.io/pod-index']": pod.rpartition("-")[2],
         }
         unknown = "" if source is variable else f"${{{variable.text('name')}}}"
-        entries = (line for line in self._data(source) if line.words[0] == source.text("key"))
+        entries = (
+            line for line in self._read_entries(source) if line.words[0] == source.text("key")
+        )
         return next(
-            entries, _directive_at(source, "value", fields.get(source.text("fieldPath"), unknown))
+            entries, _make_directive(source, "value", fields.get(source.text("fieldPath"), unknown))
         )
 
-    def _manifest(self, reference: Directive) -> Manifest | None:
-        """Return the nearest ConfigMap or Secret with the name in a reference."""
+    def _find_manifest(self, reference: Directive) -> Manifest | None:
+        """Return the nearest ConfigMap or Secret that a reference names."""
         kind = "Secret" if "".join(reference.words[:1]).startswith("secret") else "ConfigMap"
         key = kind, reference.text("name") or reference.text("secretName")
         candidates = self._others.get(key, ())
@@ -229,33 +242,34 @@ class Workload:
             candidates, key=lambda other: shared_path_depth(other.name, self.source), default=None
         )
 
-    def _data(self, reference: Directive) -> list[Directive]:
-        manifest = self._manifest(reference)
-        return entries_of(manifest.root) if manifest else []
+    def _read_entries(self, reference: Directive) -> list[Directive]:
+        manifest = self._find_manifest(reference)
+        return read_entries(manifest.root) if manifest else []
 
-    def _volume(self, volume: Directive) -> Iterator[tuple[str, Text]]:
-        """Yield a volume's files. For a missing ConfigMap, use repository files that the workload
-        names.
+    def _read_volume(self, volume: Directive) -> Iterator[tuple[str, Text]]:
+        """Yield the files of a volume.
+
+        If its ConfigMap is missing, use the repository files that the workload mentions.
         """
         parts = (volume, *volume.section("projected").each("sources"))
         sources = (part.last("configMap") or part.last("secret") for part in parts)
         for source in filter(None, sources):
-            if manifest := self._manifest(source):
+            if manifest := self._find_manifest(source):
                 lines = manifest.lines
                 data = {
                     entry.words[0]: scalar_lines(entry.value, entry.mark, lines)
-                    for entry in self._data(source)
+                    for entry in self._read_entries(source)
                 }
             else:
-                data = dict(self._named_files()) if source.words == ("configMap",) else {}
+                data = dict(self._read_mentioned_files()) if source.words == ("configMap",) else {}
             paths = {item.text("key"): item.text("path") for item in source.each("items")}
             for key in (key for key in paths or data if key in data):
                 yield f"/{paths.get(key, key)}", data[key]
 
-    def _named_files(self) -> Iterator[tuple[str, Text]]:
+    def _read_mentioned_files(self) -> Iterator[tuple[str, Text]]:
         words = " ".join(line.value for line in self.spec.everywhere())
         names = {*re.findall(r"[\w-]+\.[\w.]+", words)}
-        for file in self._sort_by_closeness(
+        for file in self._sort_by_proximity(
             file for file in self._files if Path(file).name in names
         ):
             yield (
@@ -263,16 +277,16 @@ class Workload:
                 lines_at(read_text_or_empty(file), Mark(file, 1, 1), numbered=True),
             )
 
-    def _sort_by_closeness(self, files: Iterable[str]) -> list[str]:
-        """Sort files, the nearest last."""
+    def _sort_by_proximity(self, files: Iterable[str]) -> list[str]:
+        """Sort files by their proximity to the workload, nearest last."""
         return sorted(files, key=lambda file: shared_path_depth(file, self.source))
 
-    def _image(self, reference: str) -> Image:
+    def _find_image(self, reference: str) -> Image:
         """Return the image built by the Dockerfile whose directory best matches the image name."""
         name = split_image(reference)[0]
         files = map(
             Path,
-            self._sort_by_closeness(file for file in self._files if file.endswith("Dockerfile")),
+            self._sort_by_proximity(file for file in self._files if file.endswith("Dockerfile")),
         )
         matching = [file for file in files if name.endswith(file.absolute().parent.name.lower())]
         if matching:
@@ -283,7 +297,7 @@ class Workload:
         return Image()
 
 
-def _directive_at(source: Directive, *words: str) -> Directive:
+def _make_directive(source: Directive, *words: str) -> Directive:
     return Directive(words, source.mark)
 
 

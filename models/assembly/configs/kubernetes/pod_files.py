@@ -1,4 +1,4 @@
-"""Synthesise the configuration files of pods, so that the readers of real files apply.
+"""Synthesise configuration files for pods, so that the ordinary file readers can be reused.
 
 A setting keeps its line in the manifest; a default gets the line of the pod set.
 """
@@ -28,7 +28,7 @@ from sengu.models.sentinel.config import SENTINEL_FILES
 
 
 class PodFile(NamedTuple):
-    """A program's file in one pod; without ``pod``, in every pod of the set."""
+    """A program's file in one pod, or in every pod of the set if ``pod`` is empty."""
 
     program: ConfiguredProgram
     root: Directive
@@ -50,17 +50,17 @@ def directive(mark: Mark, *words: object, inside: Iterable[Directive] = ()) -> D
 
 
 def pod_count(line: Directive | None, default: int) -> int:
-    """Return the number of pods; raise SpecError if no design can have that many."""
+    """Return the number of pods; raise SpecError if it is outside the supported range."""
     count = read_int(line, default)
     if line is not None and not 0 < count <= MAX_HOSTS:
-        raise line.mark.error(f"{line.words[0]} is {count}; from 1 to {MAX_HOSTS} are simulated")
+        raise line.mark.error(f"{line.words[0]} must be between 1 and {MAX_HOSTS}, not {count}")
     return count
 
 
 def numbered_pod_set(
     store: str, name: str, section: Directive, key: str, default: int, *, first: int = 0
 ) -> PodSet:
-    """Return a set of numbered pods; ``key`` holds their count, and ``section`` their affinity."""
+    """Build a set of numbered pods, reading the count (``key``) and affinity from ``section``."""
     line = section.last(key)
     return PodSet(
         store,
@@ -85,7 +85,7 @@ def parse_redis_lines(*texts: Directive | None) -> list[Directive]:
 
 
 def mysql_files(pods: PodSet, options: Directive | None, *defaults: str) -> Iterator[PodFile]:
-    """Yield MySQL's file for each pod: these defaults, then the user's option file."""
+    """Yield a MySQL option file for each pod, with ``defaults`` followed by the user's options."""
     lines = parse_synthetic(MYSQL_FILES, "\n".join(("[mysqld]", *defaults)), pods.mark)
     if options:
         lines += parse_synthetic(MYSQL_FILES, f"[mysqld]\n{options.value}", options.mark)
@@ -104,7 +104,7 @@ def proxy_files(
 
 
 def patroni_files(pods: PodSet, settings: Iterable[Directive]) -> Iterator[PodFile]:
-    """Yield Patroni's file for each pod: these sections, with the pod's name and address."""
+    """Yield a Patroni file for each pod, adding the pod's name and address to ``settings``."""
     mark, common = pods.mark, [*settings]
     for pod in pods.pods:
         postgresql = directive(
@@ -125,7 +125,7 @@ def patroni_files(pods: PodSet, settings: Iterable[Directive]) -> Iterator[PodFi
 
 
 def redis_files(pods: PodSet, settings: Iterable[Directive]) -> Iterator[PodFile]:
-    """Yield Redis' file for each pod. All replicate from the first."""
+    """Yield a Redis file for each pod. All other pods replicate from the first."""
     mark, first = pods.mark, pods.pods[0]
     per_pod = re.compile(r"(?:replica|slave)(?:of|-announce-.+)|port")
     common = [line for line in settings if not per_pod.fullmatch(line.words[0])]
@@ -141,7 +141,7 @@ def sentinel_files(
     options: Mapping[str, Directive | int],
     extra: Iterable[Directive] = (),
 ) -> Iterator[PodFile]:
-    """Yield the file of each Sentinel, listing all others. An int option is a default."""
+    """Yield a file for each Sentinel, listing all its peers. An int in ``options`` is a default."""
     mark = pods.mark
     settings = {
         key: directive(mark, key, entry) if isinstance(entry, int) else entry
@@ -165,5 +165,5 @@ def sentinel_files(
 
 
 def redis_cluster_file(pods: PodSet, masters: int) -> PodFile:
-    """Return the nodes of a Redis Cluster in these pods."""
+    """Return the node list of a Redis Cluster that runs in these pods."""
     return PodFile(CLUSTER_NODES, cluster_nodes(pods.pods, masters, pods.mark), pods)

@@ -23,7 +23,7 @@ ROLE: Final = re.compile(
 """The parts of a name that distinguish the members of one cluster."""
 
 
-def store_of(workload: Workload) -> str:
+def workload_store(workload: Workload) -> str:
     """Return the data store that a workload serves, or an empty string."""
     stores = (config.program.store for config in workload.programs if workload.kind != "Job")
     return next(filter(None, stores), "")
@@ -43,10 +43,10 @@ def runs_redis_cluster(workload: Workload) -> bool:
     return any(is_enabled(config.root.last("cluster-enabled")) for config in workload.programs)
 
 
-def clusters_of(workloads: Sequence[Workload]) -> list[list[Workload]]:
+def group_into_clusters(workloads: Sequence[Workload]) -> list[list[Workload]]:
     """Group servers that differ only in their role; Sentinels join the nearest cluster."""
     clusters: list[list[Workload]] = []
-    servers = (workload for workload in workloads if store_of(workload))
+    servers = (workload for workload in workloads if workload_store(workload))
     ordered = sorted(
         servers, key=lambda new: (is_sentinel_only(new), not _PRIMARY_NAME.search(new.name))
     )
@@ -71,17 +71,20 @@ def is_sentinel_only(workload: Workload) -> bool:
 
 
 def _belongs_to(new: Workload, cluster: Sequence[Workload]) -> bool:
-    def are_alike(*words: object) -> bool:
+    def have_same_stem(*words: object) -> bool:
         return len({re.sub(r"[\W_]|sentinel", "", ROLE.sub("", str(word))) for word in words}) == 1
 
     first = cluster[0]
-    is_near = are_alike(PurePath(new.source).parent, PurePath(first.source).parent)
+    is_near = have_same_stem(PurePath(new.source).parent, PurePath(first.source).parent)
     if (
         new.name in (member.name for member in cluster)
         or len({new.namespace, first.namespace} - {""}) > 1
     ):
         return False
-    if (store_of(new), runs_redis_cluster(new)) != (store_of(first), runs_redis_cluster(first)):
+    if (workload_store(new), runs_redis_cluster(new)) != (
+        workload_store(first),
+        runs_redis_cluster(first),
+    ):
         return False
     if is_sentinel_only(new):
         return is_near or not any(_runs_program(member, SENTINEL_FILES) for member in cluster)
@@ -89,7 +92,7 @@ def _belongs_to(new: Workload, cluster: Sequence[Workload]) -> bool:
     if _runs_program(new, REDIS_FILES) and _PRIMARY_NAME.search(first.name):
         is_near &= is_replica or ROLE.search(new.name) is not None  # otherwise a separate Redis
     have_roles = all(ROLE.search(member.name) for member in (new, first))
-    return is_near and (are_alike(new.name, first.name) or have_roles)
+    return is_near and (have_same_stem(new.name, first.name) or have_roles)
 
 
 def _pod_count(cluster: Sequence[Workload]) -> int:
@@ -105,7 +108,7 @@ def _can_fail_over(cluster: Sequence[Workload]) -> bool:
 def choose_clusters(
     clusters: Sequence[list[Workload]], others: Sequence[Config]
 ) -> Iterator[tuple[list[Workload], tuple[str, ...]]]:
-    """Yield one cluster of each data store, with the guess that it is the intended one.
+    """Choose one cluster of each data store; yield it with a guess if there were alternatives.
 
     Clusters that can fail over come first. A single server is left out, unless it is the only store
     and a StatefulSet. The output of a running Redis takes precedence over its manifests.
@@ -119,21 +122,25 @@ def choose_clusters(
     small = [cluster for cluster in clusters if _pod_count(cluster) == 1 and large]
     single = [cluster for cluster in clusters if cluster[0].kind == "StatefulSet" and not taken]
     ranked = sorted(large or single, key=_can_fail_over, reverse=True)
-    for store in dict.fromkeys(store_of(cluster[0]) for cluster in ranked):
+    for store in dict.fromkeys(workload_store(cluster[0]) for cluster in ranked):
         if store in taken:
             continue
-        first, *further = (other for other in (*ranked, *small) if store_of(other[0]) == store)
-        names = [f"{cluster[0].name} ({cluster[0].source})" for cluster in (first, *further[:3])]
+        first, *alternatives = (
+            other for other in (*ranked, *small) if workload_store(other[0]) == store
+        )
+        names = [
+            f"{cluster[0].name} ({cluster[0].source})" for cluster in (first, *alternatives[:3])
+        ]
         guess = f"that {names[0]} is the intended one, not {', '.join(names[1:])}"
-        yield first, (guess,) if further else ()
+        yield first, (guess,) if alternatives else ()
 
 
 def select_auxiliary_workloads(
     workloads: Sequence[Workload], servers: Sequence[Workload]
 ) -> list[Workload]:
-    """Select the proxies, etcd members and Jobs. Of duplicates, keep the nearest to the servers."""
+    """Select the proxies, etcd members and Jobs, keeping the duplicate nearest to the servers."""
 
-    def nearness(workload: Workload) -> int:
+    def proximity(workload: Workload) -> int:
         directories = (str(PurePath(server.source).parent) for server in servers)
         return max(
             (shared_path_depth(workload.source, directory) for directory in directories), default=0
@@ -141,7 +148,7 @@ def select_auxiliary_workloads(
 
     by_name: dict[str, Workload] = {}
     best: dict[str, int] = {}
-    for workload in sorted(workloads, key=nearness, reverse=True):
-        if best.setdefault(workload.image, nearness(workload)) == nearness(workload):
+    for workload in sorted(workloads, key=proximity, reverse=True):
+        if best.setdefault(workload.image, proximity(workload)) == proximity(workload):
             by_name.setdefault(workload.name, workload)
     return [*by_name.values()]

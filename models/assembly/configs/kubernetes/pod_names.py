@@ -22,23 +22,23 @@ _HOST: Final = re.compile(r"(?<![\w.-])([a-z][\w-]*)(\.[\w.${}<>-]+)?(?=(:\d)?)"
 """A DNS name; its groups are the first label, the domain, and the start of a port."""
 
 
-def pods_by_name(
+def map_names_to_pods(
     workloads: Sequence[Workload], manifests: Sequence[Manifest]
 ) -> dict[str, list[str]]:
-    """Return the pods behind the name of each pod and Service."""
+    """Map each pod name and Service name to the pods that it resolves to."""
     names = {pod: [pod] for workload in workloads if workload.programs for pod in workload.pods}
     for service in (manifest for manifest in manifests if manifest.key[0] == "Service"):
         pods = [
             pod
             for workload in workloads
             if workload.programs
-            for pod in workload.selected_by(service.root)
+            for pod in workload.select_pods(service.root)
         ]
         names |= {service.key[1]: pods} if pods else {}
     return names
 
 
-def with_pod_names(line: Directive, names: Mapping[str, list[str]]) -> Directive:
+def substitute_pod_names(line: Directive, names: Mapping[str, list[str]]) -> Directive:
     """Replace DNS names with pod names. In a member list, a Service expands to all its pods."""
     key_length = 2 if line.words[:1] == ("sentinel",) else 1
     key = " ".join(line.words[:key_length])
@@ -52,4 +52,6 @@ def with_pod_names(line: Directive, names: Mapping[str, list[str]]) -> Directive
 
     start = {"server": 2, "sentinel monitor": 3}.get(key, 1)
     words = (*line.words[:start], *(_HOST.sub(pod, word) for word in line.words[start:]))
-    return Directive(words, line.mark, tuple(with_pod_names(inner, names) for inner in line.inside))
+    return Directive(
+        words, line.mark, tuple(substitute_pod_names(inner, names) for inner in line.inside)
+    )

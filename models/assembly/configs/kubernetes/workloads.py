@@ -1,4 +1,4 @@
-"""Complete the files of pods from workloads, operator settings and ``kubectl get`` tables.
+"""Complete the pod configurations from workloads, operator settings and ``kubectl get`` output.
 
 An operator's configuration applies to all its clusters. The tables give the pods' real names.
 """
@@ -21,12 +21,12 @@ from sengu.models.kubernetes.pods import NODE, PodSet, Spread
 
 
 def resolve_pods(configs: Sequence[Config]) -> list[Config]:
-    """Return the configurations with a file for each pod; idempotent."""
+    """Expand the configurations so that each pod has its own. This is idempotent."""
     return _apply_pod_names(_apply_zalando_settings(with_pods(configs)))
 
 
-def first_clusters(configs: Sequence[Config]) -> tuple[list[Config], list[PodSet]]:
-    """Return the configurations of one cluster of each kind, and the pod sets that are left out.
+def select_first_clusters(configs: Sequence[Config]) -> tuple[list[Config], list[PodSet]]:
+    """Select one cluster of each kind; return their configurations and the omitted pod sets.
 
     A cluster that can fail over is preferred, then production; ``db.yaml`` precedes
     ``db-old.yaml``.
@@ -87,7 +87,7 @@ def _apply_zalando_settings(configs: list[Config]) -> list[Config]:
 
 
 def _apply_pod_names(configs: list[Config]) -> list[Config]:
-    """Rename pods as kubectl lists them, if the counts match. The primary comes first."""
+    """Use the pod names from ``kubectl get``, primary first, if the number of pods matches."""
     listed = [
         pod for entry in configs if entry.program is KUBECTL for pod in listed_pods(entry.root)
     ]

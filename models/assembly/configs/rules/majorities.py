@@ -32,14 +32,14 @@ def even_number_of_members(deployment: Deployment) -> Iterator[Breach]:
 
 @rule(
     "warning",
-    "Patroni's store is a single member",
+    "Patroni's consensus store has only one member",
     happens="When it fails, Patroni makes every PostgreSQL read-only, and no replica takes over. "
     "If there are other members, list them too: otherwise Patroni cannot start while this one "
     "is down.",
     source="https://patroni.readthedocs.io/en/latest/dcs_failsafe_mode.html",
 )
 def single_member(deployment: Deployment) -> Iterator[Breach]:
-    """Find a consensus store of which all Patroni files name the same single member."""
+    """Find a consensus store for which all Patroni files list the same single member."""
     for group, mark in deployment.inventory.quorums(*_LEASE_STORES):
         if len(group.voters) == 1 and deployment.of(PATRONI_FILES):
             yield Breach(mark, f"{group.title}: {group.voters[0]} alone", "3 members")
@@ -47,8 +47,8 @@ def single_member(deployment: Deployment) -> Iterator[Breach]:
 
 @rule(
     "warning",
-    "A member of the store is named twice",
-    happens="The store has fewer members than it appears to, or Patroni lacks one address.",
+    "A member of the consensus store is listed twice",
+    happens="The store has fewer members than it appears to, or Patroni is missing an address.",
     source="https://github.com/patroni/patroni/blob/master/docs/ha_multi_dc.rst",
 )
 def member_named_twice(deployment: Deployment) -> Iterator[Breach]:
@@ -70,7 +70,7 @@ def member_named_twice(deployment: Deployment) -> Iterator[Breach]:
     source="https://github.com/patroni/patroni/issues/1182",
 )
 def majority_at_one_site(deployment: Deployment) -> Iterator[Breach]:
-    """Find groups that lose their majority with their largest site."""
+    """Find groups that lose their majority if their largest site fails."""
     inventory = deployment.inventory
     for group, mark in inventory.quorums() if len({*deployment.sites.values()}) > 1 else ():
         count, sites = len(group.voters), filter(None, map(inventory.site_of, group.voters))

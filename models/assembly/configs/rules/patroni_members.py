@@ -23,7 +23,7 @@ from sengu.models.patroni.config import (
 _DOCS: Final = "https://patroni.readthedocs.io/en/latest"
 
 
-def _clusters(deployment: Deployment) -> Iterator[tuple[str, list[Config], int]]:
+def _iter_clusters(deployment: Deployment) -> Iterator[tuple[str, list[Config], int]]:
     """Yield the ``scope`` of each cluster, its files, and its number of servers."""
     files: dict[str, list[Config]] = {}
     for config in deployment.of(PATRONI_FILES):
@@ -31,7 +31,7 @@ def _clusters(deployment: Deployment) -> Iterator[tuple[str, list[Config], int]]
             files.setdefault(scope.value, []).append(config)
     for name, configs in files.items():
         key = "postgresql", "postgresql" if is_placeholder(name) else as_name(name)
-        group = deployment.inventory.groups.get(key)  # it has only the first cluster
+        group = deployment.inventory.groups.get(key)  # only the first cluster is there
         yield name, configs, len(group.known if group else configs)
 
 
@@ -45,13 +45,13 @@ def _haproxy_write_servers(deployment: Deployment) -> list[str]:
 
 @rule(
     "error",
-    "No other server may take over",
+    "No replica is allowed to take over",
     happens="Patroni promotes none of them. If the primary fails, writes fail until it is back.",
     source=f"{_DOCS}/yaml_configuration.html#tags",
 )
 def nobody_may_take_over(deployment: Deployment) -> Iterator[Breach]:
     """Find clusters in which at most one known server lacks ``nofailover``."""
-    for scope, members, count in _clusters(deployment):
+    for scope, members, count in _iter_clusters(deployment):
         excluded = [config for config in members if has_nofailover(config)]
         if excluded and count - len(excluded) < 2:
             tags = excluded[0].root.at("tags") or excluded[0].root
@@ -68,7 +68,7 @@ def nobody_may_take_over(deployment: Deployment) -> Iterator[Breach]:
 )
 def same_name(deployment: Deployment) -> Iterator[Breach]:
     """Find members with one ``name`` but different addresses (``patroni/__main__.py``)."""
-    for _, members, _ in _clusters(deployment):
+    for _, members, _ in _iter_clusters(deployment):
         addresses: dict[str, str] = {}
         for config in members:
             name, address = config.root.at("name"), config.root.at("postgresql", "connect_address")
@@ -100,12 +100,12 @@ def server_at_localhost(deployment: Deployment) -> Iterator[Breach]:
     "warning",
     "The loss of the only replica stops all writes",
     happens="In strict mode the primary waits until a replica has each write. With two servers, "
-    "either of them takes the database down.",
+    "losing either one stops all writes.",
     source=f"{_DOCS}/replication_modes.html#synchronous-mode",
 )
 def strict_with_one_replica(deployment: Deployment) -> Iterator[Breach]:
     """Find ``synchronous_mode_strict`` in a cluster of two servers."""
-    for scope, members, count in _clusters(deployment):
+    for scope, members, count in _iter_clusters(deployment):
         for config in members if count == 2 else ():
             strict = dynamic_setting(config, "synchronous_mode_strict")
             if strict is not None and is_enabled(strict):

@@ -7,7 +7,7 @@ from typing import Final
 
 from sengu.models.assembly.configs.deployment import Deployment
 from sengu.models.assembly.configs.programs import SYSTEMD
-from sengu.models.assembly.configs.units import started_program, supervises_itself
+from sengu.models.assembly.configs.units import restarts_itself, started_program
 from sengu.models.base.files.findings import Breach, rule
 from sengu.models.base.files.placeholders import is_filled_in
 from sengu.models.sentinel.rules import save_lines_without_persistence
@@ -29,7 +29,7 @@ def nobody_restarts_it(deployment: Deployment) -> Iterator[Breach]:
     for config in deployment.of(SYSTEMD):
         service = config.root.at("service")
         program = started_program(config.root)
-        if service is None or not program or supervises_itself(config.root):
+        if service is None or not program or restarts_itself(config.root):
             continue
         restart, kind = service.last("restart"), service.last("type")
         if (restart and restart.value in _RESTARTING_POLICIES) or not is_filled_in(restart):

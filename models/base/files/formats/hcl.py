@@ -41,7 +41,7 @@ def read_hcl(text: str, name: str, *, unescape: bool = False) -> Directive:
 
     With ``unescape``, JSON's escape sequences in strings are decoded.
     """
-    tokens = [*islice(_tokens(text, name, unescape=unescape), _MAX_TOKENS + 1)]
+    tokens = [*islice(_tokenize(text, name, unescape=unescape), _MAX_TOKENS + 1)]
     if len(tokens) > _MAX_TOKENS:
         raise tokens[-1].mark.error(f"more than {_MAX_TOKENS:,} tokens")
     reader = _Reader(tokens, Mark(name, 1, 1))
@@ -50,7 +50,7 @@ def read_hcl(text: str, name: str, *, unescape: bool = False) -> Directive:
     return Directive((), Mark(name, 1, 1), tuple(reader.parse_body("", 1)))
 
 
-def _tokens(text: str, name: str, *, unescape: bool) -> Iterator[_Token]:
+def _tokenize(text: str, name: str, *, unescape: bool) -> Iterator[_Token]:
     offset, line, line_start = 0, 1, 0
     while offset < len(text):
         match = _TOKEN.match(text, offset)

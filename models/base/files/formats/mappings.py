@@ -34,9 +34,7 @@ def read_yaml(text: str, name: str) -> Directive:
 
 
 def exceeds_limit(node: Any, name: str) -> bool:
-    """Return whether a YAML node is too large once its aliases are expanded; if so, refuse the
-    file.
-    """
+    """Return whether a YAML node is too large with its aliases expanded; if so, refuse the file."""
     pending, count = [node], 0
     while pending and count <= _MAX_VALUES:
         node = pending.pop()
@@ -95,9 +93,9 @@ def read_documents(text: str, name: str, above: int = 0, *, exact: bool = False)
         position = error.problem_mark or error.context_mark
         mark = Mark(name, above + position.line + 1, position.column + 1) if position else top
         tab = "\\t" in (error.problem or "")
-        hint = "write spaces, not tabs" if tab else "check indentation, brackets and quotes"
-        odd = no_break_space_error("\n" * above + text, name)
-        raise odd or mark.error(f"not valid YAML here; {hint}") from None
+        hint = "use spaces, not tabs" if tab else "check indentation, brackets and quotes"
+        space_error = no_break_space_error("\n" * above + text, name)
+        raise space_error or mark.error(f"not valid YAML here; {hint}") from None
     except YAMLError:
         raise top.error("has a control character, which YAML does not allow") from None
     except RecursionError:
@@ -105,7 +103,7 @@ def read_documents(text: str, name: str, above: int = 0, *, exact: bool = False)
 
 
 class _Builder:
-    """A converter from YAML nodes to directives, which counts them."""
+    """A converter from YAML nodes to directives, with a limit on their number."""
 
     def __init__(self, name: str, above: int, *, exact: bool) -> None:
         self.name, self.offset, self.exact = name, above, exact
@@ -118,7 +116,7 @@ class _Builder:
                 continue
             if key.value == "<<":
                 merged = value.value if value.id == "sequence" else [value]
-                for mapping in merged:  # an earlier mapping beats a later one
+                for mapping in merged:  # an earlier mapping overrides a later one
                     lines = [line for line in self.entries(mapping) if line.words[0] not in defined]
                     defined |= {line.words[0] for line in lines}
                     yield from lines

@@ -23,7 +23,7 @@ def read_ini(text: str, name: str) -> Directive:
 
     MySQL treats ``sync-binlog``, ``sync_binlog`` and ``loose_sync_binlog`` as one option.
     """
-    lines = ((mark, _without_comment(line)) for mark, line in numbered_lines(text, name))
+    lines = ((mark, _strip_comment(line)) for mark, line in numbered_lines(text, name))
     return _parse_sections(lines, name)
 
 
@@ -40,7 +40,7 @@ def read_unit(text: str, name: str) -> Directive:
     return _parse_sections(_join_continuations(numbered_lines(text, name)), name)
 
 
-def _without_comment(line: str) -> str:
+def _strip_comment(line: str) -> str:
     match = _VALUE.match(line)
     return match[0] if match and line[0] not in "#;" else line
 

@@ -1,4 +1,4 @@
-"""Load YAML 1.1, the dialect of Ansible and Helm, within the limits for all YAML files."""
+"""Load YAML 1.1, the dialect of Ansible and Helm, with the usual size limits."""
 
 from __future__ import annotations
 
@@ -30,7 +30,7 @@ _Constructor.add_constructor("!unsafe", lambda *_: "<unsafe>")
 
 
 def load(text: str, name: str) -> Any:
-    """Return the content of a file; each mapping has its ``line``.
+    """Parse a YAML text. Each mapping gets a ``line`` attribute.
 
     Return None if the text is invalid, or is refused because its aliases expand too far.
     """

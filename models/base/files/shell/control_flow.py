@@ -17,7 +17,7 @@ from functools import cache, lru_cache, partial
 from typing import TYPE_CHECKING, Final
 
 from sengu.models.base.files.errors import Mark
-from sengu.models.base.files.gaps import Gap, unevaluated_gap, with_gap
+from sengu.models.base.files.gaps import Gap, attach_gap, unevaluated_gap
 from sengu.models.base.files.shell.conditions import evaluate, logical_and, logical_not, logical_or
 from sengu.models.base.files.shell.expansion import Expander, is_known
 from sengu.models.base.files.shell.files import (
@@ -29,7 +29,7 @@ from sengu.models.base.files.shell.files import (
     join_lines,
     lines_at,
 )
-from sengu.models.base.files.shell.probes import is_action, is_first_start, unknown_option
+from sengu.models.base.files.shell.probes import is_action, unknown_option, uses_tested_file
 
 if TYPE_CHECKING:
     from tree_sitter import Node, Parser
@@ -69,7 +69,7 @@ def _parse(source: str) -> Node:
     return _parser().parse(f"{source}\n".encode(errors="replace")).root_node
 
 
-def source_of(node: Node | None) -> str:
+def node_text(node: Node | None) -> str:
     """Return the source text of a node; empty if there is no node."""
     return ((node and node.text) or b"").decode(errors="replace")
 
@@ -98,14 +98,14 @@ class ControlFlow:
         self._uncertain_branches = 0  # enclosing branches whose condition is unknown
         self._branch_gap: Gap | None = None
         self._jump_gaps: dict[str, Gap] = {}  # by keyword: an earlier jump may have been taken
-        self._condition_gap: Gap | None = None  # of the variables in the last condition
+        self._condition_gap: Gap | None = None  # the gap of the last condition's variables
         self._exported = {*variables}
         self._exports_all = False
         self._locals: dict[str, tuple[list[str] | None, Gap | None]] = {}
 
     @property
     def gap(self) -> Gap | None:
-        """The gap of the current statement, if it is uncertain whether the statement runs."""
+        """The gap of the current statement, if the statement may or may not run."""
         return self._branch_gap or next(iter(self._jump_gaps.values()), None)
 
     def make_gap(self, subject: str, *, hides_lines: bool = False) -> Gap:
@@ -205,7 +205,7 @@ class ControlFlow:
         if self._steps > _MAX_STEPS:
             self._taint_all("the rest of a script that takes too many steps")
             raise Jump("exit")
-        self._mark = self.expander.mark = self._mark_of(node)
+        self._mark = self.expander.mark = self._node_mark(node)
         if node.type == "ERROR":
             self._jump_gaps["exit"] = self.make_gap("shell syntax that sengu cannot parse")
         method = getattr(self, f"_on_{node.type}", None)
@@ -225,11 +225,11 @@ class ControlFlow:
         keyword = node.children[0].type
         option = unknown_option(node)
         for child in node.named_children:
-            name = source_of(child.child_by_field_name("name") or child)
-            if keyword in ("local", "declare", "typeset") and " -g" not in source_of(node):
+            name = node_text(child.child_by_field_name("name") or child)
+            if keyword in ("local", "declare", "typeset") and " -g" not in node_text(node):
                 before = self.variables.get(name), self.expander.gaps.get(name)
                 self._locals.setdefault(name, before)
-            if keyword == "export" or " -x" in source_of(node):
+            if keyword == "export" or " -x" in node_text(node):
                 self._exported.add(name)
             if child.type == "variable_assignment":
                 self._on_variable_assignment(child)
@@ -239,10 +239,10 @@ class ControlFlow:
                 self.expander.gaps[name] = self.make_gap(f"{keyword} {option}")
 
     def _on_unset_command(self, node: Node) -> None:
-        for name in map(source_of, node.named_children):
+        for name in map(node_text, node.named_children):
             self.assign(name, [])
 
-    def _mark_of(self, node: Node) -> Mark:
+    def _node_mark(self, node: Node) -> Mark:
         return self._script[min(node.start_point.row, len(self._script) - 1)].mark
 
     def _evaluate_sequence(self, nodes: Sequence[Node]) -> bool | None:
@@ -255,7 +255,7 @@ class ControlFlow:
     def _run_unless_false(
         self, condition: bool | None, *nodes: Node, gap: Gap | None = None
     ) -> bool | None:
-        """Evaluate statements unless the condition is false; ``gap`` marks what they do."""
+        """Evaluate statements unless the condition is false, attaching ``gap`` to their effects."""
         if condition is False:
             return None
         outer_gap, self._branch_gap = self._branch_gap, self._branch_gap or gap
@@ -266,15 +266,15 @@ class ControlFlow:
             self._uncertain_branches -= condition is None
             self._branch_gap = outer_gap
 
-    def _gap_of(self, condition: bool | None, test: Node, *body: Node) -> Gap | None:
+    def _find_condition_gap(self, condition: bool | None, test: Node, *body: Node) -> Gap | None:
         """Return the gap of a branch whose condition was just evaluated."""
         gap, self._condition_gap = self._condition_gap, None
         if condition is not None:
             return gap
-        if is_first_start(source_of(test), " ".join(map(source_of, body))):
+        if uses_tested_file(node_text(test), " ".join(map(node_text, body))):
             return None
         subject = "a condition that is known only at run time"
-        return unevaluated_gap(subject, self._mark_of(test), SCRIPT_REMEDY)
+        return unevaluated_gap(subject, self._node_mark(test), SCRIPT_REMEDY)
 
     def _on_list(
         self, node: Node, last: Callable[[Node], bool | None] | None = None
@@ -285,7 +285,7 @@ class ControlFlow:
         left = self._evaluate_node(first)
         reached = left if is_and else logical_not(left)
         statement = (node.parent if last else None) or node  # with the redirection
-        gap = self._gap_of(reached, first, second, *statement.named_children[1:])
+        gap = self._find_condition_gap(reached, first, second, *statement.named_children[1:])
         gap = None if is_and and is_action(first) else gap
         if last and reached is not False:
             outer_gap, self._branch_gap = self._branch_gap, self._branch_gap or gap
@@ -318,14 +318,14 @@ class ControlFlow:
             body = [part for part in parts[then:] if part.is_named]
             condition = self._run_unless_false(reached, *tests) if then else True
             test = tests[-1] if tests else test
-            gap = self._gap_of(logical_and(reached, condition), test, *body) or gap
+            gap = self._find_condition_gap(logical_and(reached, condition), test, *body) or gap
             self._run_unless_false(logical_and(reached, condition), *body, gap=gap)
             reached = logical_and(reached, logical_not(condition))
 
     def _on_case_statement(self, node: Node) -> None:
         value = self._expand_operand(node.child_by_field_name("value"))
-        gap = self._gap_of(is_known(value) or None, node)
-        if re.search(r";&", source_of(node)):
+        gap = self._find_condition_gap(is_known(value) or None, node)
+        if re.search(r";&", node_text(node)):
             gap = self.make_gap("a case that falls through", hides_lines=True)
         for item in (child for child in node.named_children if child.type == "case_item"):
             patterns = item.children_by_field_name("value")
@@ -340,9 +340,9 @@ class ControlFlow:
     def _run_loop(
         self, node: Node, conditions: Iterator[bool | None], *, waits: bool = False
     ) -> None:
-        """Run a loop's body once for each condition. A loop that only ``waits`` leaves no gap."""
+        """Run a loop's body once per condition. With ``waits``, the loop causes no gap."""
         for condition in conditions:
-            gap = None if waits else self._gap_of(condition, node)
+            gap = None if waits else self._find_condition_gap(condition, node)
             try:
                 self._run_unless_false(condition, *node.children_by_field_name("body"), gap=gap)
             except Jump as jump:
@@ -357,7 +357,7 @@ class ControlFlow:
 
     def _on_for_statement(self, node: Node) -> None:
         def iterations() -> Iterator[bool | None]:
-            name = source_of(node.child_by_field_name("variable"))
+            name = node_text(node.child_by_field_name("variable"))
             spans = self._expand_words(node.children_by_field_name("value"))
             if all(child.type != "in" for child in node.children):
                 spans = [Span(word, self._mark) for word in self.variables.get("@", ())]
@@ -371,7 +371,7 @@ class ControlFlow:
 
     def _on_c_style_for_statement(self, node: Node) -> None:
         def part(name: str) -> int | None:
-            return self.expander.evaluate_arithmetic(source_of(node.child_by_field_name(name)))
+            return self.expander.evaluate_arithmetic(node_text(node.child_by_field_name(name)))
 
         def iterations() -> Iterator[bool | None]:
             part("initializer")
@@ -382,9 +382,9 @@ class ControlFlow:
         self._run_loop(node, iterations())
 
     def _on_while_statement(self, node: Node) -> None:
-        """Evaluate ``while`` or ``until``. A loop that waits rather than counts runs once."""
+        """Evaluate ``while`` or ``until``. A polling loop is evaluated only once."""
         tests = [child for child in node.children_by_field_name("condition") if child.is_named]
-        is_counting = any(_COMPARES_NUMBERS.search(source_of(test)) for test in tests)
+        is_counting = any(_COMPARES_NUMBERS.search(node_text(test)) for test in tests)
 
         def iterations() -> Iterator[bool | None]:
             for _ in range(100):
@@ -393,17 +393,17 @@ class ControlFlow:
                 yield logical_not(condition) if node.children[0].type == "until" else condition
 
         self._run_loop(
-            node, iterations(), waits=not (is_counting or _ACCUMULATES.search(source_of(node)))
+            node, iterations(), waits=not (is_counting or _ACCUMULATES.search(node_text(node)))
         )
 
     def _on_function_definition(self, node: Node) -> None:
         if body := node.child_by_field_name("body"):
-            self._functions[source_of(node.child_by_field_name("name"))] = body, self._script
+            self._functions[node_text(node.child_by_field_name("name"))] = body, self._script
 
     def _on_compound_statement(self, node: Node) -> bool | None:
-        if not source_of(node).startswith("(("):
+        if not node_text(node).startswith("(("):
             return self._evaluate_sequence(node.named_children)
-        return _to_bool(self._calculate(source_of(node)[2:-2]))
+        return _to_bool(self._calculate(node_text(node)[2:-2]))
 
     def _calculate(self, source: str) -> int | None:
         """Evaluate arithmetic as a statement, whose assignments may be uncertain."""
@@ -417,7 +417,7 @@ class ControlFlow:
         return number
 
     def _on_variable_assignment(self, node: Node) -> None:
-        name, value = source_of(node.child_by_field_name("name")), node.child_by_field_name("value")
+        name, value = node_text(node.child_by_field_name("name")), node.child_by_field_name("value")
         before = self.variables.get(name, []) if node.children[1].type == "+=" else []
         self.expander.gap = self.expander.gaps.get(name) if before else None
         if value is not None and value.type == "array":
@@ -425,9 +425,9 @@ class ControlFlow:
             self.assign(name, before + [span.text for span in spans], first_gap(spans))
         else:
             itself_without_default = rf"\$\{{?{re.escape(name)}\b(?!:?[-=?])"
-            if re.search(itself_without_default, source_of(value)):
+            if re.search(itself_without_default, node_text(value)):
                 self.variables.setdefault(name, [""])  # a list that begins empty
-            text = "".join(before) + self.expander.expand_word(source_of(value))
+            text = "".join(before) + self.expander.expand_word(node_text(value))
             self.assign(name, [text], self.expander.gap)
         if "[" in name:
             self.expander.gaps[name.partition("[")[0]] = self.make_gap(
@@ -439,7 +439,7 @@ class ControlFlow:
         self.expander.in_condition = True
         self.expander.take_gap()
         try:
-            return self.expander.expand_word(source_of(node))
+            return self.expander.expand_word(node_text(node))
         finally:
             self.expander.in_condition = False
             self._condition_gap = self.expander.take_gap() or self._condition_gap
@@ -450,7 +450,7 @@ class ControlFlow:
                 if child.type.endswith("ary_expression"):
                     yield from operands(child)
                 elif child.type not in ("[", "]", "[[", "]]"):
-                    yield source_of(child) if child.type == "regex" else self._expand_operand(child)
+                    yield node_text(child) if child.type == "regex" else self._expand_operand(child)
 
         return self._test([*operands(node)])
 
@@ -463,10 +463,10 @@ class ControlFlow:
         for node in nodes:
             is_unquoted = node.type in ("word", "concatenation")
             self.expander.gap = None
-            words = self.expander.expand_words(source_of(node))
-            if "".join(self.variables.get("IFS", ())).strip() and source_of(node).startswith("$"):
+            words = self.expander.expand_words(node_text(node))
+            if "".join(self.variables.get("IFS", ())).strip() and node_text(node).startswith("$"):
                 self.expander.gap = self.make_gap("word splitting with IFS")
-            mark = with_gap(self._mark_of(node), self.gap or self.expander.gap)
+            mark = attach_gap(self._node_mark(node), self.gap or self.expander.gap)
             for word in words:
                 matches = self._glob(word) if is_unquoted else [word]
                 spans += [Span(match, mark) for match in matches]

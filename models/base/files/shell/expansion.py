@@ -76,7 +76,7 @@ def is_known(value: str) -> bool:
 
 
 def unescape(text: str) -> str:
-    """Replace the escapes for line ends and tabs, as ``echo -e`` does."""
+    """Replace the escape sequences for newlines and tabs, as ``echo -e`` does."""
     return text.replace("\\n", "\n").replace("\\t", "\t")
 
 
@@ -193,7 +193,7 @@ class Expander:
         return value if len(value) < _MAX_CHARACTERS else "${value}"
 
     def _expand_parameter(self, source: str) -> str:
-        """Expand the inside of ``${...}``."""
+        """Expand the contents of ``${...}``."""
         if not (parts := _PARAMETER.fullmatch(source)):
             return "${value}"
         prefix, name, index, action, operand = parts.groups()

@@ -9,7 +9,7 @@ from dataclasses import dataclass, field
 from typing import Final, NamedTuple
 
 from sengu.models.base.files.errors import Mark
-from sengu.models.base.files.gaps import Gap, with_gap
+from sengu.models.base.files.gaps import Gap, attach_gap
 
 SCRIPT_REMEDY: Final = "pass the file that the script writes"
 
@@ -34,23 +34,25 @@ def lines_at(text: str, mark: Mark, *, numbered: bool = False) -> Text:
 
 
 def join_lines(lines: Text) -> str:
-    """Join lines to a text."""
+    """Join lines into a string."""
     return "\n".join(line.text for line in lines)
 
 
 def taint_lines(lines: Text, gap: Gap | None) -> Text:
     """Return the lines with a gap attached to each."""
-    return lines if gap is None else tuple(Span(text, with_gap(mark, gap)) for text, mark in lines)
+    return (
+        lines if gap is None else tuple(Span(text, attach_gap(mark, gap)) for text, mark in lines)
+    )
 
 
 def first_gap(spans: Iterable[Span]) -> Gap | None:
-    """Return the first gap among some lines or words."""
+    """Return the first gap attached to any of these lines or words."""
     return next((span.mark.gap for span in spans if span.mark.gap), None)
 
 
 @dataclass
 class Files:
-    """Files by their absolute paths. Only what is mounted is read from disk.
+    """A virtual file system, keyed by absolute path. Only mounted files are read from disk.
 
     Attributes:
         read: returns the text of a real file; empty if it is unreadable.
@@ -68,7 +70,7 @@ class Files:
     _listed: dict[int, list[str]] = field(default_factory=dict)
 
     def real_paths(self, path: str) -> Iterator[str]:
-        """Yield the real files or directories at a path, the last mount first."""
+        """Yield the real files or directories that are mounted at a path, latest mount first."""
         for target, source in reversed(self.mounts):
             if f"{path}/".startswith(f"{target.rstrip('/')}/"):
                 file = os.path.normpath(f"{source}/{path[len(target) :]}")
@@ -107,7 +109,7 @@ class Files:
         )
 
     def paths(self) -> list[str]:
-        """List the written and the mounted files, and those directly in mounted directories."""
+        """List the written and mounted files, and the direct contents of mounted directories."""
         if (count := len(self.mounts)) not in self._listed:  # mounts are only ever added
             below = {
                 path: None

@@ -11,8 +11,8 @@ from dataclasses import replace
 from itertools import takewhile
 from typing import TYPE_CHECKING, Final
 
-from sengu.models.base.files.gaps import Gap, with_gap
-from sengu.models.base.files.shell.control_flow import MAX_LINES, ControlFlow, Jump, source_of
+from sengu.models.base.files.gaps import Gap, attach_gap
+from sengu.models.base.files.shell.control_flow import MAX_LINES, ControlFlow, Jump, node_text
 from sengu.models.base.files.shell.expansion import is_known
 from sengu.models.base.files.shell.files import Files, Span, Text, first_gap, lines_at, taint_lines
 from sengu.models.base.files.shell.utilities import UTILITIES, Command, unwrap
@@ -61,8 +61,8 @@ class Shell(ControlFlow):
             text = taint_changed_lines(before, text, self.gap)
         self.files.written[path] = text[:MAX_LINES]
 
-    def gap_of(self, name: str) -> Gap | None:
-        """Return the gap of a variable as a child process sees it."""
+    def variable_gap(self, name: str) -> Gap | None:
+        """Return the gap that applies when a child process reads a variable, if any."""
         if name in self.variables and name not in self._exported:
             return self.make_gap(f"{name}, which is not exported")
         return self.expander.gaps.get(name)
@@ -82,16 +82,16 @@ class Shell(ControlFlow):
         """Call ``action`` with its input and output redirected."""
         inner = [child for redirect in redirects for child in redirect.named_children]
         stdin, target, sign = self._stdin, "", ""
-        is_exec = any(re.match(r"exec *\d?>", source_of(node.parent)) for node in redirects)
+        is_exec = any(re.match(r"exec *\d?>", node_text(node.parent)) for node in redirects)
         for redirect in (*redirects, *(child for child in inner if child.type == "file_redirect")):
-            file = self.expander.expand_word(source_of(redirect.child_by_field_name("destination")))
+            file = self.expander.expand_word(node_text(redirect.child_by_field_name("destination")))
             if redirect.type == "heredoc_redirect":
                 stdin = self._read_here_document(redirect)
             elif redirect.type == "herestring_redirect":
                 self.expander.gap = None
-                word = self.expander.expand_word(source_of(redirect.children[-1]))
-                stdin = lines_at(word, with_gap(self._mark, self.expander.gap))
-            elif (kind := _operator_of(redirect)) == "<":
+                word = self.expander.expand_word(node_text(redirect.children[-1]))
+                stdin = lines_at(word, attach_gap(self._mark, self.expander.gap))
+            elif (kind := _redirect_operator(redirect)) == "<":
                 stdin = self.read([file]) or ()
             elif kind in (">", ">|", ">>", "&>", "&>>", ">&"):
                 target, sign = "/dev/fd" if kind == ">&" else file, kind
@@ -120,16 +120,16 @@ class Shell(ControlFlow):
         if body is None:
             return ()
         # The grammar ends it at any line that begins with the delimiter.
-        delimiter = source_of(parts.get("heredoc_start")).strip("'\"\\")
+        delimiter = node_text(parts.get("heredoc_start")).strip("'\"\\")
         rest = self._script[body.start_point.row :]
         lines = takewhile(lambda line: line.text.strip() != delimiter, rest)
-        is_quoted = re.search(r"['\"\\]", source_of(parts.get("heredoc_start")))
+        is_quoted = re.search(r"['\"\\]", node_text(parts.get("heredoc_start")))
         expand = str if is_quoted else self.expander.expand_text
         body_lines: list[Span] = []
         for text, mark in lines:
             self.expander.gap = None
             expanded = expand(text.lstrip("\t") if "<<-" in parts else text)
-            body_lines += lines_at(expanded, with_gap(mark, self.expander.gap))
+            body_lines += lines_at(expanded, attach_gap(mark, self.expander.gap))
         return tuple(body_lines)
 
     def _on_command(self, node: Node, redirects: Sequence[Node] = ()) -> bool | None:
@@ -148,12 +148,12 @@ class Shell(ControlFlow):
         self, node: Node, redirects: Sequence[Node], assignments: Sequence[Node]
     ) -> bool | None:
         words = [*node.children_by_field_name("name"), *node.children_by_field_name("argument")]
-        for redirect in redirects:  # the grammar takes words after a file for further files
+        for redirect in redirects:  # the grammar parses later words as more files
             words += redirect.children_by_field_name("argument")
             words += redirect.children_by_field_name("destination")[1:]
         spans = self._expand_words(words)
         self._evaluate_sequence(assignments)
-        self._exported |= {source_of(child.child_by_field_name("name")) for child in assignments}
+        self._exported |= {node_text(child.child_by_field_name("name")) for child in assignments}
         all_redirects = [*node.children_by_field_name("redirect"), *redirects]
         return (
             self._run_redirected(lambda: self.call(spans), all_redirects)
@@ -162,7 +162,7 @@ class Shell(ControlFlow):
         )
 
     def call(self, words: Sequence[Span]) -> bool | None:
-        """Evaluate a command whose words are expanded."""
+        """Evaluate a command whose words are already expanded."""
         spans, host = unwrap(words)
         if not spans:
             return None
@@ -172,7 +172,7 @@ class Shell(ControlFlow):
                 self._exported.add(variable[1])
         command = Command(tuple(spans), self._stdin, host or self._host, self.directory)
         if command.name in self._functions:
-            self._pass_gap(command.spans[1:])
+            self._propagate_gap(command.spans[1:])
             return self._enter(*self._functions[command.name], command.arguments)
         if command.name in ("test", "true", "false", ":"):
             return self._test(command.arguments) if command.arguments else command.name != "false"
@@ -188,8 +188,8 @@ class Shell(ControlFlow):
             self._jump("exit")
         return None
 
-    def _pass_gap(self, arguments: Sequence[Span]) -> None:
-        """Give the positional parameters of a function or script the gap of its arguments."""
+    def _propagate_gap(self, arguments: Sequence[Span]) -> None:
+        """Propagate the gap of a call's arguments to the positional parameters."""
         gap = first_gap(arguments)
         self.expander.gaps.pop("@", None)
         self.expander.gaps |= {"@": gap} if gap else {}
@@ -197,7 +197,7 @@ class Shell(ControlFlow):
     def _run_utility(self, command: Command) -> None:
         first, *others = command.spans
         gap = first_gap(reversed(command.spans))
-        command = replace(command, spans=(Span(first.text, with_gap(first.mark, gap)), *others))
+        command = replace(command, spans=(Span(first.text, attach_gap(first.mark, gap)), *others))
         output = UTILITIES[command.name](self, command)
         if output is None:
             self._record_unknown_output(command)
@@ -208,7 +208,7 @@ class Shell(ControlFlow):
         """Record a command that is not evaluated."""
         self.commands.append(command)
         if command.name in ("source", "."):
-            self.expander.unset_gap = self.make_gap("a sourced file that is not here")
+            self.expander.unset_gap = self.make_gap("a sourced file that was not found")
             return
         gap = self._record_unknown_output(command)
         if not (command.host or _READ_ONLY_COMMANDS.fullmatch(command.name)):
@@ -232,14 +232,14 @@ class Shell(ControlFlow):
         return gap
 
     def _jump(self, keyword: str) -> None:
-        """Leave a script, function or loop; under an unknown condition, continue with a gap."""
+        """Leave a script, function or loop. If the condition is unknown, continue with a gap."""
         if self._depth and not self._uncertain_branches:
             raise Jump(keyword)
         if self._branch_gap:
             self._jump_gaps.setdefault(keyword, self._branch_gap)
 
     def _try_builtin(self, command: Command) -> bool:
-        """Evaluate a builtin that changes the shell's state; return whether it is one."""
+        """Evaluate a builtin that changes the shell's state; return False for any other command."""
         match command.name, command.arguments:
             case "exit" | "return" | "break" | "continue", codes:
                 # Ignore an exit with an error: the script lacks something here that its real
@@ -265,7 +265,7 @@ class Shell(ControlFlow):
         return True
 
     def _try_script(self, command: Command) -> bool:
-        """Evaluate ``sh -c``, ``source`` or a script among the files; return whether it is one."""
+        """Evaluate ``sh -c``, ``source`` or a known script; return False for any other command."""
         if command.name.startswith("wait"):  # wait-for-it.sh: its arguments say what it starts
             return False
         is_shell = command.name in _SHELLS
@@ -284,15 +284,17 @@ class Shell(ControlFlow):
         else:
             with self.subshell():
                 names = [name for name in self.variables if name[0].isalpha()]
-                self.expander.gaps = {name: gap for name in names if (gap := self.gap_of(name))}
-                self._pass_gap(spans[1:])
+                self.expander.gaps = {
+                    name: gap for name in names if (gap := self.variable_gap(name))
+                }
+                self._propagate_gap(spans[1:])
                 self.run(script, [span.text for span in spans[1:]])
         self._host = outer_host
         return True
 
 
 def taint_changed_lines(before: Text, after: Text, gap: Gap) -> Text:
-    """Return the new lines of a file that may or may not have been overwritten.
+    """Attach a gap to the lines of a file that may or may not have been overwritten.
 
     Changed lines carry the gap. If lines were only removed, all the others carry it.
     """
@@ -302,13 +304,13 @@ def taint_changed_lines(before: Text, after: Text, gap: Gap) -> Text:
     return tuple(old.get(line.text) or taint_lines((line,), gap)[0] for line in after)
 
 
-def _operator_of(redirect: Node) -> str:
+def _redirect_operator(redirect: Node) -> str:
     """Return the operator of a redirection; ``1>`` is the same as ``>``."""
-    return redirect.children[source_of(redirect.children[0]) == "1"].type
+    return redirect.children[node_text(redirect.children[0]) == "1"].type
 
 
 def _shell_operands(command: Command) -> tuple[tuple[Span, ...], Text | None]:
-    """Return the operands of a shell, and its script; None if the first operand names the file."""
+    """Return a shell's operands and its inline script, or None for the script if it is a file."""
     flags = (index for index, span in enumerate(command.spans) if _FLAG_C.fullmatch(span.text))
     inline_at = 0 if command.name == "eval" else next(flags, None)
     words = command.spans[(inline_at or 0) + 1 :]

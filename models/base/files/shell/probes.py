@@ -33,7 +33,7 @@ def is_action(node: Node) -> bool:
     return node.type not in ("test_command", "negated_command") and not is_arithmetic
 
 
-def is_first_start(test: str, body: str) -> bool:
+def uses_tested_file(test: str, body: str) -> bool:
     """Return whether a branch uses the file that its condition tests: ``[ ! -f x ] && cp y x``."""
     file = _FILE_TEST.fullmatch(test.strip())
     return file is not None and file[1] in body

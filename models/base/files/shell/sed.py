@@ -1,4 +1,4 @@
-"""The commands ``s``, ``d``, ``a``, ``i`` and ``c`` of sed, with a pattern as the address.
+"""A subset of sed: the commands ``s``, ``d``, ``a``, ``i`` and ``c``, with pattern addresses.
 
 Source: POSIX.1-2017, "sed" and "Regular Expressions".
 """
@@ -11,7 +11,7 @@ from itertools import pairwise
 from typing import TYPE_CHECKING, Final
 
 from sengu.models.base.files.errors import Mark
-from sengu.models.base.files.gaps import with_gap
+from sengu.models.base.files.gaps import attach_gap
 from sengu.models.base.files.shell.expansion import MAX_WORDS, compile_pattern, unescape
 from sengu.models.base.files.shell.files import Span, Text, lines_at, taint_lines
 
@@ -49,7 +49,7 @@ def sed(shell: Shell, command: Command) -> Text | None:
             text = tuple(_apply_edit(before, edit, command.mark, extended=extended))
             if text == before and paths & shell.files.incomplete:
                 text += _new_text(edit, command.mark)
-        if text and not _is_understood(script, flags, extended=extended):
+        if text and not _is_supported(script, flags, extended=extended):
             text = taint_lines(text, shell.make_gap("a sed script", hides_lines=True))
         if not in_place:
             return text
@@ -57,7 +57,7 @@ def sed(shell: Shell, command: Command) -> Text | None:
     return ()
 
 
-def _is_understood(script: str, flags: str, *, extended: bool) -> bool:
+def _is_supported(script: str, flags: str, *, extended: bool) -> bool:
     """Return whether all options, commands and patterns of a sed invocation are implemented."""
     edits = [*_EDIT.finditer(script)]
     patterns = (edit[part] or "" for edit in edits for part in ("address", "old"))
@@ -93,6 +93,6 @@ def _apply_edit(text: Text, edit: re.Match[str], mark: Mark, *, extended: bool) 
             try:
                 edited = old.sub(new, line.text, count)
                 gap = mark.gap if edited != line.text else None
-                yield from lines_at(edited, with_gap(line.mark, gap))
+                yield from lines_at(edited, attach_gap(line.mark, gap))
             except (re.error, IndexError):
                 yield line

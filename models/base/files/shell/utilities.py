@@ -1,4 +1,4 @@
-"""The utilities with which scripts write configuration files, and the commands that wrap others.
+"""Emulate the utilities that scripts use to write files, and unwrap commands such as ``sudo``.
 
 Sources: POSIX.1-2017, "Utilities" (cat, cp, cut, echo, expr, printf, sed, tee); GNU coreutils (seq)
 and gettext (envsubst); the references of ``docker exec``, ``kubectl exec`` and ssh(1).
@@ -13,7 +13,7 @@ from dataclasses import dataclass, field
 from typing import TYPE_CHECKING, Final
 
 from sengu.models.base.files.errors import Mark
-from sengu.models.base.files.gaps import with_gap
+from sengu.models.base.files.gaps import attach_gap
 from sengu.models.base.files.shell.expansion import MAX_WORDS, compile_pattern, is_known, unescape
 from sengu.models.base.files.shell.files import (
     Span,
@@ -114,7 +114,7 @@ def _echo(shell: Shell, command: Command) -> Text:
     if words and re.fullmatch(r"-[neE]+", words[0]):
         flags, *words = words
         gap = shell.make_gap("echo -n", hides_lines=True) if "n" in flags else None
-    return lines_at(unescape(" ".join(words)), with_gap(command.mark, command.mark.gap or gap))
+    return lines_at(unescape(" ".join(words)), attach_gap(command.mark, command.mark.gap or gap))
 
 
 def _printf(shell: Shell, command: Command) -> Text | None:
@@ -133,7 +133,7 @@ def _printf(shell: Shell, command: Command) -> Text | None:
         if lacks_newline
         else None
     )
-    return lines_at(text, with_gap(command.mark, command.mark.gap or gap))
+    return lines_at(text, attach_gap(command.mark, command.mark.gap or gap))
 
 
 def _tee(shell: Shell, command: Command) -> Text:
@@ -180,8 +180,10 @@ def _envsubst(shell: Shell, command: Command) -> Text:
 
     lines: list[Span] = []
     for text, mark in command.stdin:
-        gaps = (shell.gap_of("".join(groups)) for groups in variable.findall(text))
-        lines += lines_at(variable.sub(value, text), with_gap(mark, next(filter(None, gaps), None)))
+        gaps = (shell.variable_gap("".join(groups)) for groups in variable.findall(text))
+        lines += lines_at(
+            variable.sub(value, text), attach_gap(mark, next(filter(None, gaps), None))
+        )
     return tuple(lines)
 
 
@@ -215,7 +217,7 @@ def _filter(shell: Shell, command: Command) -> Text | None:
             output = [match[0] for match in pattern.finditer(text[:MAX_WORDS]) if match[0]]
         case _:
             return None
-    return lines_at("\n".join(output), with_gap(command.mark, first_gap(command.stdin)))
+    return lines_at("\n".join(output), attach_gap(command.mark, first_gap(command.stdin)))
 
 
 def _expr(shell: Shell, command: Command) -> Text | None:
