@@ -110,11 +110,7 @@ class Pool(Entity):
         )
         if self.waiters is not None:
             Watch(
-                kernel,
-                f"{self.path}/return",
-                self._find_recovered_connection,
-                self._switch_back,
-                None,
+                kernel, f"{self.path}/return", self._recovered_connection, self._switch_back, None
             )
         Watch(
             kernel,
@@ -319,7 +315,7 @@ class Pool(Entity):
         self.abandoned = abandoned
         self.retry.regrid(Regular(self.kernel.now + 1, self.spec.retry_interval))
 
-    def _find_recovered_connection(self) -> Connection | None:
+    def _recovered_connection(self) -> Connection | None:
         """Return the abandoned connection if its server replies before the requests time out."""
         abandoned, waiters = self.abandoned, self.waiters
         if (

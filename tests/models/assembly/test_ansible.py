@@ -254,7 +254,7 @@ def test_a_missing_role_is_reported(tmp_path: Path) -> None:
     site = INSTALL + "- hosts: lb\n  roles: [acme.haproxy]\n"
     guesses = summarise(read(tmp_path / "proxy", CLUSTER | {"site.yml": site})).guesses
     assert "what acme.haproxy does on front (it was not found)" in guesses
-    with pytest.raises(SpecError, match=r"needs acme\.redis"):
+    with pytest.raises(SpecError, match=r"missing roles or tasks: acme\.redis"):
         read(tmp_path / "all", {"hosts": HOSTS, "site.yml": "- hosts: db\n  roles: [acme.redis]"})
 
 

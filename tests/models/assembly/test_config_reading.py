@@ -197,9 +197,9 @@ def test_containers_have_their_settings_in_docker_compose() -> None:
     [
         (
             "apiVersion: kubegres.reactive-tech.io/v1\nkind: Kubegres\n",
-            "Kubernetes manifest .Kubegres. without settings",
+            "Kubernetes manifest .Kubegres. with no supported settings",
         ),
-        ("services: {web: {image: nginx}}\n", "docker-compose file .*such as patroni.yml"),
+        ("services: {web: {image: nginx}}\n", "a Compose file .*such as patroni.yml"),
     ],
 )
 def test_a_file_without_settings_gets_a_specific_error(text: str, message: str) -> None:
@@ -291,7 +291,7 @@ def test_an_include_never_matches_an_unrelated_file(tmp_path: Path) -> None:
     (tmp_path / "other.conf").write_text("replicaof 192.0.2.99 6379\n")
     (config,) = read(tmp_path, "redis.conf", "appendonly yes\ninclude /nowhere/conf.d/*.conf\n")
     assert [entry.words[0] for entry in config.root.inside] == ["appendonly"]
-    assert "redis.conf:2: not read: /nowhere/conf.d/*.conf, which is not here" in config.unread[0]
+    assert "redis.conf:2: not read: /nowhere/conf.d/*.conf, which was not found" in config.unread[0]
 
 
 def test_includes_resolve_inside_a_copied_directory(tmp_path: Path) -> None:

@@ -61,7 +61,10 @@ ERRORS: Final[tuple[tuple[str, tuple[str, ...]], ...]] = (
         "already runs the MySQL Router of 'stock'",
         ("group-replication.more=[api02]", "mysql-router.more=[web01]"),
     ),
-    ("resolver 'cluster' and a redis-cluster store", (f"{STORES}.sessions={USE}cluster}}",)),
+    (
+        "resolver 'cluster' must be used for redis-cluster stores",
+        (f"{STORES}.sessions={USE}cluster}}",),
+    ),
     # Galera.
     ("members: a host is listed twice", ("galera.invoices.members=[web02, web02]",)),
     ("'db01' is not a server of the group", ("galera.invoices.weights={db01: 1}",)),

@@ -53,7 +53,7 @@ def test_rules_use_the_placed_hosts(tmp_path: Path) -> None:
     ("places", "message"),
     [
         ({"haprxy": ["a"]}, "choose from app, etcd, haproxy, patroni"),
-        ({"haproxy": ["a", "a"]}, "named twice"),
+        ({"haproxy": ["a", "a"]}, "listed twice"),
         ({"app": ["a", ""]}, "expected a list of host names"),
         ({"app": "a"}, "expected a list of host names"),
     ],

@@ -265,7 +265,7 @@ def test_skipped_kinds_are_reported_once(tmp_path: Path) -> None:
     assert sengu.parse_design(text).spec.postgresql["orders"].hosts == ("orders-1", "orders-2")
     notes = " ".join(text.partition("not-simulated:")[2].partition("assumed-hosts:")[0].split())
     assert (notes.count("Kafka"), notes.count("Service")) == (1, 0)
-    for words in ("not read: not valid YAML", "other is another cluster", "helm template"):
+    for words in ("not read: not valid YAML", "other is a different cluster", "helm template"):
         assert words in notes
 
 
