@@ -55,7 +55,7 @@ _WORD: Final = tuple.__itemsize__
 
 
 class SnapshotError(TypeError):
-    """An object has state that cannot be restored."""
+    """Raised if an object has state that cannot be restored."""
 
 
 class Checkpoint:
@@ -170,12 +170,12 @@ def _find_saver(cls: type) -> Saver | None:
     parameters = getattr(cls, "__dataclass_params__", None)
     if issubclass(cls, _IMMUTABLE_CONTAINERS) or (parameters is not None and parameters.frozen):
         return Checkpoint._save_frozen
-    if _visible_words(cls) < cls.__basicsize__ // _WORD:
+    if _count_visible_words(cls) < cls.__basicsize__ // _WORD:
         raise SnapshotError(f"{cls.__module__}.{cls.__qualname__} has state outside its attributes")
     return Checkpoint._save_attributes
 
 
-def _visible_words(cls: type) -> int:
+def _count_visible_words(cls: type) -> int:
     """Return the size, in words, that an instance's Python-visible attributes account for."""
     slots = sum(len(vars(base).get("__slots__", ())) for base in cls.__mro__)
     return (

@@ -38,7 +38,7 @@ Engine = Literal["fast", "naive", "audit"]
 
 
 class AuditError(AssertionError):
-    """A ticker missed a tick at which it had to act, because of a bug in the kernel or a guard."""
+    """Raised if a ticker missed a tick at which it had to act; a bug in the kernel or a guard."""
 
 
 class Sleeper(Rechecked, Protocol):
@@ -203,7 +203,7 @@ class Kernel(simpy.Environment):
         return self._calls[0][0] if self._calls else None
 
     def step(self) -> None:
-        """Run the next call and settle. A cancelled call is discarded.
+        """Run the next call, then propagate state changes. A cancelled call is discarded.
 
         Raises SimPy's EmptySchedule if the queue is empty.
         """

@@ -95,7 +95,7 @@ class _Lifecycle:
         """
         lasts_ns = self._duration_ns()
         page = None if self.crew is None else partial(self._page, self.crew, on_end)
-        effect = self.effect.unless_shorter_than(lasts_ns, self.threshold_ns)
+        effect = self.effect.apply_threshold(lasts_ns, self.threshold_ns)
         fault = self.board.begin(self.cause, self.kind, self.target, effect, lasts_ns, page)
         if self.crew is not None:
             return
@@ -116,7 +116,7 @@ class _Lifecycle:
     def length(self) -> tuple[Distribution, Stream] | None:
         """The distribution and stream of the fault's duration or repair time, if it has one."""
         if self.crew is not None:
-            return self.crew.fix_time_of(self._job_name)
+            return self.crew.repair_time_source(self._job_name)
         if self.lasts is None:
             return None
         return self.lasts, self.kernel.stream(source_path(self.cause, self.target), "lasts")

@@ -58,7 +58,7 @@ class Effect:
     on_duration: Callable[[int | None], object] | None = None
     await_notice: Callable[[Callable[[], object]], object] | None = None
 
-    def unless_shorter_than(self, lasts_ns: int | None, threshold_ns: int) -> Effect:
+    def apply_threshold(self, lasts_ns: int | None, threshold_ns: int) -> Effect:
         """Return this effect, or a no-op if the fault is shorter than ``threshold_ns``."""
         return (
             self if lasts_ns is None or lasts_ns >= threshold_ns else Effect(do_nothing, do_nothing)
@@ -147,7 +147,7 @@ class FaultBoard(Entity):
         """End ``fault`` now. Raises ValueError if it is not in progress."""
         effect = next((effect for other, effect in self.in_progress if other == fault), None)
         if effect is None:
-            raise ValueError(f"{fault} is not in progress on this board")
+            raise ValueError(f"{fault} is not in progress")
         self.in_progress = tuple(pair for pair in self.in_progress if pair[0] != fault)
         self._record("fault-end", fault)
         if fault.number in self.dormant:

@@ -39,7 +39,7 @@ class Regular:
 
     @property
     def longest_ns(self) -> int:
-        """The longest gap between two ticks, ns."""
+        """The longest gap between two ticks, in ns."""
         return self.period_ns
 
     def first_tick_after(self, at_ns: int) -> int:
@@ -66,7 +66,7 @@ class Growing:
         self, phase_ns: int, first_ns: int, growth: float, longest_ns: int, min_gap_ns: int = 0
     ) -> None:
         if first_ns <= 0 or growth <= 1.0:
-            raise ValueError(f"need first_ns > 0 and growth > 1, got {first_ns}, {growth}")
+            raise ValueError(f"expected first_ns > 0 and growth > 1, got {first_ns}, {growth}")
         gaps_ns, gap_ns = [], float(first_ns)
         while gap_ns < longest_ns:
             gaps_ns.append(max(int(gap_ns), min_gap_ns))
@@ -111,7 +111,7 @@ class Shuffled:
         self.stream = stream
         self._recent: dict[int, list[int]] = {}
 
-    def _ticks_of(self, block: int) -> list[int]:
+    def _compute_ticks(self, block: int) -> list[int]:
         ticks = self._recent.get(block)
         if ticks is None:
             gaps = self.stream.shuffled_at(block, self.gaps_ns)
@@ -128,7 +128,7 @@ class Shuffled:
         block = (at_ns - self.phase_ns) // self.span_ns
         if block < 0:
             return self.phase_ns
-        ticks = self._ticks_of(block)
+        ticks = self._compute_ticks(block)
         index = bisect_right(ticks, at_ns)
         return ticks[index] if index < len(ticks) else ticks[0] + self.span_ns
 
@@ -137,7 +137,7 @@ class Shuffled:
         block = (at_ns - self.phase_ns) // self.span_ns
         if block < 0:
             return None
-        ticks = self._ticks_of(block)
+        ticks = self._compute_ticks(block)
         return ticks[bisect_right(ticks, at_ns) - 1]
 
 
@@ -159,7 +159,7 @@ class Paired:
         self.high_ns = high_ns
         self.stream = stream
 
-    def _ticks_of(self, pair: int) -> tuple[int, int, int]:
+    def _compute_ticks(self, pair: int) -> tuple[int, int, int]:
         start = self.phase_ns + pair * (self.low_ns + self.high_ns)
         gap = self.low_ns + int(self.stream.uniform_at(pair) * (self.high_ns - self.low_ns))
         return start, start + gap, start + self.low_ns + self.high_ns
@@ -169,7 +169,7 @@ class Paired:
         pair = (at_ns - self.phase_ns) // (self.low_ns + self.high_ns)
         if pair < 0:
             return self.phase_ns
-        ticks = self._ticks_of(pair)
+        ticks = self._compute_ticks(pair)
         return ticks[bisect_right(ticks, at_ns)]
 
     def last_tick_at_or_before(self, at_ns: int) -> int | None:
@@ -177,13 +177,13 @@ class Paired:
         pair = (at_ns - self.phase_ns) // (self.low_ns + self.high_ns)
         if pair < 0:
             return None
-        ticks = self._ticks_of(pair)
+        ticks = self._compute_ticks(pair)
         return ticks[bisect_right(ticks, at_ns) - 1]
 
     def count_until(self, at_ns: int) -> int:
         """Return the number of ticks at or before ``at_ns``."""
         pair = (at_ns - self.phase_ns) // (self.low_ns + self.high_ns)
-        return 0 if pair < 0 else 2 * pair + bisect_right(self._ticks_of(pair)[:2], at_ns)
+        return 0 if pair < 0 else 2 * pair + bisect_right(self._compute_ticks(pair)[:2], at_ns)
 
 
 class RoundedUp:
@@ -236,7 +236,9 @@ class Stepped:
     def __init__(self, phase_ns: int, offsets_ns: tuple[int, ...], period_ns: int) -> None:
         increasing = all(earlier < later for earlier, later in pairwise((*offsets_ns, period_ns)))
         if not offsets_ns or offsets_ns[0] != 0 or not increasing:
-            raise ValueError(f"offsets must rise from 0 to below {period_ns} ns, got {offsets_ns}")
+            raise ValueError(
+                f"offsets must increase from 0 and stay below {period_ns} ns, got {offsets_ns}"
+            )
         self.phase_ns = phase_ns
         self.offsets_ns = offsets_ns
         self.period_ns = period_ns

@@ -15,7 +15,7 @@ Label = TypeVar("Label")
 
 
 class StateMeter(Generic[Label]):
-    """The time, in ns, that ``read()`` spends at each of its values.
+    """A meter of how long ``read()`` returns each value, in ns.
 
     Listeners receive each completed interval. Call :meth:`close` at the end of a run to complete
     the last one.

@@ -44,7 +44,7 @@ class Path(Entity):
 
 
 class Route(Entity):
-    """Both directions between two hosts, and the state of TCP connections over them.
+    """The two-way route between two hosts, and the state of the TCP connections over it.
 
     After a partition heals, TCP resumes only at the next retransmission. ``tcp`` turns true after a
     delay drawn from ``reconnect_delay``. The delay never exceeds the length of the partition,
@@ -162,7 +162,7 @@ class Network:
         return path
 
     def route(self, first: str, second: str) -> Route:
-        """Return both directions between two hosts."""
+        """Return the two-way route between two hosts."""
         route = self.routes.get((first, second))
         if route is None:
             source, target = min(first, second), max(first, second)

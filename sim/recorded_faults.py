@@ -96,9 +96,7 @@ class RecordedSource:
     def _begin(self, record: RecordedFault) -> None:
         # The duration of a fault that a crew repairs is unknown when it begins.
         lasts_ns = record.lasts_ns if self._crew is None else None
-        effect = self._effects[record.target].unless_shorter_than(
-            record.lasts_ns, self._threshold_ns
-        )
+        effect = self._effects[record.target].apply_threshold(record.lasts_ns, self._threshold_ns)
         fault = self.board.begin(record.cause, record.kind, record.target, effect, lasts_ns)
         if record.end_ns is None:
             return

@@ -108,11 +108,11 @@ class Crew(Entity):
             self._record("found-well", job)
             self._release(job)
             return
-        fix_time, _ = self.fix_time_of(job.name)
+        fix_time, _ = self.repair_time_source(job.name)
         end = self._call_after(fix_time, "fix", job, lambda: self._on_fixed(job))
         self.in_progress = MappingProxyType({**self.in_progress, job.name: (job, end)})
 
-    def fix_time_of(self, job_name: str) -> tuple[Distribution, Stream]:
+    def repair_time_source(self, job_name: str) -> tuple[Distribution, Stream]:
         """Return the distribution and the stream of a job's repair time."""
         distribution = self.fix_of.get(job_kind(job_name), self.fix)
         return distribution, self.kernel.stream(f"{self.path}/{job_name}", "fix")

@@ -32,7 +32,7 @@ E = TypeVar("E", bound="Entity")
 
 
 class StateError(RuntimeError):
-    """A model violated a rule of observable state."""
+    """Raised if a model violates a rule of observable state."""
 
 
 class Reader(Protocol):
@@ -111,7 +111,7 @@ _rules_are_enforced = False
 
 
 def enforce_rules() -> None:
-    """Raise StateError for any misuse of state in this process from now on.
+    """Enable the checks that raise StateError on any misuse of state in this process.
 
     It is a misuse for a guard to read a hidden attribute, whose changes would not wake it, or to
     assign an observable one. It is also a misuse to store a mutable value in observable state.
@@ -175,7 +175,7 @@ _STALE: Final = 2
 
 
 class _Cell(Generic[T]):
-    """The cached value of a computed attribute. It both reads state and is read.
+    """The cached value of a computed attribute; it has both dependencies and readers.
 
     ``sources`` are the cells that it read, in order. When a source goes stale, this cell is only
     marked as maybe stale, and is recomputed only if the source's value really changes (early

@@ -51,7 +51,7 @@ _KEY_STEPS: Final = (0x9E3779B97F4A7C15, 0xBB67AE8584CAA73B)
 
 
 def _philox_python(key: int, drawn: int) -> list[float]:
-    """Return the four numbers that follow the first ``drawn`` ones, without using numpy."""
+    """Return the next four numbers after ``drawn`` draws, without using numpy."""
     low, high = key & _WORD, key >> _WORD_BITS
     # The counter is incremented before use.
     a, b, c, d = drawn // _WORDS_PER_BLOCK + 1, 0, 0, 0
@@ -74,7 +74,7 @@ def _generator() -> "tuple[Philox, Generator]":
 
 
 def _philox_numpy(key: int, drawn: int, size: int) -> list[float]:
-    """Return the ``size`` numbers that follow the first ``drawn`` ones, a multiple of 4."""
+    """Return the next ``size`` numbers after ``drawn`` draws; ``drawn`` is a multiple of 4."""
     state: Any = {
         "bit_generator": "Philox",
         "state": {

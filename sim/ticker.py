@@ -9,7 +9,7 @@ from sengu.sim.engine import Kernel, ScheduledCall, do_nothing
 from sengu.sim.grid import Grid
 
 
-def _always() -> bool:
+def _always_true() -> bool:
     """Return True. The naive engine uses this as the guard, to wake a ticker at every tick."""
     return True
 
@@ -55,8 +55,8 @@ class Ticker:
         self.path = path
         self.rank = kernel.claim_rank(path)
         self.grid = grid
-        self.guard = guard if kernel.skips_ticks else _always
-        self._should_act = _always if acts_always else guard
+        self.guard = guard if kernel.skips_ticks else _always_true
+        self._should_act = _always_true if acts_always else guard
         self.act = act
         self._next_tick: ScheduledCall | None = None
         self._retired = False
@@ -100,7 +100,7 @@ class Ticker:
     def audit(self) -> str | None:
         """Return an error message if this ticker sleeps although its guard is true."""
         if self._next_tick is None and self.guard():
-            return f"ticker {self.path} sleeps though its guard is true"
+            return f"ticker {self.path} is asleep although its guard is true"
         return None
 
     def _request_check(self) -> None:

@@ -1,4 +1,4 @@
-"""``make docs``: regenerate the reference, or with ``PAGES="..."`` the pages that simulate."""
+"""``make docs``: regenerate the reference, or the simulated pages named in ``PAGES="..."``."""
 
 from __future__ import annotations
 
@@ -20,7 +20,7 @@ WRITERS: Final[dict[str, Callable[[], None]]] = {
 
 
 def main() -> None:
-    """Run the writers that the command line names."""
+    """Run the writers named on the command line."""
     parser = argparse.ArgumentParser(prog="python -m docs.writers", description=__doc__)
     parser.add_argument("pages", nargs="*", default=["reference"], help=", ".join(WRITERS))
     names = parser.parse_args().pages

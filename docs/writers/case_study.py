@@ -13,7 +13,7 @@ PAGE: Final = ROOT / "docs/talk.md"
 
 
 def figures() -> dict[Path, bytes]:
-    """Return each image of the page: the first curve in the notebook of the same name."""
+    """Return the page's images; each is the first curve in the notebook of the same name."""
     targets = (link["target"] for link in LINK.finditer(PAGE.read_text(encoding="utf-8")))
     images = [PAGE.parent / target for target in targets if target.endswith(".png")]
     return {
@@ -27,7 +27,7 @@ def _extract_curve_image(notebook: Path) -> bytes:
             for output in cell.get("outputs", ()):
                 if "image/png" in output.get("data", ()):
                     return b64decode("".join(output["data"]["image/png"]))
-    raise LookupError(f"{notebook} shows no curve; execute it first")
+    raise LookupError(f"{notebook} contains no curve; execute it first")
 
 
 def write() -> None:

@@ -14,18 +14,18 @@ PAGE: Final = ROOT / "docs/reference/clients.md"
 
 SCENARIOS: Final[dict[str, tuple[str, str]]] = {
     "turns read-only": ("demoted", "many"),
-    "the same, and a proxy ends its sessions after 4 s": ("proxy", "many"),
+    "turns read-only, and a proxy closes its sessions after 4 s": ("proxy", "many"),
     "stops": ("closed", "many"),
     "falls silent": ("silent", "many"),
     "falls silent, one worker": ("silent", "one"),
 }
-"""The ways in which a server fails, each as the situation and writer of the measured trials."""
+"""Server failure modes, each mapped to the situation and writer of the measured trials."""
 
 _LIFETIME: Final = {"max-lifetime": "5min"}
 _SHORT: Final = {"read-timeout": "30s", "connect-timeout": "5s"}
 _TCP: Final = {"tcp-user-timeout": "30s", "connect-timeout": "5s"}
-# tcp_retries2 8 adds up to 102.2 s, as 15 does to 924.6 s.
-_KERNEL: Final = ("`net.ipv4.tcp_retries2 = 8` in the sysctl", {"tcp-user-timeout": "102200ms"})
+# tcp_retries2 = 8 gives a timeout of 102.2 s; the default of 15 gives 924.6 s.
+_KERNEL: Final = ("`net.ipv4.tcp_retries2 = 8` (sysctl)", {"tcp-user-timeout": "102200ms"})
 
 REMEDIES: Final[dict[str, tuple[str, dict[str, Any]]]] = {
     "hikaricp": (
@@ -143,7 +143,7 @@ def page() -> str:
         with_advice.append(
             [f"`{client}`", advice, *map(_format_cell, (read_only_s, silent_s, one_worker_s))]
         )
-    heads = ["`client`", "write", "turns read-only", "falls silent", "falls silent, one worker"]
+    heads = ["`client`", "settings", "turns read-only", "falls silent", "falls silent, one worker"]
     parts = {
         "defaults": table(["the old server …", *SCENARIOS], defaults),
         "helped": table(heads, with_advice),

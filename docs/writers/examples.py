@@ -52,7 +52,7 @@ def parse_commands(script: str) -> Iterator[Command]:
 
 
 def save_files(text: str, directory: Path) -> None:
-    """Save the files that a page shows; blocks of the same name are parts of one file."""
+    """Save the files shown on a page, concatenating blocks that have the same name."""
     for block in BLOCK.finditer(text):
         if named := re.fullmatch(r"yaml (\S+\.yaml)", block["info"]):
             with (directory / named[1]).open("a", encoding="utf-8") as file:

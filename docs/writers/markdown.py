@@ -1,4 +1,4 @@
-"""Markdown for the writers: tables, fenced blocks, and the generated parts of a page."""
+"""Markdown helpers: tables, fenced code blocks, and the generated parts of a page."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ LINK: Final = re.compile(r"\]\((?P<target>[^)\s]+)\)")
 
 
 def table(heads: Sequence[str], rows: Iterable[Sequence[str]]) -> str:
-    """Return a table in Markdown."""
+    """Format a Markdown table."""
     lines = [heads, ["---"] * len(heads), *rows]
     escaped = [[cell.replace("|", "\\|") for cell in line] for line in lines]
     return "\n".join(f"| {' | '.join(line)} |" for line in escaped)

@@ -23,7 +23,7 @@ from sengu.experiments.simulation.world.host_commands import HOSTS
 from sengu.experiments.simulation.world.kinds import STORES
 from sengu.experiments.spec.json_schema import json_schema
 from sengu.experiments.spec.profile import ProfileSpec
-from sengu.experiments.spec.scalars import unquoted
+from sengu.experiments.spec.scalars import parse_plain_scalar
 from sengu.models.application.commands import APPLICATION_COMMANDS
 from sengu.models.assembly.configs.rules.registry import RULES
 from sengu.models.assembly.design.design import DesignSpec
@@ -44,7 +44,7 @@ EXAMPLE: Final = REFERENCE_DIR / "shop.yaml"
 CARDS: Final = ROOT / "docs/models"
 
 _SHARED_BY: Final = 4
-"""The number of commands from which an option is listed once, under common options."""
+"""An option that at least this many commands share is listed once, under common options."""
 
 Schema = Mapping[str, Any]
 
@@ -120,7 +120,7 @@ class _FormatReference:
         return [title for title, place in self.places.items() if place.page == title]
 
     def text(self, page: str) -> str:
-        """Return the blocks of a page, each before those nested in it."""
+        """Render the blocks of a page, with parents before their nested blocks."""
         places = (place for place in self.places.values() if place.page == page)
         return "\n\n".join(part for place in places for part in self._render_block(place))
 
@@ -182,7 +182,7 @@ class _FormatReference:
         if "$ref" in field:
             return self._render_link(self._resolve_reference(field)["title"], page)
         if "title" in field:
-            return str(field["title"])
+            return "distribution" if field["title"] == "law" else str(field["title"])
         if "anyOf" in field:
             arms = [
                 self._describe_type(arm, page)
@@ -237,7 +237,11 @@ def _format_flow_yaml(value: object) -> str:
     if isinstance(value, float):
         return f"{value:.4g}"
     # A version such as 2015 is text: without quotes it would be a number.
-    return f'"{value}"' if isinstance(value, str) and unquoted(value) != value else str(value)
+    return (
+        f'"{value}"'
+        if isinstance(value, str) and parse_plain_scalar(value) != value
+        else str(value)
+    )
 
 
 # Columns of tables ----------------------------------------------------------------------------
@@ -338,7 +342,7 @@ def _list_options(command: Any) -> Iterator[tuple[str, str]]:
 
 
 def _render_evidence() -> dict[str, str]:
-    """Return the evidence for each model as a table, and the models of each level as a list."""
+    """Render a table of each model's evidence, and a list of the models at each level."""
     evidences = [system.evidence for system in SYSTEMS if system.evidence is not None]
     evidences.sort(key=lambda evidence: ([*Level].index(evidence.level), evidence.program.lower()))
     meanings = {
@@ -354,7 +358,7 @@ def _render_evidence() -> dict[str, str]:
 
 
 def _model_cards() -> dict[Path, str]:
-    """Return each model card with its level of evidence in the label of its validation."""
+    """Return each model card, with its level of evidence added to the "Validation" label."""
     cards = {}
     for system in SYSTEMS:
         if system.evidence is not None:

@@ -9,9 +9,9 @@ from sengu.experiments.figures.labels import (
     PADDING_EMS,
     apply_layout,
     ensure_height,
+    fit_xlim_to_labels,
     legend_below,
     wrap_name,
-    xlim_for_labels,
 )
 from sengu.experiments.figures.size import em, is_print
 from sengu.experiments.figures.style import series_style
@@ -51,8 +51,8 @@ def set_up_bar_axes(ax: Axes, rows: Rows, designs: Sequence[str], x_label: str) 
     ax.set_ylim(len(rows) - 0.45, -0.55)
     if len(designs) > 1:
         handles = [
-            Patch(facecolor=series_style(number)[0], hatch=hatch_of(ax, number), edgecolor="white",
-                  label=design)
+            Patch(facecolor=series_style(number)[0], hatch=choose_hatch(ax, number),
+                  edgecolor="white", label=design)
             for number, design in enumerate(designs)
         ]  # fmt: skip
         legend_below(ax, handles)
@@ -65,20 +65,20 @@ def draw_bars(ax: Axes, rows: Rows, *, grow: bool) -> None:
         ensure_height(ax, _BAR_EMS * max(len(bars), 1.6 * len(rows)))
     apply_layout(ax)
     ends = [bar.start + bar.length for bar in bars]
-    ax.set_xlim(0, xlim_for_labels(ends, [bar.label for bar in bars], 1.04 * max(ends), ax))
+    ax.set_xlim(0, fit_xlim_to_labels(ends, [bar.label for bar in bars], 1.04 * max(ends), ax))
     for position, (name, row) in enumerate(rows.items()):
         height = _BAR_SHARE / max(len(row), 1.3)
         for number, bar in enumerate(row):
             y = position + (number - (len(row) - 1) / 2) * height
             colour = series_style(number)[0] if len(row) > 1 else bar.colour
             ax.barh(y, bar.length, 0.92 * height, left=bar.start, color=colour, linewidth=0,
-                    edgecolor="white", hatch=hatch_of(ax, number),
+                    edgecolor="white", hatch=choose_hatch(ax, number),
                     gid=f"{name}/{number}")  # fmt: skip
             ax.annotate(bar.label, (bar.start + bar.length, y), xytext=(PADDING_EMS * em(ax), 0),
                         textcoords="offset points", va="center", fontsize="small",
                         in_layout=False)  # fmt: skip
 
 
-def hatch_of(ax: Axes, number: int) -> str | None:
+def choose_hatch(ax: Axes, number: int) -> str | None:
     """Return the hatch of the design with this index; only figures for print use hatches."""
     return _HATCHES[number % len(_HATCHES)] or None if is_print(ax) else None

@@ -31,7 +31,7 @@ BAD_YEAR = 0.95
 """The percentile that defines a bad year."""
 
 _LOG_FROM_RUNS = 500
-"""The number of runs from which the y-axis is logarithmic."""
+"""The minimum number of runs for a logarithmic y-axis."""
 
 MARKED_PERCENTILES = ((0.5, "o", "median"), (0.95, "s", "p95"), (0.99, "^", "p99"))
 NINES = ((1e-3, "99.9 %"), (1e-4, "99.99 %"), (1e-5, "99.999 %"), (1e-6, "99.9999 %"))
@@ -76,7 +76,7 @@ def plot_downtime_distribution(
     finished = runs[runs["status"] == "ok"] if "status" in runs.columns else runs
     if finished.empty:
         raise NotDrawable("no finished run to draw")
-    downtime = downtime_sample(finished)
+    downtime = read_downtime_sample(finished)
     with house_style(em(ax)):
         left, right = _limits(downtime.minutes)
         for number, (name, minutes) in enumerate(downtime.minutes.items()):
@@ -88,7 +88,7 @@ def plot_downtime_distribution(
     return ax
 
 
-def downtime_sample(finished: pd.DataFrame) -> DowntimeSample:
+def read_downtime_sample(finished: pd.DataFrame) -> DowntimeSample:
     """Return each run's downtime in minutes; one-year runs are scaled to exactly one year."""
     lengths = finished["horizon_s"].to_numpy(dtype=np.float64)
     is_year = bool((np.abs(lengths / YEAR_S - 1) < 0.01).all())
@@ -126,7 +126,7 @@ def _draw_series(
 
 
 def _is_resolved(p: float, n: int) -> bool:
-    """Return whether ``n`` runs resolve a percentile, and the y-axis can show it."""
+    """Return whether ``n`` runs suffice to estimate a percentile that the y-axis can show."""
     return n * (1 - p) >= 1 and (p <= BAD_YEAR or n >= _LOG_FROM_RUNS)
 
 

@@ -22,7 +22,7 @@ from sengu.experiments.figures.labels import (
     wrap_name,
 )
 from sengu.experiments.figures.picture import NotDrawable
-from sengu.experiments.figures.size import SMALL, dpi_of, em
+from sengu.experiments.figures.size import SMALL, em, figure_dpi
 from sengu.experiments.figures.style import house_style, series_style
 from sengu.experiments.results.formatting import Formatter, short_number
 from sengu.experiments.results.metrics import HARM
@@ -61,7 +61,7 @@ class LineEnd(NamedTuple):
     colour: str
 
 
-def step_sizes(runs: int) -> list[int]:
+def choose_sample_sizes(runs: int) -> list[int]:
     """Return the sample sizes to evaluate, spaced geometrically from 2 to ``runs``."""
     sizes = np.unique(np.rint(np.geomspace(min(2, runs), runs, STEPS)).astype(int))
     return [int(size) for size in sizes]
@@ -94,7 +94,7 @@ def convergence_table(
             (incidents["design"] == design) & (incidents["profile"] == profile)
         ]
         point_incidents = point_incidents[list(NEEDED["incidents"])]
-        for size in step_sizes(len(point_runs)):
+        for size in choose_sample_sizes(len(point_runs)):
             first_runs = point_runs.iloc[:size][list(NEEDED["runs"])]
             first_incidents = point_incidents[
                 point_incidents["replication"].isin(first_runs["replication"])
@@ -212,7 +212,7 @@ def _label_ends(ax: Axes, ends: Sequence[LineEnd], *, grow: bool) -> None:
     A displaced label gets a leader line.
     """
     texts = [end.label for end in ends]
-    em_px = em(ax) * dpi_of(ax) / 72
+    em_px = em(ax) * figure_dpi(ax) / 72
     heights = [em_px * (LINE_EMS * SMALL * (text.count("\n") + 1) + PADDING_EMS) for text in texts]
     if grow:
         ensure_height(ax, sum(heights) / em_px)
@@ -222,7 +222,7 @@ def _label_ends(ax: Axes, ends: Sequence[LineEnd], *, grow: bool) -> None:
     label_ys = spread_labels(line_ys, heights, float(ax.bbox.height))
     for end, text, line_y, label_y in zip(ends, texts, line_ys, label_ys, strict=True):
         placement: dict[str, Any] = {"xycoords": "axes fraction", "textcoords": "offset points"}
-        placement["xytext"] = (1.6 * em(ax), (label_y - line_y) * 72 / dpi_of(ax))
+        placement["xytext"] = (1.6 * em(ax), (label_y - line_y) * 72 / figure_dpi(ax))
         anchor = (1.0, line_y / ax.bbox.height)
         ax.annotate(text, anchor, va="center", color=end.colour, weight="bold", fontsize="small",
                     linespacing=1.15, annotation_clip=False, **placement)  # fmt: skip
@@ -249,13 +249,15 @@ def spread_labels(preferred: Sequence[float], heights: Sequence[float], availabl
 
 
 def convergence_title(table: pd.DataFrame, period: str = "year") -> str:
-    """Return a title that states the relative upper bound of the widest final interval."""
+    """Return a title that states by how much the true mean may exceed the final estimate."""
     last = table.groupby("name", sort=False).tail(1)
     label = LABELS.get(str(table["metric"].iloc[0]), "").split(",")[0]
     is_reliable = ~last["thin"].astype(bool) & (last["needed"] == 0)
     reliable = last[(last["estimate"] > 0) & last["high"].notna() & is_reliable]
     if len(reliable) < len(last):
-        return f"After {last['years'].max():,} {period}s, the mean {label} is still rough"
+        return (
+            f"After {last['years'].max():,} {period}s, the mean {label} is still a rough estimate"
+        )
     margins = ((reliable["high"] - reliable["estimate"]) / reliable["estimate"]).to_numpy(
         dtype=np.float64
     )
@@ -277,5 +279,7 @@ def _footnote(table: pd.DataFrame, stopped_at: int | None, period: str) -> str:
     final_rows = table.groupby("name", sort=False).tail(1)
     unobserved = [str(name) for name in final_rows.loc[~final_rows["seen"].astype(bool), "name"]]
     if unobserved:
-        notes.append(f"None seen, so only an upper bound is known: {join_words(unobserved)}.")
+        notes.append(
+            f"Never observed for {join_words(unobserved)}, so only an upper bound is known."
+        )
     return " ".join(notes)

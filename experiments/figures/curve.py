@@ -18,8 +18,8 @@ from sengu.experiments.figures.picture import NotDrawable, add_panel_below
 from sengu.experiments.figures.size import em
 from sengu.experiments.figures.style import harm_colour, house_style, series_style
 from sengu.experiments.results.statistics.interval import Interval
-from sengu.experiments.study.analysis.sweep import as_numbers, lines_along, swept_values
-from sengu.experiments.study.analysis.sweep_metrics import shown_label, shown_value
+from sengu.experiments.study.analysis.sweep import as_numbers, group_into_lines, swept_values
+from sengu.experiments.study.analysis.sweep_metrics import display_label, display_value
 
 if TYPE_CHECKING:
     from matplotlib.artist import Artist
@@ -66,14 +66,14 @@ def plot_curve(
 
     Raises NotDrawable if no point has a metric, or there are too many lines.
     """
-    lines = lines_along(summaries, along)
+    lines = group_into_lines(summaries, along)
     if len(lines) > len(MARKERS):
         raise NotDrawable(
-            f"{len(lines)} lines are too many for a curve; the limit is "
+            f"{len(lines)} lines are too many for one plot; the limit is "
             f"{len(MARKERS)}. Select points with --design, or another axis with --by"
         )
     for metric in metrics:
-        if not any(shown_value(point, metric) for point in summaries):
+        if not any(display_value(point, metric) for point in summaries):
             raise NotDrawable(f"no point of the sweep has a value for {metric.word}")
     with house_style(em(ax)):
         panels = [ax, add_panel_below(ax)] if len(metrics) > 1 else [ax]
@@ -85,12 +85,12 @@ def plot_curve(
                 {
                     positions[swept_values(point.design)[along]]: value
                     for point in line
-                    if (value := shown_value(point, metric)) is not None
+                    if (value := display_value(point, metric)) is not None
                 }
                 for line in lines
             ]
             panel_values = [value for curve in curves for value in curve.values()]
-            _set_y_axis(panel, panel_values, shown_label(summaries[0], metric))
+            _set_y_axis(panel, panel_values, display_label(summaries[0], metric))
             handles = _draw_lines(panel, curves, metric, is_joined=is_numeric)
             for handle, line in zip(handles, lines, strict=True):
                 handle.set_label(_legend_label(line[0], along))

@@ -1,4 +1,4 @@
-"""Bar chart of the time in which DNS names had no address, a wrong one, or two."""
+"""Bar chart of how long DNS names resolved to no address, a wrong one, or two."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ from sengu.experiments.figures.labels import (
     set_heading,
     summary_names,
 )
-from sengu.experiments.figures.metrics_table import intervals_of
+from sengu.experiments.figures.metrics_table import collect_intervals
 from sengu.experiments.figures.picture import NotDrawable
 from sengu.experiments.figures.size import em
 from sengu.experiments.figures.style import house_style, state_style
@@ -30,7 +30,7 @@ _STATES: Final = {"empty": "no master", "wrong": "a wrong master", "double": "tw
 def plot_name_states(
     summaries: Sequence[DesignSummary], ax: Axes, *, seed: int | None = None, grow: bool = False
 ) -> Axes:
-    """Draw the yearly time in which a published name was empty, wrong or duplicated.
+    """Plot the time per year for which a published name was empty, wrong or duplicated.
 
     With several names, one second may count towards two states.
 
@@ -43,7 +43,7 @@ def plot_name_states(
     Raises:
         NotDrawable: if every name was always correct.
     """
-    seconds = {state: intervals_of(summaries, f"name_{state}_s_per_year") for state in _STATES}
+    seconds = {state: collect_intervals(summaries, f"name_{state}_s_per_year") for state in _STATES}
     rows = {
         _STATES[state]: [
             Bar(0.0, mean.estimate / 60, mean.text(format_seconds), state_style("name", state).face)
@@ -65,7 +65,7 @@ def plot_name_states(
         title = f"DNS has {_STATES[worst]} for {join_words(extremes)}"
         set_heading(ax, title, describe_summaries(summaries, seed))
         set_footnote(
-            ax, "No master: the name has no address. Wrong: it has the address of another host."
+            ax, "No master: the name does not resolve. Wrong: it resolves to another host."
         )
         draw_bars(ax, rows, grow=grow)
     return ax

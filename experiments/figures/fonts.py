@@ -68,7 +68,7 @@ def _is_missing(letter: str) -> bool:
 
 
 def _find_covering_fonts(letters: frozenset[str]) -> tuple[list[str], set[str]]:
-    """Return the fonts that together cover the characters, and the characters that none covers."""
+    """Return a set of fonts that covers the characters, and any characters left uncovered."""
     from matplotlib.font_manager import get_font
 
     names, missing = [], set(letters)

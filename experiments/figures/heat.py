@@ -13,7 +13,7 @@ from sengu.experiments.figures.labels import (
     set_footnote,
     set_heading,
 )
-from sengu.experiments.figures.metrics_table import intervals_of
+from sengu.experiments.figures.metrics_table import collect_intervals
 from sengu.experiments.figures.palette import PALE, WHITE, text_colour
 from sengu.experiments.figures.picture import NotDrawable
 from sengu.experiments.figures.size import em
@@ -90,7 +90,7 @@ def _build_grid(summaries: Sequence[DesignSummary], metric: str) -> _Grid:
     x, y = names[0]
     columns, rows = ([*dict.fromkeys(values[name] for values in varied)] for name in (x, y))
     positions = [(values[y], values[x]) for values in varied]
-    cells = dict(zip(positions, intervals_of(summaries, metric), strict=True))
+    cells = dict(zip(positions, collect_intervals(summaries, metric), strict=True))
     return _Grid(x, y, columns, rows, cells)
 
 

@@ -10,7 +10,7 @@ from itertools import chain
 from typing import TYPE_CHECKING, Any
 from unicodedata import east_asian_width
 
-from sengu.experiments.figures.size import SMALL, cell_bbox, dpi_of, em, is_narrow, is_slide
+from sengu.experiments.figures.size import SMALL, cell_bbox, em, figure_dpi, is_narrow, is_slide
 from sengu.experiments.figures.style import FONT, house_style
 from sengu.experiments.results.formatting import format_range, format_seconds, short_number
 from sengu.experiments.results.number_table import ROUGH_NOTE
@@ -102,9 +102,9 @@ def relabel(panels: Sequence[Axes], title: str, x_label: str, y_labels: Sequence
 
 def _text_column(ax: Axes) -> tuple[float, float]:
     """Return the left edge of titles and notes (points from the axes) and their width (pixels)."""
-    cell, margin_px = cell_bbox(ax), 0.8 * em(ax) * dpi_of(ax) / 72
+    cell, margin_px = cell_bbox(ax), 0.8 * em(ax) * figure_dpi(ax) / 72
     left_px = min(0.0, float(cell.x0 + margin_px - ax.bbox.x0))
-    return left_px * 72 / dpi_of(ax), float(cell.x1 - margin_px - ax.bbox.x0) - left_px
+    return left_px * 72 / figure_dpi(ax), float(cell.x1 - margin_px - ax.bbox.x0) - left_px
 
 
 def _height_above(ax: Axes) -> float:
@@ -112,7 +112,9 @@ def _height_above(ax: Axes) -> float:
     tops = [text.get_window_extent().y1 for text in ax.texts if text.get_text()]
     if ax.axison and (labels := ax.xaxis.get_tightbbox()) is not None:
         tops.append(labels.y1)
-    return max(0.0, *(float(top - ax.bbox.y1) for top in tops)) * 72 / dpi_of(ax) if tops else 0.0
+    return (
+        max(0.0, *(float(top - ax.bbox.y1) for top in tops)) * 72 / figure_dpi(ax) if tops else 0.0
+    )
 
 
 def _height_below(ax: Axes) -> float:
@@ -121,7 +123,9 @@ def _height_below(ax: Axes) -> float:
     ends = [] if legend is None else [legend.get_window_extent().y0]
     if ax.axison and (labels := ax.xaxis.get_tightbbox()) is not None:
         ends.append(labels.y0)
-    return max(0.0, *(float(ax.bbox.y0 - end) for end in ends)) * 72 / dpi_of(ax) if ends else 0.0
+    return (
+        max(0.0, *(float(ax.bbox.y0 - end) for end in ends)) * 72 / figure_dpi(ax) if ends else 0.0
+    )
 
 
 def count_fitting_characters(
@@ -133,7 +137,7 @@ def count_fitting_characters(
     """
     lines = text.split("\n")
     letter_ems = max(_width_ems(line, weight) / max(1, len(line)) for line in lines)
-    letter_px = letter_ems * size * em(ax) * dpi_of(ax) / 72
+    letter_px = letter_ems * size * em(ax) * figure_dpi(ax) / 72
     # Leave a margin, because some lines have more wide characters than the average.
     return max(12, int(0.92 * room_px / letter_px)) if letter_px else 80
 
@@ -173,7 +177,7 @@ def legend_below(ax: Axes, handles: Sequence[Artist], columns: int = 5) -> None:
     from matplotlib.transforms import ScaledTranslation
 
     apply_layout(ax)
-    cell, dpi, points = cell_bbox(ax), dpi_of(ax), em(ax)
+    cell, dpi, points = cell_bbox(ax), figure_dpi(ax), em(ax)
     left, room_px = _text_column(ax)
     offset = ScaledTranslation(
         left / 72,
@@ -200,28 +204,28 @@ def legend_below(ax: Axes, handles: Sequence[Artist], columns: int = 5) -> None:
 
 
 def describe_runs(runs: pd.DataFrame, seed: int | None = None) -> str:
-    """Describe the sample behind the finished rows of `results.RUNS`.
+    """Describe the sample size, profiles and seed of the finished rows of `results.RUNS`.
 
     Requires the columns design, profile and horizon_s.
     """
     points = runs.groupby(["design", "profile"], sort=False)
     counts = [len(rows) for _, rows in points]
-    return describe_sample(counts, period_of(runs), list(runs["profile"]), seed)
+    return describe_sample(counts, infer_period_name(runs), list(runs["profile"]), seed)
 
 
 def describe_summaries(summaries: Sequence[DesignSummary], seed: int | None = None) -> str:
-    """Describe the sample behind the summaries of a study."""
+    """Describe the sample size, profiles and seed of a study's summaries."""
     counts, profiles = zip(*((point.runs, point.profile) for point in summaries), strict=True)
     return describe_sample(counts, summaries[0].period, profiles, seed)
 
 
 def interval_note(where: str, values: Iterable[Interval]) -> str:
-    """Return a footnote that says where the intervals are, and explains "rough" if necessary."""
+    """Return a footnote that points out the intervals, and explains "rough" if necessary."""
     is_rough = any(value.is_rough for value in values)
     return f"{where}: its 95 % CI.{f' {ROUGH_NOTE}' * is_rough}"
 
 
-def period_of(runs: pd.DataFrame) -> str:
+def infer_period_name(runs: pd.DataFrame) -> str:
     """Return "year" if all runs are one year long, otherwise "run"."""
     years = runs["horizon_s"].to_numpy(dtype=float) / YEAR_S
     return "year" if bool((abs(years - 1) < 0.01).all()) else "run"
@@ -266,7 +270,7 @@ def ensure_height(ax: Axes, ems: float = MIN_HEIGHT_EMS, *, exactly: bool = Fals
     """
     apply_layout(ax)
     figure, has_fixed_aspect = ax.get_figure(root=True), is_slide(ax)
-    missing_px = ems * em(ax) * dpi_of(ax) / 72 - float(ax.bbox.height)
+    missing_px = ems * em(ax) * figure_dpi(ax) / 72 - float(ax.bbox.height)
     if figure is not None and (missing_px > 0 or (exactly and not has_fixed_aspect)):
         height = (figure.bbox.height + missing_px) / figure.dpi
         figure.set_size_inches(
@@ -337,15 +341,17 @@ def wrap_name(name: str, ax: Axes, letters: int = 26) -> str:
 
 def text_width_px(text: str, ax: Axes, size: float = SMALL, weight: str = "normal") -> float:
     """Return the width of a label in pixels."""
-    return _width_ems(text, weight) * size * em(ax) * dpi_of(ax) / 72
+    return _width_ems(text, weight) * size * em(ax) * figure_dpi(ax) / 72
 
 
 def space_px(ax: Axes) -> float:
     """Return the padding around a label in pixels."""
-    return PADDING_EMS * em(ax) * dpi_of(ax) / 72
+    return PADDING_EMS * em(ax) * figure_dpi(ax) / 72
 
 
-def xlim_for_labels(starts: Sequence[float], labels: Sequence[str], end: float, ax: Axes) -> float:
+def fit_xlim_to_labels(
+    starts: Sequence[float], labels: Sequence[str], end: float, ax: Axes
+) -> float:
     """Return the smallest right axis limit, at least ``end``, at which all labels fit."""
     # Pad each label on both sides.
     width_px, space = float(ax.bbox.width), 2 * space_px(ax)

@@ -7,7 +7,7 @@ from typing import TYPE_CHECKING, Final
 
 import numpy as np
 
-from sengu.experiments.figures.bars import hatch_of
+from sengu.experiments.figures.bars import choose_hatch
 from sengu.experiments.figures.labels import describe_sample, set_footnote, set_heading
 from sengu.experiments.figures.picture import NotDrawable
 from sengu.experiments.figures.size import em
@@ -40,7 +40,7 @@ def plot_loads(
     """
     if loads.empty:
         raise NotDrawable("no application is called by another, so there is no load to plot")
-    table = load_shares(loads)
+    table = aggregate_loads(loads)
     with house_style(em(ax)):
         rows, labels = _row_positions(table), list(table["backend"])
         ax.set_ylim(max(rows) + 0.7, -1.0)
@@ -67,7 +67,7 @@ def plot_loads(
     return ax
 
 
-def load_shares(loads: pd.DataFrame) -> pd.DataFrame:
+def aggregate_loads(loads: pd.DataFrame) -> pd.DataFrame:
     """Aggregate the loads into one row for each backend.
 
     Columns: design, profile, application, backend, requests, share (of all requests), least and
@@ -119,7 +119,7 @@ def _draw_group(
     for row, (_, backend) in zip(rows, group.iterrows(), strict=True):
         share, least, most = (100 * float(backend[name]) for name in ("share", "least", "most"))
         ax.barh(row, share, BAR_HEIGHT, color=colour, alpha=0.55, edgecolor=colour, linewidth=1.2,
-                hatch=hatch_of(ax, number), gid=str(backend["backend"]))  # fmt: skip
+                hatch=choose_hatch(ax, number), gid=str(backend["backend"]))  # fmt: skip
         ax.plot([least, most], [row, row], color="black", linewidth=1.6, marker="|",
                 markersize=9, zorder=5, gid=f"{backend['backend']}/runs")  # fmt: skip
         overloaded_s = float(backend["overloaded_s"])
@@ -137,7 +137,7 @@ def _format_share(percent: float) -> str:
 
 
 def load_title(table: pd.DataFrame) -> str:
-    """Return a title that names the instance with the most uneven share."""
+    """Return a title that names the instance with the most disproportionate load."""
     busiest = table.assign(times=table["share"] / table["fair"]).sort_values("times").iloc[-1]
     if float(busiest["times"]) < 1.1:
         return "The load is shared evenly"

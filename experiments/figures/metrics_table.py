@@ -48,8 +48,8 @@ def metrics_table(summaries: Sequence[DesignSummary]) -> pd.DataFrame:
     return table.astype({**dict.fromkeys(numbers, "float64"), "thin": "bool", "runs": "int64"})
 
 
-def intervals_of(summaries: Sequence[DesignSummary], metric: str) -> list[Interval]:
-    """Return one metric of each summary, as tables report it; raise NotDrawable if missing."""
+def collect_intervals(summaries: Sequence[DesignSummary], metric: str) -> list[Interval]:
+    """Return a metric's interval from each summary; raise NotDrawable if it is missing."""
     values = []
     for summary in summaries:
         if (value := summary.estimate(metric)) is None:

@@ -13,7 +13,7 @@ from sengu.experiments.figures.labels import (
     summary_names,
     wrap_name,
 )
-from sengu.experiments.figures.metrics_table import intervals_of
+from sengu.experiments.figures.metrics_table import collect_intervals
 from sengu.experiments.figures.size import em
 from sengu.experiments.figures.style import house_style
 from sengu.experiments.figures.text_table import Column, draw_table
@@ -59,7 +59,7 @@ def plot_nines(
     Raises:
         NotDrawable: if a metric is missing.
     """
-    values = {metric: intervals_of(summaries, metric) for metric in _HEADINGS}
+    values = {metric: collect_intervals(summaries, metric) for metric in _HEADINGS}
     headings = [heading.format(period=summaries[0].period) for heading in _HEADINGS.values()]
     cells = [
         [value.text_parts(formatter_of(metric), brief=True) for value in values[metric]]
@@ -81,7 +81,7 @@ def plot_nines(
 
 def _describe_downtime(summaries: Sequence[DesignSummary]) -> str:
     """Describe the downtime of the only design, or the range over all of them."""
-    downtimes = intervals_of(summaries, DOWNTIME.number)
+    downtimes = collect_intervals(summaries, DOWNTIME.number)
     if any(value.needed for value in downtimes):
         return f"Too few {summaries[0].period}s to estimate the downtime"
     estimates = [value.estimate for value in downtimes]
@@ -93,4 +93,4 @@ def _describe_downtime(summaries: Sequence[DesignSummary]) -> str:
         return f"{summaries[0].design} is down {amount}"
     if len({summary.profile for summary in summaries}) > 1:
         return f"Downtime is {amount}, depending on design and profile"
-    return f"The designs are down {amount}; none is significantly best"
+    return f"The designs are down {amount}; none is clearly the best"

@@ -9,9 +9,9 @@ from numpy.typing import NDArray
 
 from sengu.experiments.figures.labels import (
     describe_sample,
+    infer_period_name,
     legend_below,
     log_tick_values,
-    period_of,
     set_footnote,
     set_heading,
 )
@@ -20,7 +20,7 @@ from sengu.experiments.figures.picture import NotDrawable
 from sengu.experiments.figures.size import em
 from sengu.experiments.figures.style import house_style, series_style
 from sengu.experiments.results.metrics import Metric
-from sengu.experiments.results.statistics.differences import gaps
+from sengu.experiments.results.statistics.differences import subtract_paired
 from sengu.experiments.study.analysis.paired_comparison import paired_years
 from sengu.experiments.study.analysis.verdict import Verdict
 
@@ -37,7 +37,7 @@ _MAX_RATIO: Final = 1e4
 def plot_paired(
     runs: pd.DataFrame, ax: Axes, verdict: Verdict, *, first: str = "", seed: int | None = None
 ) -> Axes:
-    """Draw each year's value of one design against that of another, with the line of equality.
+    """Plot the yearly values of two designs against each other, with the line y = x.
 
     Replication k of both designs has the same faults, so any distance from the diagonal is due to
     the designs. The axes are logarithmic, because one outage can dwarf all other years.
@@ -55,9 +55,9 @@ def plot_paired(
     """
     metric, first = verdict.metric, first or verdict.other
     second = verdict.other if first == verdict.best else verdict.best
-    ys, xs = paired_values(runs, first, second, metric)
-    excess = gaps(ys, xs)
-    period, designs = period_of(runs), list(dict.fromkeys(runs["design"]))
+    ys, xs = read_paired_values(runs, first, second, metric)
+    excess = subtract_paired(ys, xs)
+    period, designs = infer_period_name(runs), list(dict.fromkeys(runs["design"]))
     groups = [
         (first, f"{first} has more", excess > 0, series_style(designs.index(first))[0], "^"),
         (second, f"{second} has more", excess < 0, series_style(designs.index(second))[0], "v"),
@@ -81,7 +81,7 @@ def plot_paired(
     return ax
 
 
-def paired_values(
+def read_paired_values(
     runs: pd.DataFrame, first: str, second: str, metric: Metric
 ) -> tuple[Floats, Floats]:
     """Return the yearly values of two designs in the years that both finished."""
@@ -95,7 +95,7 @@ def paired_values(
 
 
 def _set_axes(ax: Axes, values: Floats, metric: Metric) -> None:
-    """Give both axes the same log scale, extended linearly to zero if any value is below it."""
+    """Give both axes the same log scale, with a linear part near zero if it is needed."""
     positive = values[values > 0] if values.any() else np.ones(1)
     high = 1.5 * float(positive.max())
     low = max(float(positive.min()) / 1.5, high / _MAX_RATIO)

@@ -1,4 +1,4 @@
-"""The colour palette of the figures, the review page and the board: one colour, one meaning.
+"""The palette shared by figures, the review page and the board. Each colour has one meaning.
 
 Blue, vermillion, orange, yellow and green are from M. Okabe and K. Ito, Color Universal Design,
 2008. This module imports no plotting library.

@@ -16,7 +16,7 @@ from sengu.experiments.figures.labels import (
     summary_names,
     wrap_name,
 )
-from sengu.experiments.figures.metrics_table import intervals_of
+from sengu.experiments.figures.metrics_table import collect_intervals
 from sengu.experiments.figures.palette import MUTED, WHITE
 from sengu.experiments.figures.picture import NotDrawable
 from sengu.experiments.figures.size import em, is_narrow
@@ -83,7 +83,7 @@ def plot_pareto(
     Raises:
         NotDrawable: if a design is missing from ``hosts``.
     """
-    designs = design_points(summaries, hosts, dominated)
+    designs = build_design_points(summaries, hosts, dominated)
     with house_style(em(ax)):
         ax.set_xscale("log")
         ax.set_yscale("log")
@@ -130,7 +130,7 @@ def is_numbered(designs: Sequence[DesignPoint], ax: Axes) -> bool:
 AXES: Final = ("downtime", "split_brain")
 
 
-def design_points(
+def build_design_points(
     summaries: Sequence[DesignSummary],
     hosts: Mapping[str, int],
     dominated: Collection[tuple[str, str]],
@@ -143,7 +143,7 @@ def design_points(
         downtime, split_brain = (
             (mean.estimate, None, None) if mean.needed else (mean.estimate, mean.low, mean.high)
             for metric in TRADED
-            for mean in intervals_of([point], metric.number)
+            for mean in collect_intervals([point], metric.number)
         )
         is_dominated = (point.design, point.profile) in dominated
         designs.append(DesignPoint(name, hosts[point.design], downtime, split_brain, is_dominated))
@@ -274,7 +274,7 @@ def _marker_box(ax: Axes, position: tuple[float, float]) -> Bbox:
 
 def _default_title(designs: Sequence[DesignPoint]) -> str:
     if len(designs) > 1:
-        return "No design is significantly best in downtime or split brain"
+        return "No design clearly has the least downtime or split brain"
     downtime, split_brain = designs[0].downtime[0], designs[0].split_brain[0]
     harms = f"{DOWNTIME.format(downtime)} of downtime and {SPLIT_BRAIN.format(split_brain)}"
     return f"{designs[0].name} has {harms} of split brain a year"

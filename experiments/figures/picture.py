@@ -17,9 +17,9 @@ from sengu.experiments.figures.size import (
     SLIDE,
     SMALL,
     Size,
-    dpi_for,
+    choose_dpi,
+    choose_font_size,
     em,
-    font_size_for,
     parse_size,
 )
 from sengu.experiments.figures.style import house_style
@@ -43,7 +43,7 @@ PNG_COLOURS: Final = 64
 
 
 class NotDrawable(SenguError, ValueError):
-    """The data is insufficient for the requested figure; the message says what is missing."""
+    """Raised if the data is insufficient for a figure; the message says what is missing."""
 
 
 def new_figure(size: Size = SLIDE) -> tuple[Figure, Axes]:
@@ -52,11 +52,11 @@ def new_figure(size: Size = SLIDE) -> tuple[Figure, Axes]:
     from matplotlib.figure import Figure
     from matplotlib.layout_engine import ConstrainedLayoutEngine
 
-    points = font_size_for(size.width_inches)
+    points = choose_font_size(size.width_inches)
     margin = MARGIN * points / 72
     with house_style(points):
         layout = ConstrainedLayoutEngine(w_pad=margin, h_pad=margin)
-        figure = Figure(figsize=size, dpi=dpi_for(size.width_inches), layout=layout)
+        figure = Figure(figsize=size, dpi=choose_dpi(size.width_inches), layout=layout)
         FigureCanvasAgg(figure)
         ax = figure.add_subplot()
         _set_ticks(ax)
@@ -99,7 +99,7 @@ class PlotTarget:
 
 
 def add_panel_below(ax: Axes) -> Axes:
-    """Give the lower half of the axes' space to new axes that share the x-axis, and return them."""
+    """Split the axes vertically, and return the new lower axes, which share the x-axis."""
     figure, slot = ax.get_figure(root=False), ax.get_subplotspec()
     assert figure is not None
     if slot is None:
@@ -150,7 +150,7 @@ def save(fig: Figure, path: Path | str) -> Path:
 
 
 def _style_context(figure: Figure) -> AbstractContextManager[None]:
-    return house_style(font_size_for(figure.get_figwidth()))
+    return house_style(choose_font_size(figure.get_figwidth()))
 
 
 def make_target(ax: Axes | None, size: str | tuple[float, float]) -> PlotTarget:
@@ -199,7 +199,7 @@ class Picture(Exclusive):
         """
         if self.figure.canvas.manager is not None:
             return None
-        dpi = NOTEBOOK_DOTS_PER_EM * 72 / font_size_for(self.figure.get_figwidth())
+        dpi = NOTEBOOK_DOTS_PER_EM * 72 / choose_font_size(self.figure.get_figwidth())
         return self.png(dpi), {"alt": f"Picture of {self.about}"}
 
     def __repr__(self) -> str:

@@ -69,18 +69,18 @@ def parse_size(size: str | tuple[float, float]) -> Size:
         ) from None
     if not all(MIN_MM * MM <= side <= MAX_MM * MM for side in (width, height)):
         raise ValueError(
-            f"a picture is {MIN_MM:g} to {MAX_MM:g} mm wide and high; "
+            f"width and height must be between {MIN_MM:g} and {MAX_MM:g} mm; "
             f"got {width / MM:.0f} x {height / MM:.0f} mm"
         )
     return Size(width, height)
 
 
-def font_size_for(width_inches: float) -> float:
+def choose_font_size(width_inches: float) -> float:
     """Return the font size for a figure of this width, interpolated between document and slide."""
     return _interpolate(width_inches, DOCUMENT_POINTS, SLIDE_POINTS)
 
 
-def dpi_for(width_inches: float) -> float:
+def choose_dpi(width_inches: float) -> float:
     """Return the raster resolution for a figure of this width, in dots per inch."""
     return _interpolate(width_inches, DOCUMENT_DPI, SLIDE_DPI)
 
@@ -90,7 +90,7 @@ def _interpolate(width_inches: float, document: float, slide: float) -> float:
 
 
 def cell_bbox(ax: Axes) -> Bbox:
-    """Return the figure's column that holds the axes and their labels, in pixels."""
+    """Return the pixel bounding box of the figure column that contains the axes."""
     from matplotlib.transforms import Bbox
 
     # Inside a subfigure, this is the subfigure's bounding box.
@@ -105,16 +105,16 @@ def cell_bbox(ax: Axes) -> Bbox:
 
 def em(ax: Axes) -> float:
     """Return the font size of labels on these axes, in points."""
-    return font_size_for(float(cell_bbox(ax).width) / dpi_of(ax))
+    return choose_font_size(float(cell_bbox(ax).width) / figure_dpi(ax))
 
 
-def dpi_of(ax: Axes) -> float:
+def figure_dpi(ax: Axes) -> float:
     """Return the resolution of the axes' figure, in dots per inch."""
     return float(ax.get_figure(root=True).dpi)  # type: ignore[union-attr]
 
 
 def is_print(ax: Axes) -> bool:
-    """Return whether the figure has document width, and may thus be printed in greyscale."""
+    """Return whether the figure is sized for a document, which may be printed in greyscale."""
     width: float = ax.get_figure(root=True).get_figwidth()  # type: ignore[union-attr]
     return abs(width - DOCUMENT.width_inches) < 1e-6
 
@@ -127,4 +127,4 @@ def is_slide(ax: Axes) -> bool:
 
 def is_narrow(ax: Axes) -> bool:
     """Return whether the axes are narrower than `NARROW_EMS`."""
-    return float(cell_bbox(ax).width) * 72 / dpi_of(ax) < NARROW_EMS * em(ax)
+    return float(cell_bbox(ax).width) * 72 / figure_dpi(ax) < NARROW_EMS * em(ax)

@@ -155,7 +155,7 @@ class StoredStudy:
 
 
 def downtime_parts(study: StoredStudy) -> tuple[By, pd.DataFrame]:
-    """Return the selected breakdown of the downtime, and its parts for `plot_waterfall`.
+    """Return the grouping (stage or cause) and the downtime table for `plot_waterfall`.
 
     Raises NotDrawable if the study lacks the table.
     """

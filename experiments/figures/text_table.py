@@ -18,7 +18,7 @@ from sengu.experiments.figures.labels import (
     text_width_px,
     wrap_text,
 )
-from sengu.experiments.figures.size import SMALL, dpi_of, em
+from sengu.experiments.figures.size import SMALL, em, figure_dpi
 
 if TYPE_CHECKING:
     from matplotlib.axes import Axes
@@ -52,7 +52,7 @@ def draw_table(
     With ``grow``, the figure is resized to the height of the table.
     """
     apply_layout(ax)
-    em_px = em(ax) * dpi_of(ax) / 72
+    em_px = em(ax) * figure_dpi(ax) / 72
     width_px = float(ax.bbox.width)
     labels = [wrap_text(name, MAX_NAME_SHARE * width_px, ax, weight="bold") for name in names]
     label_px = max(text_width_px(line, ax, 1.0, "bold") for lines in labels for line in lines)

@@ -1,4 +1,4 @@
-"""Timeline of one incident: a lane for the users, and one for each host or program that matters.
+"""Timeline of one incident, with a lane for the users and for each relevant host or program.
 
 A lane is a bar of states, with marks (log events) above it. Labels are placed in pixels, so the
 figure must have its final width.
@@ -21,7 +21,7 @@ from sengu.experiments.figures.labels import (
     text_width_px,
 )
 from sengu.experiments.figures.picture import NotDrawable, Picture, PlotTarget, to_picture
-from sengu.experiments.figures.size import SMALL, dpi_of, em, is_print
+from sengu.experiments.figures.size import SMALL, em, figure_dpi, is_print
 from sengu.experiments.figures.style import house_style, state_style
 from sengu.experiments.figures.timeline_breaks import BREAK_NOTE, break_axis
 from sengu.experiments.figures.timeline_layout import (
@@ -182,7 +182,7 @@ def _draw_lanes(
 
     The y-axis counts lines of labels from the top.
     """
-    height = ax.bbox.height * 72 / dpi_of(ax) / (_LINE_EMS * em(ax))
+    height = ax.bbox.height * 72 / figure_dpi(ax) / (_LINE_EMS * em(ax))
     ax.set_ylim(height, 0)
     for levels in range(_MAX_LEVELS, -1, -1):
         labels = [place_labels(lane.marks, ax, levels) for lane in lanes]
@@ -216,7 +216,7 @@ def _count_harm_lanes(lanes: Sequence[_Lane]) -> int:
 def _draw_bars(
     ax: Axes, lane: _Lane, bands: Sequence[Span], middle: float, thickness: float, unit_s: float
 ) -> None:
-    """Draw a lane's states, each with its name if that fits, and outages with their length."""
+    """Draw a lane's states, labelling each with its name and each outage with its duration."""
     outages = _harm_bars(lane)
     unlabelled: dict[str, list[Span]] = {}
     for bar in lane.bars:
@@ -334,7 +334,7 @@ def harm_title(down_s: float, split_brain_s: float, writes_lost: float) -> str:
             writes_lost >= 1
         ),
     }
-    return join_words([harm for harm, occurs in harms.items() if occurs]) or "users stay served"
+    return join_words([harm for harm, occurs in harms.items() if occurs]) or "no impact on users"
 
 
 def draw_trial(

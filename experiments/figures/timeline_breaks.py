@@ -1,4 +1,4 @@
-"""Breaks in the time axis of a timeline: bands across all lanes that stand for omitted time."""
+"""Breaks in the time axis of a timeline: bands across all lanes that mark omitted time."""
 
 from __future__ import annotations
 
@@ -65,7 +65,7 @@ def _draw_bands(ax: Axes, bands: Sequence[Span], unit_s: float) -> None:
 
 
 def _drop_overlapping(labels: dict[float, str], ax: Axes) -> dict[float, str]:
-    """Return the centred labels, by time, that overlap none that comes before them."""
+    """Drop each label that would overlap an earlier one, and sort the rest by time."""
     extents: dict[float, Span] = {}
     for time, text in labels.items():
         x_px = float(ax.transData.transform((time, 0))[0])

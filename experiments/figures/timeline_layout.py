@@ -34,7 +34,7 @@ _MAX_REPEATS: Final = 4
 
 
 class Label(NamedTuple):
-    """The label of a mark: its time on the axis, its line above the bar, and its side."""
+    """The position of a mark's label: its time, its line above the bar, and its alignment."""
 
     time: float
     text: str
@@ -103,7 +103,7 @@ def find_breaks(times: Iterable[float], harms: Sequence[Span]) -> list[Span]:
 
 
 def merge_repeats(marks: pd.DataFrame) -> pd.DataFrame:
-    """Replace a mark that a lane repeats many times by its first occurrence and a count."""
+    """Collapse a mark that recurs often in one lane into its first occurrence and a count."""
     if marks.empty:
         return marks
     ordered = marks.sort_values("time_s", kind="stable")

@@ -72,7 +72,7 @@ def plot_tornado(
                     va="bottom", fontsize="small")  # fmt: skip
         ax.set_yticks(
             range(len(shown)),
-            [wrap_name(short_path(str(name)), ax, 34) for name in shown["parameter"]],
+            [wrap_name(format_parameter_name(str(name)), ax, 34) for name in shown["parameter"]],
         )
         ax.set_ylim(len(shown) - 0.4, -0.6)
         ax.tick_params(axis="y", length=0, labelsize=em(ax))
@@ -106,7 +106,7 @@ def _set_limits(ax: Axes, shown: pd.DataFrame, base: float) -> None:
 def _draw_half_bar(
     ax: Axes, row: int, base: float, effect: Mapping[Hashable, object], end: str
 ) -> None:
-    """Draw the half of a bar that belongs to one end of the range, labelled with that value."""
+    """Draw the half-bar for one end of a parameter's range, labelled with that value."""
     value = float(str(effect[f"at_{end}"]))
     other = float(str(effect["at_high" if end == "low" else "at_low"]))
     # If both ends move the metric in the same direction, each gets half the height.
@@ -152,10 +152,10 @@ def tornado_title(table: pd.DataFrame, metric: str) -> str:
         for end in sorted(("low", "high"), key=lambda end: row[f"at_{end}"])
     )
     most = " most" * all(effects[other][1] < effects[first][0] for other in others)
-    return f"{short_path(first)} matters{most}: {name} goes from {least} to {greatest}"
+    return f"{format_parameter_name(first)} matters{most}: {name} goes from {least} to {greatest}"
 
 
-def short_path(path: str) -> str:
+def format_parameter_name(path: str) -> str:
     """Return a readable parameter name, such as ``MTBF of vpn-flap``."""
     path = path.removeprefix("profile.").removeprefix("faults.").removesuffix(".mean")
     return f"MTBF of {path.removesuffix('.every')}" if path.endswith(".every") else path

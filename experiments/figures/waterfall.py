@@ -4,17 +4,17 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, Final, Literal
 
-from sengu.experiments.figures.bars import Bar, Rows, draw_bars, hatch_of, set_up_bar_axes
+from sengu.experiments.figures.bars import Bar, Rows, choose_hatch, draw_bars, set_up_bar_axes
 from sengu.experiments.figures.labels import (
     PADDING_EMS,
     apply_layout,
     ensure_height,
+    fit_xlim_to_labels,
     legend_below,
     point_names,
     set_heading,
     space_px,
     text_width_px,
-    xlim_for_labels,
 )
 from sengu.experiments.figures.palette import DESIGNS, DOWN, INK, MUTED, text_colour
 from sengu.experiments.figures.picture import NotDrawable
@@ -50,7 +50,7 @@ _ROW_EMS: Final = 3.0
 def plot_waterfall(
     parts: pd.DataFrame, ax: Axes, *, by: By = "stage", sample: str = "", grow: bool = False
 ) -> Axes:
-    """Draw the parts of the yearly downtime, which add up to each design's total.
+    """Plot each design's annual downtime, broken down by stage or cause.
 
     Stages are in the order of an outage, and causes in order of size.
 
@@ -68,7 +68,7 @@ def plot_waterfall(
         raise NotDrawable(f"no downtime by {by} to draw")
     parts = parts.assign(point=point_names(parts), part=parts[by].map(_part_name))
     points = {str(name): rows for name, rows in parts.groupby("point", sort=False)}
-    shown = _shown_parts(parts, by)
+    shown = _select_parts(parts, by)
     others = pluralise(parts["part"].nunique() - len(shown), f"other {by}")
     names = [*shown, *[others] * (len(shown) < parts["part"].nunique())]
     steps = {point: _waterfall_bars(rows, names, others) for point, rows in points.items()}
@@ -81,7 +81,7 @@ def plot_waterfall(
             draw_bars(ax, rows, grow=grow)
         else:
             colours = dict(zip(shown, _PART_COLOURS, strict=False)) | {others: MUTED}
-            styles = {name: (colours[name], hatch_of(ax, n)) for n, name in enumerate(names)}
+            styles = {name: (colours[name], choose_hatch(ax, n)) for n, name in enumerate(names)}
             set_up_bar_axes(ax, steps, (), _X_LABEL)
             _add_legend(ax, styles)
             set_heading(ax, _title(points), sample)
@@ -100,14 +100,14 @@ def _add_legend(ax: Axes, styles: _Styles) -> None:
 
 
 def _draw_stacks(ax: Axes, steps: Rows, styles: _Styles, *, grow: bool) -> None:
-    """Draw one stacked bar for each design, labelled with its total and with the parts that fit."""
+    """Draw one stacked bar for each design, with labels for its total and its larger parts."""
     if grow:
         ensure_height(ax, _ROW_EMS * len(steps))
     apply_layout(ax)
     totals = [bars[-1] for bars in steps.values()]
     labels = [total.label.replace(" (", "\n(") for total in totals]
     ends, widest = [total.length for total in totals], [max(t.split("\n"), key=len) for t in labels]
-    ax.set_xlim(0, xlim_for_labels(ends, widest, max(ends), ax))
+    ax.set_xlim(0, fit_xlim_to_labels(ends, widest, max(ends), ax))
     px_per_minute = ax.bbox.width / ax.get_xlim()[1]
     for row, (point, bars) in enumerate(steps.items()):
         for (name, (colour, hatch)), bar in zip(styles.items(), bars[:-1], strict=True):
@@ -128,7 +128,7 @@ def _part_name(part: str) -> str:
     return wording.STAGES.get(part) or wording.cause_label(part)
 
 
-def _shown_parts(parts: pd.DataFrame, by: By) -> list[str]:
+def _select_parts(parts: pd.DataFrame, by: By) -> list[str]:
     """Return the parts with the largest share of any design's downtime, in drawing order."""
     shares = parts[_MINUTES] / parts.groupby("point")[_MINUTES].transform("sum")
     largest = shares.groupby(parts["part"]).max().sort_values(ascending=False, kind="stable")

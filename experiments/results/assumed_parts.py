@@ -1,4 +1,4 @@
-"""The parts of a drafted design that were assumed, to which downtime can be attributed."""
+"""Find the assumed components of a drafted design, so that their downtime can be reported."""
 
 from __future__ import annotations
 

@@ -6,7 +6,7 @@ from collections.abc import Iterator, Sequence
 from pathlib import Path
 from typing import TYPE_CHECKING, Any, Final
 
-from sengu.experiments.results.estimates import minutes_by_cause, unserved_minutes
+from sengu.experiments.results.estimates import estimate_minutes_by_cause, unserved_minutes
 from sengu.experiments.results.formatting import format_minutes
 from sengu.experiments.results.metrics import DOWNTIME
 from sengu.experiments.results.parquet import Rows, batches, read_row_ranges
@@ -51,7 +51,7 @@ def downtime_by_cause(directory: Path, summaries: Sequence[DesignSummary] = ()) 
 def _read_breakdown(
     directory: Path, table: str, part: str, summaries: Sequence[DesignSummary]
 ) -> pd.DataFrame:
-    """Return the downtime by ``part`` (stage or cause), from the table that records it."""
+    """Read the downtime by ``part`` (stage or cause) from a stored table."""
     import pandas as pd
 
     totals = {
@@ -85,8 +85,8 @@ def _read_breakdown(
 
 
 def _breakdown_rows(sample: Sample, part: str) -> Iterator[tuple[str, float, bool, bool, str]]:
-    """Yield a row for each observed stage or cause: its name, and all but the last of `COLUMNS`."""
-    by_part = minutes_by_cause(sample, DOWNTIME.column)
+    """Yield the name of each observed stage or cause with its `COLUMNS`, except the last."""
+    by_part = estimate_minutes_by_cause(sample, DOWNTIME.column)
     means = {name: mean for name, mean in by_part.items() if mean.estimate}
     first = next(iter(means), "")
     seconds = sample.causes[DOWNTIME.column]

@@ -53,7 +53,7 @@ def unavailability(sample: Sample) -> Interval:
     # Rounding leaves about 1e-17, which would count as an observed outage.
     failed = np.where(np.abs(failed) < 1e-15, 0.0, failed)
     per_s = 1.0 / float(sample.columns["horizon_s"].min())
-    return sample.mean_of_outages(failed, *FAILING_CLASSES, largest=1.0, per_s=per_s)
+    return sample.estimate_outage_mean(failed, *FAILING_CLASSES, largest=1.0, per_s=per_s)
 
 
 def complement(missing: Interval, whole: float) -> Interval:
@@ -72,7 +72,7 @@ def complement(missing: Interval, whole: float) -> Interval:
 
 
 def uptime(minutes: Interval) -> Interval:
-    """Convert downtime in minutes a year to the share of time in which users are served."""
+    """Convert annual downtime in minutes to uptime, as a share of the year."""
     return complement(minutes.scaled(1.0 / MINUTES_PER_YEAR), 1.0)
 
 
@@ -89,7 +89,7 @@ def to_nines(share: Interval) -> Interval:
 
 
 def unserved_minutes(sample: Sample) -> Interval:
-    """Estimate the headline downtime: mean minutes a year in which users are not served.
+    """Estimate the headline downtime, in minutes per year, including that during split brain.
 
     Hundreds of short failovers do not reveal the rare one that fails and leaves users waiting for
     the repair. So with fewer than `FEW_YEARS`, the upper bound allows for one outage that lasts as
@@ -112,20 +112,20 @@ def downtime_minutes(sample: Sample) -> Interval:
 def _estimate_minutes(sample: Sample, column: str, unseen_s: float = 0.0) -> Interval:
     minutes = sample.columns[column] / 60.0 / sample.years
     per_s = sample.per_s / 60.0
-    return sample.mean_of_outages(
+    return sample.estimate_outage_mean(
         minutes, column, largest=MINUTES_PER_YEAR, per_s=per_s, unseen_s=unseen_s
     )
 
 
 def split_brain_s(sample: Sample) -> Interval:
     """Estimate the mean seconds of split brain per year."""
-    return sample.mean_of_outages(
+    return sample.estimate_outage_mean(
         sample.per_year("split_brain_s"), "split_brain_s", largest=YEAR_S, per_s=sample.per_s
     )
 
 
 def split_brain_unserved_s(sample: Sample) -> Interval:
-    """Estimate the mean seconds a year of split brain in which requests are not served."""
+    """Estimate the downtime during split brain, in seconds per year."""
     return _cap_at_total(
         _seconds_estimator("split_brain_unserved_s")(sample), split_brain_s(sample)
     )
@@ -151,11 +151,11 @@ def p_long_split_brain(sample: Sample, longer_than_s: float) -> Interval:
 
 def writes_lost(sample: Sample) -> Interval:
     """Estimate the number of acknowledged writes that are lost per year."""
-    return sample.mean_of_runs(sample.per_year("writes_lost"))
+    return sample.estimate_run_mean(sample.per_year("writes_lost"))
 
 
 def recovery_debt_s(sample: Sample) -> Interval:
-    """Estimate the mean seconds a year from the end of an outage until a replica is ready."""
+    """Estimate the time without redundancy after outages, in seconds per year."""
     return _seconds_estimator("recovery_debt_s")(sample)
 
 
@@ -180,7 +180,7 @@ def _rate_estimator(column: str) -> Callable[[Sample], Interval]:
 def _seconds_estimator(column: str) -> Callable[[Sample], Interval]:
     def seconds(sample: Sample) -> Interval:
         values = sample.per_year(column)
-        return sample.mean_of_runs(values, largest=YEAR_S, per_s=sample.per_s)
+        return sample.estimate_run_mean(values, largest=YEAR_S, per_s=sample.per_s)
 
     return seconds
 
@@ -206,16 +206,16 @@ NUMBERS: Final[Mapping[str, Callable[[Sample], Interval]]] = {
         for p in PERCENTILES
     },
 }
-"""The estimator of each number of a summary; a sample needs at least one run."""
+"""The estimator of each summary metric; a sample needs at least one run."""
 
 
 def uptime_numbers(minutes: Interval) -> dict[str, Interval]:
-    """Return ``uptime`` and ``uptime_nines``: the headline downtime as an SLO expresses it."""
+    """Convert the headline downtime to the metrics ``uptime`` and ``uptime_nines``."""
     return {"uptime": uptime(minutes), "uptime_nines": to_nines(uptime(minutes))}
 
 
 def seconds_by_class(sample: Sample) -> dict[str, Interval]:
-    """Estimate the mean seconds a year in each class, from good to split-brain."""
+    """Estimate the seconds per year in each service class, from good to split-brain."""
     classes = {}
     for name, column in CLASS_COLUMNS.items():
         seconds = sample.per_year(column)
@@ -223,18 +223,20 @@ def seconds_by_class(sample: Sample) -> dict[str, Interval]:
             bad = np.maximum(YEAR_S - seconds, 0.0)
             # Summing a year of seconds leaves a rounding error of up to a millisecond.
             bad = np.where(bad < 1e-3, 0.0, bad)
-            missing = sample.mean_of_runs(bad, largest=YEAR_S, per_s=sample.per_s)
+            missing = sample.estimate_run_mean(bad, largest=YEAR_S, per_s=sample.per_s)
             classes[name] = complement(missing, YEAR_S)
         elif column in FAILING_CLASSES:
-            interval = sample.mean_of_outages(seconds, column, largest=YEAR_S, per_s=sample.per_s)
+            interval = sample.estimate_outage_mean(
+                seconds, column, largest=YEAR_S, per_s=sample.per_s
+            )
             classes[name] = interval
         else:
             classes[name] = _seconds_estimator(column)(sample)
     return classes
 
 
-def minutes_by_cause(sample: Sample, column: str) -> dict[str, Interval]:
-    """Estimate a column's mean minutes a year by cause, largest first.
+def estimate_minutes_by_cause(sample: Sample, column: str) -> dict[str, Interval]:
+    """Estimate each cause's contribution to a column, in minutes per year, largest first.
 
     No upper bound exceeds that of the total.
     """
@@ -242,7 +244,7 @@ def minutes_by_cause(sample: Sample, column: str) -> dict[str, Interval]:
     by_cause = {}
     for cause in sorted(sample.causes[column]):
         minutes = sample.causes[column][cause] / 60.0 / sample.years
-        part = sample.mean_of_runs(
+        part = sample.estimate_run_mean(
             minutes, largest=MINUTES_PER_YEAR, per_s=1.0 / 60.0 / float(sample.years.min())
         )
         by_cause[cause] = _cap_at_total(part, whole)
@@ -257,7 +259,7 @@ def harm_by_cause(sample: Sample) -> HarmByCause:
 def _estimate_by_cause(sample: Sample, causes: Causes) -> HarmByCause:
     return {
         f"{column}_per_year": {
-            cause: sample.mean_of_runs(charged / sample.years)
+            cause: sample.estimate_run_mean(charged / sample.years)
             for cause, charged in sorted(causes[column].items())
         }
         for column in ATTRIBUTED_COLUMNS
@@ -284,14 +286,14 @@ class StoreHarm:
     told = estimate  # Released name.
 
 
-def harm_by_store(sample: Sample) -> dict[str, StoreHarm]:
+def estimate_harm_by_store(sample: Sample) -> dict[str, StoreHarm]:
     """Return the split brain and lost writes of each data store; empty if any run lacks them."""
 
     def yearly(causes: Causes, column: str) -> Interval:
         values = sum(causes[column].values(), np.zeros(sample.runs)) / sample.years
         if column == "writes_lost":
-            return sample.mean_of_runs(values)
-        return sample.mean_of_runs(values, largest=YEAR_S, per_s=sample.per_s)
+            return sample.estimate_run_mean(values)
+        return sample.estimate_run_mean(values, largest=YEAR_S, per_s=sample.per_s)
 
     return {
         store: StoreHarm(

@@ -113,5 +113,7 @@ def format_range(low: float, high: float, number: Formatter = short_number) -> s
     if first == last:
         return first
     (digits, _, unit), last_unit = first.partition(" "), last.partition(" ")[2]
-    is_shared = unit == last_unit and " " not in unit  # Not the "h 35 min" of "1 h 35 min".
+    is_shared = (
+        unit == last_unit and " " not in unit
+    )  # Do not mistake the "h 35 min" of "1 h 35 min" for a unit.
     return f"{digits if is_shared or digits == '0' else first} to {last}"

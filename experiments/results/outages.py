@@ -47,7 +47,7 @@ class Outages:
     """Accumulator of incident durations for a set of runs."""
 
     def __init__(self, numbers: Ints) -> None:
-        """Start with no incidents; ``numbers`` are distinct replication numbers, shape (n,)."""
+        """Create an empty accumulator; ``numbers`` are distinct replication numbers, shape (n,)."""
         self.runs = int(numbers.size)
         self._order = np.argsort(numbers, kind="stable")
         self._sorted = numbers[self._order]
@@ -78,7 +78,7 @@ class Outages:
         return self._order[indices[is_known]], is_known
 
     @classmethod
-    def joined(cls, pieces: Sequence[Outages]) -> Outages:
+    def concatenate(cls, pieces: Sequence[Outages]) -> Outages:
         """Concatenate the outages of disjoint sets of runs."""
         numbers = [piece.numbers() for piece in pieces]
         combined = cls(np.concatenate(numbers) if numbers else np.zeros(0, np.int64))

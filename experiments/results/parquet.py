@@ -96,7 +96,7 @@ class TableWriter:
         self._file.write_table(group, row_group_size=ROWS_PER_GROUP)
 
 
-def with_added_columns(name: str, table: Any, columns: Sequence[str]) -> Any:
+def fill_added_columns(name: str, table: Any, columns: Sequence[str]) -> Any:
     """Select columns of a stored table, and fill in those that were added later (see `ADDED`)."""
     import pyarrow as pa
 
@@ -148,7 +148,7 @@ def batches(
                 table = file.read_row_group(group, columns=present or [_POINT[0]])
                 begin = max(first - start, 0)
                 wanted = table.slice(begin, min(last, end) - start - begin)
-                yield with_added_columns(name, wanted, columns).cast(schema)
+                yield fill_added_columns(name, wanted, columns).cast(schema)
             start = end
 
 
@@ -254,7 +254,7 @@ def read_tables(directory: Path | str) -> Tables:
     needed = (f"{name}.parquet" for name in TABLES if name not in ADDED_TABLES)
     absent = [name for name in needed if not (path / name).is_file()]
     if absent:
-        raise ResultsError(f"{path}: no {', '.join(absent)}; is it the directory of a study?")
+        raise ResultsError(f"{path}: no {', '.join(absent)}; is this a study directory?")
     frames = {}
     for name, columns in TABLES.items():
         frame = read_columns(path, name, [column.name for column in columns])

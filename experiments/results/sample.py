@@ -120,12 +120,12 @@ class Sample:
 
     @cached_property
     def life_runs(self) -> int:
-        """The number of consecutive runs that share a world."""
+        """The number of consecutive runs in one service life."""
         return int(self.columns.get("service_year", np.ones(1)).max(initial=1))
 
     @cached_property
     def period(self) -> str:
-        """The name of one observation: "year" if runs last a year (within 1 %), else "run"."""
+        """The display name of a run: "year" if runs last a year (within 1 %), else "run"."""
         return "year" if bool(np.all(np.abs(self.years - 1.0) < 0.01)) else "run"
 
     @cached_property
@@ -141,14 +141,14 @@ class Sample:
 
     @cached_property
     def per_s(self) -> float:
-        """The factor that scales a second of the shortest run to seconds a year."""
+        """The factor that converts seconds in the shortest run to seconds per year."""
         return 1.0 / float(self.years.min())
 
     def per_year(self, column: str) -> Floats:
         """Return a column scaled to a year; shape (runs,)."""
         return self.columns[column] / self.years
 
-    def mean_of_outages(
+    def estimate_outage_mean(
         self, values: Floats, *columns: str, largest: float, per_s: float, unseen_s: float = 0.0
     ) -> Interval:
         """Estimate the mean of one value per run, using the sizes of the individual outages.
@@ -170,7 +170,7 @@ class Sample:
         )
         return widen_for_clustering(interval, values, self.life_runs, (0.0, largest))
 
-    def mean_of_runs(
+    def estimate_run_mean(
         self, values: Floats, *, largest: float | None = None, per_s: float | None = None
     ) -> Interval:
         """Estimate the mean of values that cannot be split by incident.
@@ -195,7 +195,7 @@ class Sample:
         return None if self.longest_s is None else self.longest_s * per_s
 
     @classmethod
-    def joined(cls, pieces: Sequence[Sample]) -> Sample:
+    def concatenate(cls, pieces: Sequence[Sample]) -> Sample:
         """Concatenate one or more samples that have the same columns."""
         first = pieces[0]
         columns = {
@@ -212,7 +212,7 @@ class Sample:
             for column in first.causes
         }
         failed = sum(piece.failed for piece in pieces)
-        outages = Outages.joined([piece.outages for piece in pieces])
+        outages = Outages.concatenate([piece.outages for piece in pieces])
         longest_s = max(piece.longest_incident_s for piece in pieces)
         return cls(failed, columns, outages, causes, longest_incident_s=longest_s)
 

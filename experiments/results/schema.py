@@ -52,7 +52,12 @@ def _seconds(name: str, description: str) -> Column:
 POINT = (
     _text("design", "name of the design"),
     _text("profile", "name of the profile"),
-    Column("replication", "integer", "", "run number; it and the seed determine all draws"),
+    Column(
+        "replication",
+        "integer",
+        "",
+        "run number, which determines all random draws for a given seed",
+    ),
 )
 """The columns that identify a run; every table starts with them."""
 
@@ -63,31 +68,36 @@ CLASS_COLUMNS = {
     "down": "downtime_s",
     "split-brain": "split_brain_s",
 }
-"""The column of `RUNS` that holds the seconds of each class, from the best to the worst."""
+"""The `RUNS` column for each service class, from best to worst."""
 
 RUNS = (
     *POINT,
-    _text("status", "ok, or failed; a failed run has no measurements"),
+    _text("status", "ok or failed; a failed run has no measurements"),
     _text("error", "the phase and traceback of a failed run; otherwise empty"),
     _seconds("horizon_s", "simulated time"),
     Column(
         "availability",
         "number",
         "share",
-        "share of the requests to the applications that succeeded",
+        "share of all application requests that succeeded",
     ),
-    _seconds("good_s", "time in class good: all requests succeed, and a replica is ready"),
+    _seconds("good_s", "time in the class 'good': all requests succeed, and a replica is ready"),
     _seconds(
-        "unprotected_s", "time in class unprotected: all requests succeed, but no replica is ready"
+        "unprotected_s",
+        "time in the class 'unprotected': all requests succeed, but no replica is ready",
     ),
-    _seconds("degraded_s", "time in class degraded: some requests fail or wait"),
-    _seconds("downtime_s", "time in class down: too many requests fail"),
-    _seconds("split_brain_s", "time in class split-brain: two or more masters would accept writes"),
-    _seconds("split_brain_unserved_s", "part of split_brain_s in which too many requests fail"),
-    _seconds("split_brain_written_s", "time in which two or more masters received writes"),
+    _seconds("degraded_s", "time in the class 'degraded': some requests fail or wait"),
+    _seconds("downtime_s", "time in the class 'down': too many requests fail"),
+    _seconds(
+        "split_brain_s", "time in the class 'split-brain': two or more masters would accept writes"
+    ),
+    _seconds(
+        "split_brain_unserved_s", "part of split_brain_s during which too many requests failed"
+    ),
+    _seconds("split_brain_written_s", "time during which two or more masters received writes"),
     _count("failovers_true", "promotions while no other master accepted writes"),
     _count("failovers_false", "promotions while another master accepted writes"),
-    _count("failovers_missed", "write outages that lasted longer than a failover should"),
+    _count("failovers_missed", "write outages that lasted longer than a failover should take"),
     _count(
         "failovers_needless",
         "promotions after a transient fault that ended within 2 min",
@@ -95,14 +105,16 @@ RUNS = (
     _count("swaps", "planned switchovers that were carried out"),
     _count("swaps_skipped", "planned switchovers that were postponed or aborted"),
     _count("swaps_wrong", "planned switchovers in which the operator missed a step"),
-    _count("split_brains", "split brains that began"),
+    _count("split_brains", "split brains that started during the run"),
     Column("writes_acked", "number", "writes", "writes that were acknowledged"),
     Column("writes_lost", "number", "writes", "acknowledged writes that no longer exist"),
-    _seconds("name_empty_s", "time in which a published name had no answer"),
-    _seconds("name_wrong_s", "time in which a published name resolved to a host without a master"),
-    _seconds("name_double_s", "time in which a published name had two answers or more"),
+    _seconds("name_empty_s", "time during which a published name did not resolve"),
+    _seconds(
+        "name_wrong_s", "time during which a published name pointed to a host other than the master"
+    ),
+    _seconds("name_double_s", "time during which a published name resolved to two or more hosts"),
     _seconds("recovery_debt_s", "time from the end of an outage until a replica is ready again"),
-    _count("pages", "alerts to the operator on call"),
+    _count("pages", "alerts sent to the on-call operator"),
     _count("interventions", "operator actions on the running system"),
     _count("hosts_rewrites", "rewrites of a hosts file, summed over all hosts"),
     _count("dnsmasq_restarts", "restarts of dnsmasq after a rewrite, summed over all hosts"),
@@ -113,22 +125,27 @@ RUNS = (
         "requests_failed_late", "number", "requests", "requests that waited in a buffer and failed"
     ),
     _seconds("requests_waited_s", "time spent waiting in buffers, summed over the requests"),
-    _count("faults", "faults that began"),
-    _count("incidents", "incidents, from the first fault to full recovery"),
-    _count("kernel_events", "events that were simulated"),
+    _count("faults", "faults that started during the run"),
+    _count("incidents", "incidents; each lasts from its first fault until full recovery"),
+    _count("kernel_events", "events that the simulation kernel processed"),
     _seconds("unserved_s", "the headline downtime: downtime_s plus split_brain_unserved_s"),
     Column(
-        "service_year", "integer", "year", "year of the service life; year 1 starts from the design"
+        "service_year",
+        "integer",
+        "year",
+        "year of the service life; year 1 starts in the design's initial state",
     ),
 )
 
 CAUSES = (
     *POINT,
     _text("cause", "name of the fault to which the time is attributed"),
-    _seconds("downtime_s", "time in class down that is attributed to the cause"),
-    _seconds("split_brain_s", "time in class split-brain that is attributed to the cause"),
+    _seconds("downtime_s", "time in the class 'down' that is attributed to the cause"),
+    _seconds("split_brain_s", "time in the class 'split-brain' that is attributed to the cause"),
     _count("incidents", "incidents that began with this cause"),
-    _seconds("unserved_s", "time in which users were not served, including during a split brain"),
+    _seconds(
+        "unserved_s", "time during which users were not served, including during a split brain"
+    ),
 )
 
 LOADS = (
@@ -142,7 +159,9 @@ LOADS = (
         "share",
         "the instance's share of the application's requests, according to name resolution",
     ),
-    _seconds("overloaded_s", "time in which more requests arrived than the instance can serve"),
+    _seconds(
+        "overloaded_s", "time during which more requests arrived than the instance could serve"
+    ),
     Column(
         "takeover_per_s",
         "number",
@@ -153,29 +172,31 @@ LOADS = (
 
 INCIDENTS = (
     *POINT,
-    _count("incident", "number of the incident in its run, from 0"),
+    _count("incident", "index of the incident within its run, starting at 0"),
     _text("id", "design/profile/replication/incident"),
-    _seconds("start_s", "time at which the first fault began, since the start of the run"),
-    _seconds("end_s", "time at which recovery was complete, since the start of the run"),
+    _seconds("start_s", "start time of the first fault, measured from the start of the run"),
+    _seconds("end_s", "time of full recovery, measured from the start of the run"),
     _seconds("duration_s", "duration of the incident"),
     _text("cause", "name of the first fault"),
     _text("target", "target of the first fault"),
-    _count("faults", "faults that began in the incident"),
-    _seconds("downtime_s", "time in class down during the incident"),
-    _seconds("split_brain_s", "time in class split-brain during the incident"),
-    _seconds("degraded_s", "time in class degraded during the incident"),
-    _seconds("unprotected_s", "time in class unprotected during the incident"),
+    _count("faults", "faults that started during the incident"),
+    _seconds("downtime_s", "time in the class 'down' during the incident"),
+    _seconds("split_brain_s", "time in the class 'split-brain' during the incident"),
+    _seconds("degraded_s", "time in the class 'degraded' during the incident"),
+    _seconds("unprotected_s", "time in the class 'unprotected' during the incident"),
     Column("writes_lost", "number", "writes", "acknowledged writes that were lost in the incident"),
     _count("failovers_true", "promotions while no other master accepted writes"),
     _count("failovers_false", "promotions while another master accepted writes"),
-    _seconds("unserved_s", "time in which users were not served, including during a split brain"),
+    _seconds(
+        "unserved_s", "time during which users were not served, including during a split brain"
+    ),
 )
 
 STAGES = (
     *POINT,
-    _count("incident", "number of the incident in its run, from 0"),
+    _count("incident", "index of the incident within its run, starting at 0"),
     _text("stage", "stage of the outage"),
-    Column("downtime_ns", "integer", "ns", "exact time in class down during the stage"),
+    Column("downtime_ns", "integer", "ns", "exact time in the class 'down' during the stage"),
     _seconds("downtime_s", "downtime_ns converted to seconds"),
 )
 
@@ -183,7 +204,7 @@ CONTROLS = (
     *POINT,
     _text("control", "name of the control variate, such as every/vpn-flap or on-call/stuck/fix"),
     Column(
-        "value", "number", "s, or count", "the sampled value minus its expected value; 0 on average"
+        "value", "number", "s or count", "the sampled value minus its expected value; 0 on average"
     ),
 )
 
@@ -192,7 +213,7 @@ STORES = (
     _text("store", "name of the data store"),
     _text("cause", "name of the fault that caused the impact; empty if there was no impact"),
     _seconds(
-        "split_brain_s", "time in which two or more of the store's masters would accept writes"
+        "split_brain_s", "time during which two or more of the store's masters would accept writes"
     ),
     Column("writes_lost", "number", "writes", "acknowledged writes that the store has lost"),
 )
@@ -206,7 +227,7 @@ TABLES: dict[str, tuple[Column, ...]] = {
     "controls": CONTROLS,
     "stores": STORES,
 }
-"""The tables of a study by the name of their file."""
+"""The tables of a study, keyed by file name."""
 
 ROWS: Final = {
     "runs": "one per run",
@@ -215,7 +236,7 @@ ROWS: Final = {
     "loads": "one per called backend in a run",
     "stages": "one per outage stage in an incident",
     "controls": "one per control variate in a run",
-    "stores": "one per data store and cause of harm in a run, or one if there was no harm",
+    "stores": "one per data store and cause in a run; an unaffected store has one row",
 }
 """A description of the rows of each table."""
 

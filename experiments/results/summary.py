@@ -8,9 +8,9 @@ from pathlib import Path
 from sengu.experiments.results.estimates import (
     NUMBERS,
     StoreHarm,
+    estimate_harm_by_store,
+    estimate_minutes_by_cause,
     harm_by_cause,
-    harm_by_store,
-    minutes_by_cause,
     p_long_split_brain,
     seconds_by_class,
     uptime_numbers,
@@ -101,7 +101,7 @@ class DesignSummary:
         return METRICS[name].label.format(period=self.period)
 
     def in_table(self, name: str) -> Interval | None:
-        """Return a metric for the full table.
+        """Return a metric as the summary table shows it.
 
         The result is None if there are too few years and the row for uncertain rates already covers
         what they may have missed.
@@ -132,11 +132,11 @@ def summarise_sample(
         period=sample.period,
         outages=sample.outages.count,
         numbers=numbers,
-        downtime_minutes_by_cause=minutes_by_cause(sample, "downtime_s"),
+        downtime_minutes_by_cause=estimate_minutes_by_cause(sample, "downtime_s"),
         seconds_by_class=seconds_by_class(sample),
         harm_by_cause=harm_by_cause(sample),
-        stores=harm_by_store(sample),
-        unserved_minutes_by_cause=minutes_by_cause(sample, DOWNTIME.column),
+        stores=estimate_harm_by_store(sample),
+        unserved_minutes_by_cause=estimate_minutes_by_cause(sample, DOWNTIME.column),
         long_split_brain_s=long_split_brain_s,
     )
 

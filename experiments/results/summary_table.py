@@ -135,7 +135,7 @@ def _table_rows(summaries: Sequence[DesignSummary]) -> Iterator[list[str]]:
         yield ["time a year by class", *("" for _ in summaries)]
     for name in classes:
         times = [summary.seconds_by_class.get(name) for summary in summaries]
-        if name == "good":  # nearly the whole year, whatever rare causes add to the others
+        if name == "good":  # nearly the whole year, so rare causes hardly change it
             times = [mean and replace(mean, needed=None) for mean in times]
         yield [f"  {name}", *(number_cell(mean, number=format_seconds) for mean in times)]
 
@@ -143,7 +143,7 @@ def _table_rows(summaries: Sequence[DesignSummary]) -> Iterator[list[str]]:
 def by_store(
     summaries: Sequence[DesignSummary], number: str
 ) -> Iterator[tuple[str, list[Interval | None]]]:
-    """Yield a metric by data store and summary, if any design has several stores."""
+    """Yield each data store with its metric in every summary, if any design has several."""
     several = (summary.stores for summary in summaries if len(summary.stores) > 1)
     for store in dict.fromkeys(name for stores in several for name in stores):
         harms = (summary.stores.get(store) for summary in summaries)

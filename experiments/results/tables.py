@@ -121,7 +121,7 @@ def _convert_column(name: str, column: Column, values: pd.Series[Any]) -> pd.Ser
         if column.kind == "number":
             return numbers
         if bool((numbers.dropna() % 1 != 0).any()):
-            raise ValueError("a count is not a whole number")
+            raise ValueError("counts must be whole numbers")
         return numbers.astype("Int64")
     except (TypeError, ValueError) as error:
         raise ResultsError(

@@ -36,13 +36,13 @@ class Number(NamedTuple):
 
 
 METRICS: Final = {
-    "uptime": Number("availability (of time)", "the share of the time in which users are served"),
+    "uptime": Number("availability (of time)", "the share of time during which users are served"),
     "uptime_nines": Number(
         "nines", "3 nines are 99.9 %, or 526 minutes a year; 4 nines are 53 minutes"
     ),
     "unserved_minutes_per_year": Number(
         "downtime, min/year",
-        "time in which too few requests succeed, including during a split brain",
+        "time during which too few requests succeed, including during a split brain",
     ),
     "unserved_minutes_per_year_with_unknown_rates": Number(
         "downtime, uncertain rates, min/year", hide_if_zero=True
@@ -93,7 +93,7 @@ METRICS: Final = {
     "writes_lost_per_year_with_unknown_rates": Number(
         "acked writes lost/year, uncertain rates", hide_if_zero=True
     ),
-    "pages_per_year": Number("pages/year", "alerts to the operator on call"),
+    "pages_per_year": Number("pages/year", "alerts sent to the on-call operator"),
     "interventions_per_year": Number("manual interventions/year"),
     "name_empty_s_per_year": Number(
         "DNS has no master, s/year", "the published name has no address", hide_if_zero=True
@@ -165,7 +165,7 @@ def cause_label(cause: str) -> str:
 
 
 def metric_title(name: str) -> str:
-    """Return the title of a metric with its unit, for runs of one year."""
+    """Return a metric's title and unit, assuming one-year runs."""
     return METRICS.get(name, Number(name)).label.format(period="year")
 
 
@@ -208,7 +208,7 @@ def is_informative(low: float | None, high: float | None) -> bool:
 
 
 def required_sample_size(value: Interval) -> int | None:
-    """Return the sample size that an estimate needs; None if it has enough."""
+    """Return the sample size that an estimate needs, or None if the sample is large enough."""
     if value.needed is not None:
         return value.needed
     if value.p_any_high is not None or not value.thin or is_informative(value.low, value.high):

@@ -11,7 +11,7 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Any, Final, NamedTuple
 
-from sengu.experiments.spec.unchecked import BlockContext, block_at, names_in
+from sengu.experiments.spec.unchecked import BlockContext, extract_names, get_block
 from sengu.models.application.block import ApplicationGroupSpec
 from sengu.models.application.clients import CLIENTS
 from sengu.models.application.spec import CallSpec, StoreUseSpec
@@ -59,7 +59,7 @@ class Rule(NamedTuple):
 
     @property
     def description(self) -> str:
-        """The default as the reference prints it: ``2min``, assumed."""
+        """The default as shown in the reference, such as "``2min``, assumed"."""
         if self.reason:
             return f"assumed, {self.reason}"
         return f"`{self.value}`, assumed" if isinstance(self.value, str) else "from the design"
@@ -76,7 +76,7 @@ def _default_title(context: BlockContext) -> str:
 
 
 def _default_site(context: BlockContext) -> str:
-    """Return the first site that any host names; adding a new site would change the design."""
+    """Return the first site assigned to any host; a new site would change the design."""
     sites = (host.get("site") for _, host in context.each("hosts"))
     return next((site for site in sites if isinstance(site, str)), SITE)
 
@@ -87,14 +87,16 @@ def _default_site_latency(context: BlockContext) -> str | None:
 
 
 def _default_quorum(context: BlockContext) -> int:
-    return (len(block_at(context.block, "processes")) or 3) // 2 + 1
+    return (len(get_block(context.block, "processes")) or 3) // 2 + 1
 
 
 def _etcd_members(context: BlockContext) -> Any:
     """Place etcd on Patroni's hosts first, with three members if there are enough hosts."""
     if not context.under("patroni") or {"consul", "kubernetes"} & context.design.keys():
         return None
-    patroni_hosts = [host for store in context.under("patroni") for host in context.hosts_of(store)]
+    patroni_hosts = [
+        host for store in context.under("patroni") for host in context.store_hosts(store)
+    ]
     hosts = [*dict.fromkeys([*patroni_hosts, *context.under("hosts")])]
     return {"members": hosts[: 3 if len(hosts) > 2 else 1]}
 
@@ -117,8 +119,8 @@ def _manual_operator(context: BlockContext) -> Any:
     manual = [
         store
         for store in context.stores
-        if len(context.hosts_of(store)) > 1
-        and not context.monitors_of(store)
+        if len(context.store_hosts(store)) > 1
+        and not context.find_monitors(store)
         and store not in automatic
     ]
     return {"promote-by-hand": manual, "restore-redundancy": {"after": "1h"}} if manual else None
@@ -135,7 +137,10 @@ _WAL_TIMEOUTS: Final = ("wal-sender-timeout", "wal-receiver-timeout")
 
 
 def _cnpg_wal_timeout(context: BlockContext) -> str | None:
-    """Follow ``CnpgConfigurationSettings`` in ``pkg/postgres/configuration.go`` (1.30)."""
+    """Return the WAL timeout that CloudNativePG sets, if it manages this store.
+
+    Source: ``CnpgConfigurationSettings`` in ``pkg/postgres/configuration.go`` (1.30).
+    """
     return "5s" if context.name in context.under("cloudnative-pg") else None
 
 
@@ -159,7 +164,7 @@ def _relies_on_read_only(context: BlockContext) -> bool:
 def _default_gtid_mode(context: BlockContext) -> str | None:
     return (
         "yes"
-        if context.monitors_of(context.name) or context.name in context.under("orchestrator")
+        if context.find_monitors(context.name) or context.name in context.under("orchestrator")
         else None
     )
 
@@ -170,11 +175,11 @@ def _mysql_version(context: BlockContext) -> str | None:
     This is 8.4 with Orchestrator or ProxySQL, and otherwise 5.7. Old versions of mysqlfailover
     cannot monitor 5.7 (BUG#22617526, fixed in 1.6.3), so nothing is assumed with them.
     """
-    if _relies_on_read_only(context) and not context.monitors_of(context.name):
+    if _relies_on_read_only(context) and not context.find_monitors(context.name):
         return "8.4"
     has_old_monitor = any(
         monitor.get("version") in ("1.5.3", "1.6.2")
-        for monitor in context.monitors_of(context.name)
+        for monitor in context.find_monitors(context.name)
     )
     return None if has_old_monitor else "5.7"
 
@@ -192,10 +197,12 @@ def _default_services(context: BlockContext) -> Any:
     services: dict[str, Any] = {}
     for _, application in context.each("applications"):
         for key, table in (("calls", "applications"), ("stores", "redis")):
-            for name in block_at(application, key):
-                use = block_at(application, key, name)
+            for name in get_block(application, key):
+                use = get_block(application, key, name)
                 resolver = use.get("resolver", "consul" if key == "calls" else "")
-                proxied = use.get("haproxy") or ("resolver" not in use and context.port_to(name))
+                proxied = use.get("haproxy") or (
+                    "resolver" not in use and context.find_haproxy_port(name)
+                )
                 uses_consul = (
                     resolver in ("consul", "system") and not proxied and not use.get("lookup")
                 )
@@ -248,9 +255,11 @@ def _default_check_uri(context: BlockContext) -> str | None:
 
 def _track_script(context: BlockContext) -> Any:
     """Track the HAProxy that runs on all hosts that can hold the VIP."""
-    hosts = {*block_at(context.block, "priority")}
+    hosts = {*get_block(context.block, "priority")}
     proxies = (
-        name for name, proxy in context.each("haproxy") if hosts <= {*names_in(proxy.get("hosts"))}
+        name
+        for name, proxy in context.each("haproxy")
+        if hosts <= {*extract_names(proxy.get("hosts"))}
     )
     name = next(proxies, None)
     return None if name is None else {"haproxy": {"of": name}}
@@ -272,23 +281,23 @@ def _etcd_endpoints(context: BlockContext) -> Any:
     """List all etcd members as endpoints, unless each vip-manager has a local member."""
     if context.block.get("dcs-type", "etcd") != "etcd":
         return None
-    members = names_in(context.under("etcd").get("members"))
-    return None if {*names_in(context.block.get("hosts"))} <= {*members} else [*members]
+    members = extract_names(context.under("etcd").get("members"))
+    return None if {*extract_names(context.block.get("hosts"))} <= {*members} else [*members]
 
 
 # Applications ---------------------------------------------------------------------------------
 
 
 def _default_stores(context: BlockContext) -> Any:
-    """Make an application that states no dependencies use every data store."""
-    if block_at(context.block, "calls") or context.name in context.called:
+    """Return all data stores as the default for an application without dependencies."""
+    if get_block(context.block, "calls") or context.name in context.called:
         return None
     return {store: {} for store in context.stores} or None
 
 
 def _master_discovery(context: BlockContext) -> dict[str, Any]:
     """Choose how an application finds a store's master, from the programs in the design."""
-    port = context.block.get("haproxy") or context.port_to(context.name)
+    port = context.block.get("haproxy") or context.find_haproxy_port(context.name)
     if port is not None:
         return {"haproxy": port, "resolver": _vip_resolver(context, port)}
     if context.name in context.under("hosts-file", "entries"):
@@ -320,13 +329,13 @@ def _dns_resolver(context: BlockContext) -> str:
 
 
 def _vip_resolver(context: BlockContext, port: object) -> str:
-    """Return the program that moves the only VIP, if all its hosts serve this HAProxy port."""
+    """Return the program that manages the only VIP, if all its hosts serve this HAProxy port."""
     proxies = (
-        proxy for _, proxy in context.each("haproxy") if str(port) in block_at(proxy, "listen")
+        proxy for _, proxy in context.each("haproxy") if str(port) in get_block(proxy, "listen")
     )
-    hosts = {*names_in(next(proxies, {}).get("hosts"))}
+    hosts = {*extract_names(next(proxies, {}).get("hosts"))}
     for mover, key in (("keepalived", "priority"), ("vip-manager", "hosts")):
-        addresses = [{*names_in(block.get(key))} for _, block in context.each(mover)]
+        addresses = [{*extract_names(block.get(key))} for _, block in context.each(mover)]
         if len(addresses) == 1 and addresses[0] <= hosts:
             return mover
     return "fixed"
@@ -347,7 +356,7 @@ def _timeout_rule(key: str) -> Rule:
 
 
 def _call_port(context: BlockContext) -> str | None:
-    return None if "resolver" in context.block else context.port_to(context.name)
+    return None if "resolver" in context.block else context.find_haproxy_port(context.name)
 
 
 def _call_resolver(context: BlockContext) -> str:
@@ -363,14 +372,16 @@ def _hosts_entries(context: BlockContext) -> dict[str, list[str]] | None:
     entries = {}
     for _, application in context.each("applications"):
         for key in ("calls", "stores"):
-            for name in block_at(application, key):
-                use = block_at(application, key, name)
-                proxied = context.port_to(name) or (is_open and name in _default_backends(context))
+            for name in get_block(application, key):
+                use = get_block(application, key, name)
+                proxied = context.find_haproxy_port(name) or (
+                    is_open and name in _default_backends(context)
+                )
                 default = "system" if key == "calls" and not proxied else ""
                 if use.get("resolver", default) != "system" or use.keys() & {"haproxy", "lookup"}:
                     continue
                 instances = context.under("applications", name, "instances").values()
-                entries[name] = names_in([*instances]) or context.hosts_of(name)[:1]
+                entries[name] = extract_names([*instances]) or context.store_hosts(name)[:1]
     return {name: hosts for name, hosts in entries.items() if hosts} or None
 
 
@@ -397,7 +408,7 @@ REQUIRED: Final[Rules] = {
     SentinelSpec: {"quorum": Rule(_default_quorum, "the majority")},
     MySqlSpec: {"gtid-mode": Rule(_default_gtid_mode, "its failover needs it")},
     MonitorSpec: {
-        "of": Rule(lambda context: context.group_monitored_by(context.name)),
+        "of": Rule(lambda context: context.find_monitored_group(context.name)),
         "master": Rule(
             lambda context: context.under("mysql", str(context.block.get("of"))).get("master")
         ),
@@ -415,7 +426,7 @@ REQUIRED: Final[Rules] = {
         "latency": Rule(PAGE["latency"]),
     },
     NamesSpec: {"dnsmasq": Rule({})},
-    HostsFileSpec: {"entries": Rule(_hosts_entries, "in the order of the design")},
+    HostsFileSpec: {"entries": Rule(_hosts_entries, "in the order listed in the design")},
     DnsmasqSpec: {"init": Rule("systemd")},
     HaproxySpec: {
         **{key: Rule(value) for key, value in PROXY_TIMEOUTS.items()},
@@ -448,7 +459,7 @@ REQUIRED: Final[Rules] = {
 """Defaults for required keys, by the spec of their block, in order of evaluation."""
 
 TYPICAL: Final[Rules] = {
-    DesignSpec: {"operator": Rule(_manual_operator, "as no program promotes a replica")},
+    DesignSpec: {"operator": Rule(_manual_operator, "because no program promotes a replica")},
     MySqlSpec: {
         "version": Rule(_mysql_version),
         "read-only": Rule(
@@ -464,7 +475,7 @@ TYPICAL: Final[Rules] = {
         **{key: Rule(_cnpg_wal_timeout, "as CloudNativePG sets it") for key in _WAL_TIMEOUTS},
     },
     PatroniSpec: {
-        "postgresql": Rule({"use-pg-rewind": "yes"}, "as most configurations have it"),
+        "postgresql": Rule({"use-pg-rewind": "yes"}, "as in most configurations"),
     },
     HttpCheckSpec: {"interval": Rule(PAGE["interval"])},
     NamesSpec: {"consul-template": Rule({})},

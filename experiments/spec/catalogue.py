@@ -15,7 +15,7 @@ from typing import Final, TypeVar
 
 from sengu.experiments.spec.draft_location import find_moved_draft
 from sengu.experiments.spec.load import read_spec
-from sengu.experiments.spec.nodes import Entry, MappingNode, ScalarNode, plain, with_mark
+from sengu.experiments.spec.nodes import Entry, MappingNode, ScalarNode, plain, replace_marks
 from sengu.experiments.spec.profile import ProfileSpec
 from sengu.experiments.spec.shipped import Kind, shipped, shipped_directory
 from sengu.experiments.spec.yaml_document import decode, parse_document, read_text
@@ -66,7 +66,7 @@ class Document:
         ``extended_by`` lists the files that extend this one, to detect cycles.
         """
         node = parse_document(self.text, self.label)
-        node = node if self.has_lines else with_mark(node, Mark(self.label, 0, 0))
+        node = node if self.has_lines else replace_marks(node, Mark(self.label, 0, 0))
         extends = node.entries.get(EXTENDS) if self.kind == "profile" else None
         if extends is None:
             return node
@@ -140,7 +140,7 @@ def load_profile(word: str, overrides: Sequence[str] = ()) -> tuple[str, Profile
 
 
 def split_overrides(overrides: Sequence[str]) -> tuple[list[str], list[str]]:
-    """Split overrides into those for designs and those for the profile, without its prefix."""
+    """Split overrides into design and profile overrides, and strip the ``profile.`` prefix."""
     for_design = [text for text in overrides if not text.startswith(PROFILE_PREFIX)]
     for_profile = [text for text in overrides if text.startswith(PROFILE_PREFIX)]
     return for_design, [text.removeprefix(PROFILE_PREFIX) for text in for_profile]

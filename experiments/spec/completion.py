@@ -16,7 +16,7 @@ from sengu.experiments.spec.assumptions import (
     required_defaults,
     typical_defaults,
 )
-from sengu.experiments.spec.nodes import Entry, MappingNode, Node, as_node, plain
+from sengu.experiments.spec.nodes import Entry, MappingNode, Node, plain, to_node
 from sengu.experiments.spec.ranges import expand_ranges
 from sengu.experiments.spec.short_forms import expand_short_forms
 from sengu.experiments.spec.unchecked import BlockContext, called_applications
@@ -103,7 +103,7 @@ def _fill_defaults(
 
 
 def _add_values(node: Node, value: Any, mark: Mark) -> Any:
-    """Add the keys that ``value`` has and the node lacks, at the position of their block."""
+    """Copy missing keys from ``value`` to the node, with the source position of their block."""
     if not isinstance(node, MappingNode):
         return node
     entries = dict(node.entries)
@@ -112,7 +112,7 @@ def _add_values(node: Node, value: Any, mark: Mark) -> Any:
             key_mark = entries[key].mark
             entries[key] = Entry(key_mark, _add_values(entries[key].node, inner, key_mark))
         else:
-            entries[key] = Entry(mark, as_node(inner, mark))
+            entries[key] = Entry(mark, to_node(inner, mark))
     return MappingNode(entries, node.mark)
 
 

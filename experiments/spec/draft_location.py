@@ -20,12 +20,12 @@ _NOTE: Final = "# Directory of the configuration files: "
 
 
 def with_source_note(text: str, source: Path, destination: Path) -> str:
-    """Append the directory of the files, relative to that of the draft, as a comment."""
+    """Append a comment with the path of the source directory, relative to the draft."""
     return f"{text}\n{_NOTE}{os.path.relpath(source.resolve(), destination.resolve())!r}\n"
 
 
 def find_moved_draft(word: str) -> Path | None:
-    """Return the draft made from the directory of a missing ``my-design.yaml``, if there is one."""
+    """Given the path of a missing ``my-design.yaml``, find the draft made from its directory."""
     path = Path(word)
     if not (name := _NAME.fullmatch(path.name)) or os.path.lexists(path):
         return None

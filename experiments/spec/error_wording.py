@@ -8,7 +8,7 @@ from typing import Any
 
 from sengu.experiments.spec.nodes import ListNode, MappingNode, Node, ScalarNode
 from sengu.experiments.spec.phrases import join_words
-from sengu.experiments.spec.positions import Place, enclosing, path_text, phrase
+from sengu.experiments.spec.positions import Place, describe_place, find_enclosing_block, path_text
 from sengu.models.base.spec.quantities import did_you_mean, format_value
 from sengu.models.base.spec.shapes import choices, known_keys, models_of
 
@@ -49,9 +49,9 @@ _LENGTHS: dict[str, tuple[str, str, str]] = {
 }
 
 
-def _in_block(place: Place) -> str:
+def _describe_location(place: Place) -> str:
     """Return ` in sentinel 'foo'` for the mapping at or around `place`."""
-    words = phrase(enclosing(place))
+    words = describe_place(find_enclosing_block(place))
     return f" in {words}" if words else " at the top level"
 
 
@@ -96,9 +96,9 @@ def _example(place: Place, key: str) -> str:
 
 def add_subject(place: Place, sentence: str) -> str:
     """Prefix `sentence` with its subject: `'quorum' in sentinel 'foo': ...`."""
-    block = enclosing(place)
+    block = find_enclosing_block(place)
     path = path_text(place, above=block)
-    words = phrase(block)
+    words = describe_place(block)
     if path:
         return f"'{path}'{f' in {words}' if words else ''}: {sentence}"
     return f"{words}: {sentence}" if words else sentence
@@ -138,9 +138,13 @@ def describe_invalid_choice(known: Sequence[str], node: Node) -> str:
 
 
 def _describe_owner(place: Place) -> str:
-    block = enclosing(place)
+    block = find_enclosing_block(place)
     path = path_text(place, above=block)
-    return f" in '{path}'{_in_block(place) if phrase(block) else ''}" if path else _in_block(place)
+    return (
+        f" in '{path}'{_describe_location(place) if describe_place(block) else ''}"
+        if path
+        else _describe_location(place)
+    )
 
 
 def _describe_value(node: Node, kind: str) -> str:

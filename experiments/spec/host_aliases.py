@@ -40,7 +40,7 @@ def _list_keys(node: Node) -> Iterator[str]:
 
 
 def _resolve_path(parts: list[str], aliases: Mapping[str, str]) -> list[str]:
-    """Replace the first alias; it may span several parts, as an address does."""
+    """Replace the first alias in a path; an IP address spans several path components."""
     for start in range(len(parts)):
         for end in range(len(parts), start, -1):
             if host := aliases.get(".".join(parts[start:end])):

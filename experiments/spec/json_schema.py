@@ -18,7 +18,7 @@ from pydantic_core import SchemaError, SchemaSerializer
 from pydantic_core.core_schema import CoreSchema, ModelSchema, WithDefaultSchema
 
 from sengu.experiments.spec.assumptions import REQUIRED, Rule
-from sengu.experiments.spec.resolved import law_mapping
+from sengu.experiments.spec.resolved import distribution_to_mapping
 from sengu.experiments.spec.short_forms import HOST_LIST_TABLES
 from sengu.models.base.spec.base import StrictModel
 from sengu.models.base.spec.quantities import LETTERS, NAME_PATTERN
@@ -44,7 +44,7 @@ class _FileSchemaGenerator(GenerateJsonSchema):
             # A group shows its defaults field by field.
             return NoDefault
         if hasattr(default, "sample_ns"):
-            return law_mapping(default)
+            return distribution_to_mapping(default)
         try:
             return SchemaSerializer(schema["schema"]).to_python(default, mode="json")
         except SchemaError:
@@ -56,7 +56,7 @@ class _FileSchemaGenerator(GenerateJsonSchema):
         return value
 
     def field_title_should_be_set(self, schema: CoreSchema) -> bool:
-        """Return False: a title names the type of a value, and should not repeat its key."""
+        """Disable automatic field titles; here a title names the type of a value, not its key."""
         return False
 
     def model_schema(self, schema: ModelSchema) -> JsonSchemaValue:

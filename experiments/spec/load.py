@@ -27,8 +27,8 @@ from sengu.experiments.spec.nodes import (
     MappingNode,
     Node,
     ScalarNode,
-    as_node,
     collect_sources,
+    to_node,
 )
 from sengu.experiments.spec.overrides import apply_override, override_mark, set_value
 from sengu.experiments.spec.phrases import join_words
@@ -111,7 +111,7 @@ def override_value(
             f"{'.'.join(assumption.path)}."
         ):
             expanded = set_value(
-                expanded, model, assumption.path, as_node(assumption.value, override_mark(override))
+                expanded, model, assumption.path, to_node(assumption.value, override_mark(override))
             )
     return apply_override(expanded, model, override)
 
@@ -244,7 +244,7 @@ def _describe_invalid_key(detail: Any, place: Place) -> str:
 
 
 def _find_mistyped(details: Sequence[Any], root: Place) -> set[tuple[Any, ...]]:
-    """Return the paths of the keys that unknown keys are probably typos of."""
+    """Return the paths of keys that were probably misspelt as unknown keys."""
     paths = set()
     for detail in details:
         if detail["type"] == "extra_forbidden":

@@ -61,30 +61,32 @@ def plain(node: Node) -> Any:
             return {key: plain(entry.node) for key, entry in node.entries.items()}
 
 
-def as_node(value: Any, mark: Mark) -> Node:
+def to_node(value: Any, mark: Mark) -> Node:
     """Convert dicts, lists and scalars to a node, all at the position `mark`."""
     match value:
         case dict():
-            return MappingNode({k: Entry(mark, as_node(v, mark)) for k, v in value.items()}, mark)
+            return MappingNode({k: Entry(mark, to_node(v, mark)) for k, v in value.items()}, mark)
         case list():
-            return ListNode(tuple(as_node(item, mark) for item in value), mark)
+            return ListNode(tuple(to_node(item, mark) for item in value), mark)
         case _:
             return ScalarNode(value, mark)
 
 
 @overload
-def with_mark(node: MappingNode, mark: Mark) -> MappingNode: ...
+def replace_marks(node: MappingNode, mark: Mark) -> MappingNode: ...
 @overload
-def with_mark(node: Node, mark: Mark) -> Node: ...
-def with_mark(node: Node, mark: Mark) -> Node:
+def replace_marks(node: Node, mark: Mark) -> Node: ...
+def replace_marks(node: Node, mark: Mark) -> Node:
     """Return a copy of the node with every position set to `mark`."""
     match node:
         case ScalarNode():
             return ScalarNode(node.value, mark)
         case ListNode():
-            return ListNode(tuple(with_mark(item, mark) for item in node.items), mark)
+            return ListNode(tuple(replace_marks(item, mark) for item in node.items), mark)
         case MappingNode():
-            entries = {key: Entry(mark, with_mark(e.node, mark)) for key, e in node.entries.items()}
+            entries = {
+                key: Entry(mark, replace_marks(e.node, mark)) for key, e in node.entries.items()
+            }
             return MappingNode(entries, mark)
 
 
@@ -109,15 +111,15 @@ class Extent:
     height: int
 
 
-def extent(node: Node) -> Extent:
+def measure_extent(node: Node) -> Extent:
     """Count the values and characters in `node`, and measure its height (1 for a scalar)."""
     match node:
         case ScalarNode():
             return Extent(1, len(str(node.value)), 1)
         case ListNode():
-            parts, keys = [extent(item) for item in node.items], 0
+            parts, keys = [measure_extent(item) for item in node.items], 0
         case MappingNode():
-            parts = [extent(entry.node) for entry in node.entries.values()]
+            parts = [measure_extent(entry.node) for entry in node.entries.values()]
             keys = sum(len(key) for key in node.entries)
     return Extent(
         values=1 + sum(part.values for part in parts),

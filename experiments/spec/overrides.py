@@ -19,7 +19,7 @@ from sengu.experiments.spec.nodes import (
     Node,
     ScalarNode,
     plain,
-    with_mark,
+    replace_marks,
 )
 from sengu.experiments.spec.positions import Place, path_text, root_place
 from sengu.experiments.spec.short_forms import exponential, is_mean
@@ -37,7 +37,7 @@ from sengu.models.base.spec.shapes import (
     known_keys,
     models_of,
 )
-from sengu.sim.distributions import Distribution, compatible_keys, with_law_key
+from sengu.sim.distributions import Distribution, compatible_keys, rename_distribution_key
 
 _SET: Final = "--set "
 """The prefix of the source of an overridden value."""
@@ -94,7 +94,7 @@ def _parse_override_value(text: str, mark: Mark) -> Node:
         node = parse_value(text, mark.source)
     except SpecError as error:
         raise mark.error(f"{error.message} (in the value {format_value(text)})") from None
-    return with_mark(node, mark) if node is not None else ScalarNode(None, mark)
+    return replace_marks(node, mark) if node is not None else ScalarNode(None, mark)
 
 
 def _replace(place: Place, parts: list[str], value: Node, mark: Mark) -> Node:
@@ -119,8 +119,8 @@ def _replace_in_mapping(
     written, rest = _match_key(node.entries, parts)
     key = known_key(written, place.shape)
     if Distribution in place.shape:
-        node = MappingNode(with_law_key(node.entries), node.mark)
-        place, (key,) = replace(place, node=node), with_law_key({key: value})
+        node = MappingNode(rename_distribution_key(node.entries), node.mark)
+        place, (key,) = replace(place, node=node), rename_distribution_key({key: value})
     child = place.child(key)
     if not rest and is_mean(written, key, value):
         has_distribution = child is not None and isinstance(child.node, MappingNode)
@@ -149,7 +149,7 @@ def _is_in_draft(place: Place) -> bool:
 
 
 def _is_assumed(key: str, entry: Entry) -> bool:
-    """Return whether an entry is a timeout that a draft assumed, which `client` overrides."""
+    """Return whether an entry is an assumed timeout in a draft; setting `client` removes it."""
     is_from_file = not entry.node.mark.source.startswith(_SET)
     return is_from_file and key in TIMEOUTS and plain(entry.node) == TIMEOUTS[key]
 
@@ -157,8 +157,8 @@ def _is_assumed(key: str, entry: Entry) -> bool:
 def _drop_superseded(shape: Shape, entries: Mapping[str, Entry], key: str) -> Mapping[str, Entry]:
     """Remove the entries of a block that conflict with the new value of ``key``."""
     if Distribution in shape and key != "law":
-        law = entries.get("law")
-        name = "exponential" if law is None else plain(law.node)
+        law_entry = entries.get("law")
+        name = "exponential" if law_entry is None else plain(law_entry.node)
         overridden_keys = {
             parameter for parameter, entry in entries.items() if entry.mark.source.startswith(_SET)
         }
@@ -184,7 +184,7 @@ def _replace_in_list(
         if key.isdecimal():
             parent, count = path_text(place), len(node.items)
             number = format_value(key)[1:-1]
-            raise mark.error(f"no item {number} under '{parent}', which has {count}")
+            raise mark.error(f"no item {number} under '{parent}', whose length is {count}")
         raise _unknown_key_error(place, key, list(names), mark)
     items = list(node.items)
     items[index] = _replace(child, rest, value, mark)

@@ -27,7 +27,7 @@ class Place:
 
     @property
     def mark(self) -> Mark:
-        """The position for errors: that of a scalar, or the key of a list or mapping."""
+        """The position to report in errors; for a list or mapping, the position of its key."""
         if isinstance(self.node, ScalarNode) or self.key_mark is None:
             return self.node.mark
         return self.key_mark
@@ -45,12 +45,12 @@ class Place:
 
 
 def root_place(node: MappingNode, model: type[StrictModel]) -> Place:
-    """Return the place of the root of a document for `model`."""
+    """Return the root `Place` of a document that is validated against `model`."""
     return Place(node, (model,))
 
 
 def locate(start: Place, path: Iterable[str | int]) -> Place:
-    """Return the deepest place that `path` reaches from `start`.
+    """Follow `path` from `start` as far as possible, and return the last place reached.
 
     Elements that are not in the document are skipped: missing keys, and the labels that pydantic
     adds for the members of a union.
@@ -72,7 +72,7 @@ def key_mark(place: Place, key: str) -> Mark:
     return place.mark
 
 
-def enclosing(place: Place) -> Place:
+def find_enclosing_block(place: Place) -> Place:
     """Return the nearest mapping at or above `place` whose spec has a `kind`."""
     while place.parent is not None:
         if isinstance(place.node, MappingNode) and any(m.kind for m in models_of(place.shape)):
@@ -93,20 +93,20 @@ def path_text(place: Place, above: Place | None = None) -> str:
     return text.removeprefix(".")
 
 
-def phrase(place: Place) -> str:
-    """Name the mapping at `place`: `sentinel 'foo'`, `disk of host 'a01'`."""
+def describe_place(place: Place) -> str:
+    """Describe the mapping at `place` for an error: `sentinel 'foo'`, `disk of host 'a01'`."""
     kinds = [model.kind for model in models_of(place.shape) if model.kind]
     if not kinds:
         return path_text(place)
-    if name := _name_of(place):
+    if name := _find_name(place):
         return f"{kinds[0]} {format_value(name)}"
     if isinstance(place.key, int) and place.parent is not None:
         return path_text(place)
-    outer = phrase(enclosing(place.parent)) if place.parent is not None else ""
+    outer = describe_place(find_enclosing_block(place.parent)) if place.parent is not None else ""
     return f"{kinds[0]} of {outer}" if outer and "'" in outer else kinds[0]
 
 
-def _name_of(place: Place) -> str:
+def _find_name(place: Place) -> str:
     named = place.child("name")
     if named is not None and isinstance(named.node, ScalarNode) and named.node.value is not None:
         return str(named.node.value)

@@ -109,8 +109,8 @@ class FaultSpec(StrictModel):
     """The kind of fault."""
     on: Selector | tuple[TargetName, ...]
     """The targets: a group, or a list of hosts (`a01`), processes (`mysql@db02`) or pairs
-    (`east-west`, `a01-a02`). A group that the design does not have is skipped. In a comparison, so
-    is a name that exists only in another design.
+    (`east-west`, `a01-a02`). A group that the design does not have is skipped. In a comparison,
+    a name that exists only in another design is skipped too.
     """
     together: YesNo = False
     """Whether all targets fail at the same time, as in a common-cause failure."""
@@ -137,7 +137,7 @@ class FaultSpec(StrictModel):
     fix: DistributionField | None = None
     """The crew's repair time for this fault. Default: `fix` of `people`"""
     noticed: Literal["at-once", "when-used"] | None = None
-    """The moment at which the crew is paged for a `latent` fault: when it starts (`at-once`), or
+    """When the crew is paged for a `latent` fault: when it starts (`at-once`), or
     when the replica fails to serve after a promotion (`when-used`). Default: `when-used`
     """
     refuse: YesNo = False
@@ -176,7 +176,7 @@ class FaultSpec(StrictModel):
     def begins(self) -> str:
         """A description of how often it occurs on one target."""
         if self.every is None:
-            return f"at a boot with probability {self.at_boot:g}"
+            return f"at each boot with probability {self.at_boot:g}"
         return f"every {distribution_to_text(self.every)} of uptime"
 
     @property
@@ -216,7 +216,7 @@ class FaultSpec(StrictModel):
         if not (self.lasts or self.repaired_by or duration in ("at once", "a boot")):
             raise FieldError(("fault",), f"'{self.fault}' needs either lasts or repaired-by: crew")
         if self.lasts and self.repaired_by:
-            raise _mutually_exclusive(self.fault, "lasts", "repaired-by")
+            raise _conflict_error(self.fault, "lasts", "repaired-by")
         if self.felt_from is not None and (self.fault != "hang" or not (self.lasts and self.every)):
             message = "'felt-from' requires a 'hang' with both 'every' and 'lasts'"
             raise FieldError(("felt-from",), message)
@@ -231,7 +231,7 @@ class FaultSpec(StrictModel):
         if self.every is None and self.at_boot is None:
             raise FieldError(("fault",), f"'{self.fault}' needs either every or at-boot")
         if self.every is not None and self.at_boot is not None:
-            raise _mutually_exclusive(self.fault, "every", "at-boot")
+            raise _conflict_error(self.fault, "every", "at-boot")
         if self.every is not None and self.every.mean_s < _MIN_MEAN_S:
             raise FieldError(("every",), "the mean time between faults must be at least 1s")
         if self.at_boot is not None:
@@ -371,7 +371,7 @@ class ProfileSpec(StrictModel):
         return self
 
 
-def _mutually_exclusive(fault: str, *keys: str) -> ConflictingKeysError:
+def _conflict_error(fault: str, *keys: str) -> ConflictingKeysError:
     return ConflictingKeysError(keys, f"'{fault}' needs either {' or '.join(keys)}, not both")
 
 

@@ -10,7 +10,14 @@ import re
 from collections.abc import Iterator
 from typing import Final
 
-from sengu.experiments.spec.nodes import Entry, ListNode, MappingNode, Node, ScalarNode, extent
+from sengu.experiments.spec.nodes import (
+    Entry,
+    ListNode,
+    MappingNode,
+    Node,
+    ScalarNode,
+    measure_extent,
+)
 from sengu.models.base.files.errors import Mark
 from sengu.models.base.spec.base import StrictModel
 from sengu.models.base.spec.host_ranges import expand_range, is_range
@@ -46,7 +53,7 @@ def expand_ranges(document: MappingNode, model: type[StrictModel]) -> MappingNod
 
 
 class _RangeExpander:
-    """Expands ranges within a size limit, since a short range can produce millions of names."""
+    """A range expander with a size limit, since a short range can produce millions of names."""
 
     def __init__(self) -> None:
         self.count = 0
@@ -93,7 +100,7 @@ class _RangeExpander:
         """Return a value for each name: shared, or pairwise for `{shop[1-3]: app[1-3]}`."""
         if not isinstance(value, ScalarNode) or not is_range(value.value):
             shared = self.node(value, child_shape(shape, names[0]))
-            self.add_count(extent(shared).values * len(names), value.mark)
+            self.add_count(measure_extent(shared).values * len(names), value.mark)
             return [shared] * len(names)
         values = self.names(str(value.value), value.mark)
         if len(values) != len(names):

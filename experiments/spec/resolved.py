@@ -109,50 +109,65 @@ def _fold_names(value: Any) -> Any:
     return result
 
 
-def law_mapping(law: Distribution) -> Any:
+def distribution_to_mapping(distribution: Distribution) -> Any:
     """Convert a distribution to file syntax: a mapping, or a string for a fixed duration."""
-    match law:
+    match distribution:
         case Fixed():
-            return _format_seconds(law.value_s)
+            return _format_seconds(distribution.value_s)
         case Counted():
-            counted = {"events": law.events, "years": law.years}
-            has_derived_mean = law == Counted.in_years(law.events, law.years)
-            mean = {} if has_derived_mean else {"mean": _format_seconds(law.mean_s)}
+            counted = {"events": distribution.events, "years": distribution.years}
+            has_derived_mean = distribution == Counted.in_years(
+                distribution.events, distribution.years
+            )
+            mean = {} if has_derived_mean else {"mean": _format_seconds(distribution.mean_s)}
             return {"law": "exponential", **mean, **counted}
         case Ranged():
-            bounds = {"low": _format_seconds(law.low_s), "high": _format_seconds(law.high_s)}
-            return {"law": "exponential", "mean": _format_seconds(law.mean_s), **bounds}
+            bounds = {
+                "low": _format_seconds(distribution.low_s),
+                "high": _format_seconds(distribution.high_s),
+            }
+            return {"law": "exponential", "mean": _format_seconds(distribution.mean_s), **bounds}
         case Exponential():
-            return {"law": "exponential", "mean": _format_seconds(law.mean_s)}
+            return {"law": "exponential", "mean": _format_seconds(distribution.mean_s)}
         case Weibull():
-            return {"law": "weibull", "shape": law.shape, "scale": _format_seconds(law.scale_s)}
+            return {
+                "law": "weibull",
+                "shape": distribution.shape,
+                "scale": _format_seconds(distribution.scale_s),
+            }
         case Lognormal():
             return {
                 "law": "lognormal",
-                "median": _format_seconds(law.median_s),
-                "log-sd": law.log_sd,
+                "median": _format_seconds(distribution.median_s),
+                "log-sd": distribution.log_sd,
             }
         case Gamma():
-            return {"law": "gamma", "shape": law.shape, "mean": _format_seconds(law.mean_s)}
+            return {
+                "law": "gamma",
+                "shape": distribution.shape,
+                "mean": _format_seconds(distribution.mean_s),
+            }
         case Uniform():
             return {
                 "law": "uniform",
-                "low": _format_seconds(law.low_s),
-                "high": _format_seconds(law.high_s),
+                "low": _format_seconds(distribution.low_s),
+                "high": _format_seconds(distribution.high_s),
             }
         case Mixture():
-            parts = zip(law.weights, law.laws, strict=True)
-            components = [{"weight": weight, "law": law_mapping(part)} for weight, part in parts]
+            parts = zip(distribution.weights, distribution.laws, strict=True)
+            components = [
+                {"weight": weight, "law": distribution_to_mapping(part)} for weight, part in parts
+            ]
             return {"law": "mixture", "of": components}
         case Empirical():
             return {
                 "law": "empirical",
-                "values": [_format_seconds(value) for value in law.values_s],
+                "values": [_format_seconds(value) for value in distribution.values_s],
             }
         case Replay():
-            return {"law": "trace", "file": distribution_to_text(law)}
+            return {"law": "trace", "file": distribution_to_text(distribution)}
         case _:
-            raise TypeError(f"unknown distribution {law!r}")
+            raise TypeError(f"unknown distribution {distribution!r}")
 
 
 _DEPRECATED = {"deprecated": True}
@@ -186,7 +201,7 @@ def _to_yaml(value: Any, dumped: Any, *, brief: bool) -> Any:
         pairs = zip(value, dumped, strict=True)
         return _to_flow_style([_to_yaml(*pair, brief=brief) for pair in pairs])
     if hasattr(value, "sample_ns"):
-        return _to_flow_style(law_mapping(value))
+        return _to_flow_style(distribution_to_mapping(value))
     return LiteralScalarString(dumped) if isinstance(dumped, str) and "\n" in dumped else dumped
 
 

@@ -36,7 +36,7 @@ _PAIR = re.compile("[\ud800-\udbff][\udc00-\udfff]")
 _LARGEST = 2**63 - 1
 
 
-def unquoted(text: str) -> Scalar:
+def parse_plain_scalar(text: str) -> Scalar:
     """Return the value of an unquoted scalar.
 
     Raises `ValueError` for a number that is not finite, does not fit in 64 bits, or has a leading

@@ -128,7 +128,7 @@ def _expand_table(node: Node, shape: Shape, path: tuple[str, ...]) -> Node:
 
 
 def _number_processes(prefix: str, hosts: ListNode) -> MappingNode:
-    """Expand `[b, a]` to `{s2: b, s1: a}`: numbered by host name, in the listed order."""
+    """Expand `[b, a]` to `{s2: b, s1: a}`: numbers follow the sorted host names."""
     indices = range(len(hosts.items))
     by_name = sorted(indices, key=lambda index: natural_key(_read_node_name(hosts.items[index])))
     numbers = {index: number for number, index in enumerate(by_name, 1)}

@@ -24,25 +24,25 @@ _REPLICA_CHECKS: Final = frozenset({"role:slave", "/replica", "/slave", "/read-o
 """HAProxy checks that select replicas."""
 
 
-def block_at(node: Any, *keys: str) -> Block:
+def get_block(node: Any, *keys: str) -> Block:
     """Return the mapping under these keys; empty if there is none."""
     for key in keys:
         node = node.get(key) if isinstance(node, Mapping) else None
     return node if isinstance(node, Mapping) else {}
 
 
-def names_in(value: Any) -> list[str]:
+def extract_names(value: Any) -> list[str]:
     """Return the names in a string, a possibly nested list, or the keys of a mapping."""
     items = value if isinstance(value, (list, Mapping)) else [value]
-    inner = (names_in(item) if isinstance(item, list) else [item] for item in items)
+    inner = (extract_names(item) if isinstance(item, list) else [item] for item in items)
     return [name for names in inner for name in names if isinstance(name, str)]
 
 
 def called_applications(design: Block) -> frozenset[str]:
     """Return the applications that other applications call."""
-    applications = block_at(design, "applications")
+    applications = get_block(design, "applications")
     return frozenset(
-        name for caller in applications for name in block_at(applications, caller, "calls")
+        name for caller in applications for name in get_block(applications, caller, "calls")
     )
 
 
@@ -64,25 +64,25 @@ class BlockContext(NamedTuple):
 
     def under(self, *keys: str) -> Block:
         """Return the design's mapping under these keys; empty if there is none."""
-        return block_at(self.design, *keys)
+        return get_block(self.design, *keys)
 
     def each(self, *keys: str) -> Iterator[tuple[str, Block]]:
         """Iterate over the names and blocks of a table."""
         table = self.under(*keys)
-        return ((name, block_at(table, name)) for name in table)
+        return ((name, get_block(table, name)) for name in table)
 
     @property
     def stores(self) -> dict[str, str]:
-        """The key of each data store's block, by store name."""
+        """A mapping from each data store's name to its top-level key, such as ``redis``."""
         return {name: block for block in _SERVERS for name in self.under(block)}
 
-    def hosts_of(self, store: str) -> list[str]:
+    def store_hosts(self, store: str) -> list[str]:
         """Return the hosts of a store's servers, starting with the initial master."""
         block = self.stores.get(store, "")
         group = self.under(block, store)
-        return [host for key in _SERVERS.get(block, ()) for host in names_in(group.get(key))]
+        return [host for key in _SERVERS.get(block, ()) for host in extract_names(group.get(key))]
 
-    def group_monitored_by(self, monitor: str) -> str | None:
+    def find_monitored_group(self, monitor: str) -> str | None:
         """Return the MySQL group that a mysqlfailover monitors.
 
         This is its ``of``, or else the group with the same name, or else the only group.
@@ -92,15 +92,15 @@ class BlockContext(NamedTuple):
         group = self.under("mysqlfailover", monitor).get("of", default)
         return group if isinstance(group, str) else None
 
-    def monitors_of(self, store: str) -> list[Block]:
+    def find_monitors(self, store: str) -> list[Block]:
         """Return the mysqlfailover blocks that monitor a store."""
         return [
             monitor
             for name, monitor in self.each("mysqlfailover")
-            if self.group_monitored_by(name) == store
+            if self.find_monitored_group(name) == store
         ]
 
-    def port_to(self, name: str) -> str | None:
+    def find_haproxy_port(self, name: str) -> str | None:
         """Return the HAProxy port that routes to an application, or to the master of a store."""
         for proxy, _ in self.each("haproxy"):
             for port, section in self.each("haproxy", proxy, "listen"):

@@ -15,9 +15,16 @@ from typing import Any
 from ruamel.yaml import YAML
 from ruamel.yaml import events as yaml
 
-from sengu.experiments.spec.nodes import Entry, ListNode, MappingNode, Node, ScalarNode, extent
+from sengu.experiments.spec.nodes import (
+    Entry,
+    ListNode,
+    MappingNode,
+    Node,
+    ScalarNode,
+    measure_extent,
+)
 from sengu.experiments.spec.ranges import mask_ranges, unmask_ranges
-from sengu.experiments.spec.scalars import check_characters, join_surrogates, unquoted
+from sengu.experiments.spec.scalars import check_characters, join_surrogates, parse_plain_scalar
 from sengu.models.base.files.contents import MAX_BYTES, read_bytes, size_error
 from sengu.models.base.files.errors import Mark, SpecError
 from sengu.models.base.files.syntax_errors import (
@@ -137,7 +144,7 @@ class _Builder:
         try:
             text = join_surrogates(unmask_ranges(event.value))
             check_characters(text)
-            return ScalarNode(text if event.style else unquoted(text), mark)
+            return ScalarNode(text if event.style else parse_plain_scalar(text), mark)
         except ValueError as error:
             raise mark.error(str(error)) from None
 
@@ -182,7 +189,7 @@ class _Builder:
         if anchor not in self.anchors:
             raise mark.error(f"alias '*{anchor}' has no anchor '&{anchor}' before it")
         node = self.anchors[anchor]
-        size = extent(node)
+        size = measure_extent(node)
         self.count(size.values, size.characters, mark)
         if depth + size.height - 1 > MAX_DEPTH:
             raise mark.error(f"nested more than {MAX_DEPTH} levels deep through alias '*{anchor}'")

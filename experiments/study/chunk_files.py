@@ -1,4 +1,4 @@
-"""The finished chunks of an unfinished study, one file each.
+"""Store the finished chunks of a running study, one file per chunk.
 
 ``chunks/<point>-<first>-<last>.zip`` contains the tables of these replications as Arrow streams.
 The zip checksums reveal a damaged file, whose runs are then simulated again.
@@ -16,7 +16,7 @@ from pathlib import Path
 from typing import Any, Final, NamedTuple
 
 from sengu.experiments.results.atomic_write import atomic_write, remove_unfinished
-from sengu.experiments.results.parquet import arrow_schema, to_arrow, with_added_columns
+from sengu.experiments.results.parquet import arrow_schema, fill_added_columns, to_arrow
 from sengu.experiments.results.schema import ADDED_TABLES, TABLES
 from sengu.experiments.results.tables import Tables
 from sengu.experiments.study.plan import Chunk
@@ -40,15 +40,15 @@ class PackedChunk(NamedTuple):
 
 
 class DamagedChunk(Exception):
-    """A chunk file whose contents do not match its name."""
+    """Raised if a chunk file is corrupt, or its contents do not match its name."""
 
 
 class ForeignChunk(DamagedChunk):
-    """An intact chunk file of a study with a different ``spec.json``."""
+    """Raised if a chunk file belongs to a study with a different ``spec.json``."""
 
 
 class ChunkFiles:
-    """The chunk files of one study in ``directory``; ``digest`` is that of its ``spec.json``."""
+    """The chunk files of the study in ``directory``; ``digest`` is its ``spec.json`` hash."""
 
     def __init__(self, directory: Path, digest: str) -> None:
         self.directory = directory / CHUNKS
@@ -175,7 +175,7 @@ def unpack_table(name: str, stream: bytes) -> Any:
     import pyarrow as pa
 
     schema = arrow_schema(name)
-    table = with_added_columns(name, pa.ipc.open_stream(stream).read_all(), schema.names)
+    table = fill_added_columns(name, pa.ipc.open_stream(stream).read_all(), schema.names)
     if not table.schema.equals(schema):
         raise ValueError(f"not the columns of {name}")
     return table

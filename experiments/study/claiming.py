@@ -33,13 +33,13 @@ def claim_directory(directory: Path, *, force: bool = False, study: Study | None
     if directory.exists() and not directory.is_dir():
         raise StudyRefused(f"{directory}: is a file, not a directory")
     if not is_utf_8(str(directory)):
-        raise StudyRefused(f"{directory}: this name is not UTF-8; choose another directory")
+        raise StudyRefused(f"{directory}: the name is not valid UTF-8; choose another directory")
     try:
         names = {entry.name for entry in directory.iterdir()} if directory.exists() else set()
     except OSError as error:
         raise StudyRefused(f"{directory}: cannot be read: {describe_os_error(error)}") from None
     if names and not names >= {SPEC, COMPLETE} and not is_unfinished(directory) and not force:
-        missing = f", as {COMPLETE} is missing" if names >= {SPEC, *TABLE_FILES} else ""
+        missing = f", because {COMPLETE} is missing" if names >= {SPEC, *TABLE_FILES} else ""
         raise StudyRefused(
             f"{directory}: is not empty and contains no study{missing}; choose another directory, "
             "or write there with --force"
@@ -98,7 +98,7 @@ def _describe_unfinished(directory: Path, study: Study | None) -> str:
         raise StudyRefused(f"{error}; `--force` starts over") from None
     other = f"another unfinished study ({done}): {changes}" if changes else ""
     return (
-        f"{directory}: contains {other or f'this study unfinished ({done})'}; "
+        f"{directory}: contains {other or f'this study, which is unfinished ({done})'}; "
         f"`sengu resume {quote(str(directory))}` continues it, `--force` starts over"
     )
 

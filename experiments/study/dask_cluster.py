@@ -21,7 +21,7 @@ from typing import Any, Final, ParamSpec, TypeVar
 from sengu.experiments.simulation.recording.garbage import collect_between_runs, freeze_modules
 from sengu.experiments.study.errors import StudyRefused
 from sengu.experiments.study.version import source_digest
-from sengu.experiments.study.workers import signals_blocked
+from sengu.experiments.study.workers import block_signals
 
 P = ParamSpec("P")
 T = TypeVar("T")
@@ -73,7 +73,7 @@ def dask_executor(address: str, workers: int) -> Iterator[tuple[Executor, int]]:
     _silence_logs()
     cluster = None
     try:
-        with signals_blocked():
+        with block_signals():
             if address == LOCAL:
                 with import_module("dask").config.set(_QUIET):
                     cluster = distributed.LocalCluster(
@@ -138,14 +138,16 @@ class DaskExecutor(Executor):
                 run_if_same_source, self._digest, pickle.dumps((fn, args, kwargs))
             )
         except RuntimeError as error:
-            raise ClusterLost(f"the Dask scheduler is gone: {_summarise_error(error)}") from None
+            raise ClusterLost(
+                f"lost the connection to the Dask scheduler: {_summarise_error(error)}"
+            ) from None
         remote.add_done_callback(partial(_copy_outcome, future))
         return future
 
 
 def _copy_outcome(future: Future[T], remote: Future[T]) -> None:
     if remote.cancelled():
-        future.set_exception(ClusterLost("the Dask scheduler is gone"))
+        future.set_exception(ClusterLost("lost the connection to the Dask scheduler"))
         return
     error = remote.exception()
     if error is None:
@@ -153,7 +155,9 @@ def _copy_outcome(future: Future[T], remote: Future[T]) -> None:
     elif type(error).__name__ == "KilledWorker":
         future.set_exception(ClusterLost("Dask workers were killed repeatedly (out of memory?)"))
     elif type(error).__module__.startswith("distributed."):
-        future.set_exception(ClusterLost(f"the Dask cluster is gone: {_summarise_error(error)}"))
+        future.set_exception(
+            ClusterLost(f"lost the connection to the Dask cluster: {_summarise_error(error)}")
+        )
     else:
         future.set_exception(error)
 
@@ -166,7 +170,8 @@ def run_if_same_source(digest: str, pickled: bytes) -> Any:
     """
     if source_digest() != digest:
         raise StudyRefused(
-            f"--dask: a worker has a different sengu: source {source_digest()}, expected {digest}"
+            f"--dask: a worker has a different sengu version: source {source_digest()}, "
+            f"expected {digest}"
         )
     fn, args, kwargs = pickle.loads(pickled)
     # A worker may have several threads, but only one world can run in a process at a time.

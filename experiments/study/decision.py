@@ -74,7 +74,7 @@ class Decision:
     def reaches(
         self, names: Sequence[tuple[str, str]], samples: Sequence[Sample]
     ) -> Iterator[Reach]:
-        """Yield each design's distance from a significant difference to the best one."""
+        """Yield how far each comparison with the best design is from being decided."""
         for profile in dict.fromkeys(profile for _, profile in names):
             by_design = {
                 design: sample
@@ -113,7 +113,7 @@ class Decision:
             if profile in undecided
         ]
 
-    def reaches_with_incident_means(
+    def measure_with_incident_means(
         self, reaches: Sequence[Reach], means: Mapping[PointMetric, Estimate]
     ) -> Iterator[Reach]:
         """Like `reaches`, but using ``means`` from incident mode where available."""
@@ -141,7 +141,7 @@ class Decision:
         return dict(zip(sample.outages.numbers().tolist(), values.tolist(), strict=True))
 
     def to_json(self) -> dict[str, Any]:
-        """Return the goal in the form of ``spec.json``."""
+        """Serialise the goal for ``spec.json``."""
         return {
             "decide": self.metric,
             "worth": self.worth_share,
@@ -151,7 +151,7 @@ class Decision:
 
     @classmethod
     def from_json(cls, document: Mapping[str, Any]) -> Decision:
-        """Read the output of `to_json`; raises as the class does, and KeyError or TypeError."""
+        """Read the output of `to_json`; raises ValueError, KeyError or TypeError."""
         return cls(
             document["decide"],
             document["worth"],
@@ -165,5 +165,5 @@ Goal = Precision | Decision
 
 
 def goal_from_json(document: Mapping[str, Any]) -> Goal:
-    """Read a stored decision or precision; raises as they do."""
+    """Read a stored `Decision` or `Precision`; raises ValueError, KeyError or TypeError."""
     return (Decision if "decide" in document else Precision).from_json(document)

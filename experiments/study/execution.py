@@ -23,18 +23,18 @@ from sengu.experiments.study.chunk_work import run_and_pack
 from sengu.experiments.study.dask_cluster import ClusterLost, dask_executor
 from sengu.experiments.study.errors import RunFailed, StudyError, StudyRefused
 from sengu.experiments.study.growth import plan_extension, reopen_extended
-from sengu.experiments.study.interruption import interruptible, interruptions_deferred
+from sengu.experiments.study.interruption import defer_interruptions, interruptible
 from sengu.experiments.study.plan import Chunk, ChunkQueue, Study
 from sengu.experiments.study.result import Scratch, StudyResult
 from sengu.experiments.study.stopping import Looks, Stopping
 from sengu.experiments.study.storage import (
     begin,
     finish,
-    locked,
+    lock_directory,
     reopen,
-    reporting_damage,
-    reporting_disk_errors,
-    reporting_spec_edits,
+    translate_damaged_chunks,
+    translate_disk_errors,
+    translate_foreign_chunks,
 )
 from sengu.experiments.study.version_check import require_code, verify_saved_chunks
 from sengu.experiments.study.workers import (
@@ -105,7 +105,7 @@ def run_study(
         scratch = Scratch()
         return StudyResult(scratch.path, _start_study(study, scratch.path, execution), scratch)
     is_new = not directory.exists()
-    with reporting_disk_errors(directory):
+    with translate_disk_errors(directory):
         directory.mkdir(parents=True, exist_ok=True)
     try:
         return StudyResult(directory, _start_study(study, directory, execution))
@@ -118,7 +118,7 @@ def run_study(
 
 
 def _start_study(study: Study, directory: Path, execution: Execution) -> int:
-    with locked(directory), _open_executor(execution, study.runs) as executor:
+    with lock_directory(directory), _open_executor(execution, study.runs) as executor:
         return _run_to_completion(study, begin(directory, study), {}, execution, executor)
 
 
@@ -135,10 +135,10 @@ def resume_study(
     :func:`run_study`, and StudyRefused if there is no unfinished study, its scripts' code is
     missing, or this version of sengu does not reproduce the stored results.
     """
-    with locked(directory):
+    with lock_directory(directory):
         study, files = reopen(directory)
         require_code(directory, study)
-        with reporting_disk_errors(directory), reporting_spec_edits(directory):
+        with translate_disk_errors(directory), translate_foreign_chunks(directory):
             saved, damaged = files.scan()
             verify_saved_chunks(directory, study, files, saved)
         runs = sum(chunk.runs for chunk in saved)
@@ -159,7 +159,7 @@ def extend_study(
 
     Raises like :func:`resume_study`. A refused study is left unchanged.
     """
-    with locked(directory):
+    with lock_directory(directory):
         study, runs = plan_extension(directory, years)
         with (
             _open_executor(execution, study.runs - runs) as executor,
@@ -176,9 +176,9 @@ def end_study(directory: Path) -> StudyResult:
 
     Raises StudyRefused if there is no unfinished study, or it has no runs.
     """
-    with locked(directory):
+    with lock_directory(directory):
         study, files = reopen(directory)
-        with reporting_disk_errors(directory), reporting_spec_edits(directory):
+        with translate_disk_errors(directory), translate_foreign_chunks(directory):
             saved, _ = files.scan()
         if not saved:
             raise StudyRefused(f"{directory}: none of the {study.runs} runs has finished")
@@ -200,7 +200,7 @@ def _run_to_completion(
     done = execute(study, files, executor, in_flight=in_flight, saved=saved, execution=execution)
     actual = replace(study, replications=done.years)
     if sum(chunk.runs for chunk in done.chunks) != actual.runs:
-        raise ValueError(f"{len(done.chunks)} chunks do not make up {actual.runs} runs")
+        raise ValueError(f"{len(done.chunks)} chunks do not add up to {actual.runs} runs")
     return finish(files.directory.parent, actual, files, done.chunks, done.stopping)
 
 
@@ -241,7 +241,7 @@ def execute(
     All returned chunks are in ``files`` afterwards. Raises like :func:`run_study`.
     """
     work = _ChunkScheduler(study, files, saved, execution)
-    with interruptions_deferred():
+    with defer_interruptions():
         try:
             return work.run(executor, in_flight)
         except BrokenExecutor as error:
@@ -268,15 +268,15 @@ class _ChunkScheduler:
         self.started_s = time.monotonic()
         self.cpu_s, self.lasted_s, self.parallelism = 0.0, 0.0, 1
         self.target = next(study.stages())
-        self.queue = self.chunks_until(self.target)
+        self.queue = self.queue_chunks(self.target)
 
-    def chunks_until(self, years: int) -> ChunkQueue:
+    def queue_chunks(self, years: int) -> ChunkQueue:
         """Return the chunks that remain to be run before an interim check."""
         done = {chunk: cpu_s for chunk, cpu_s in self.done.items() if chunk.first < years}
         return ChunkQueue(replace(self.study, replications=years), self.execution.chunk_runs, done)
 
     def run(self, executor: Executor, in_flight: int) -> ExecutionRecord:
-        """Run from one interim check to the next, until the goal or a limit is reached."""
+        """Run chunks and interim checks until the goal or a limit is reached."""
         # Each worker has one chunk running and one queued.
         self.parallelism = max(1, in_flight // 2)
         precision = self.study.precision
@@ -288,7 +288,7 @@ class _ChunkScheduler:
         stages = list(self.study.stages())
         for years, following in zip(stages, [*stages[1:], None], strict=True):
             self.run_until(years, executor, in_flight)
-            with reporting_damage(self.files.directory.parent):
+            with translate_damaged_chunks(self.files.directory.parent):
                 look = looks.take(years, self.done)
             if look.reaches_goal(precision):
                 limit = ""
@@ -317,13 +317,13 @@ class _ChunkScheduler:
     def would_exceed_time_limit(self, years: int) -> bool:
         """Return whether reaching this check would exceed the time limit, at the current pace."""
         # Saved runs take no time, and stopping would discard them.
-        if self.execution.max_time_s is None or self.chunks_until(years).next() is None:
+        if self.execution.max_time_s is None or self.queue_chunks(years).next() is None:
             return False
         passed_s = time.monotonic() - self.started_s
         return passed_s + (self.estimate_seconds_until(years) or 0.0) > self.execution.max_time_s
 
     def has_time_for(self, times: float) -> bool:
-        """Return whether the time limit allows further work of ``times`` the work so far."""
+        """Return whether the time limit leaves room for ``times`` the work done so far."""
         passed_s = time.monotonic() - self.started_s
         return (
             self.execution.max_time_s is None or passed_s * (1 + times) <= self.execution.max_time_s
@@ -334,7 +334,7 @@ class _ChunkScheduler:
         self.target = max(self.target, years)
         if self.study.precision is not None:
             self.execution.expected(self.target * len(self.study.points))
-        self.queue = self.chunks_until(years)
+        self.queue = self.queue_chunks(years)
         self.report_remaining()
         while True:
             while (
@@ -355,7 +355,7 @@ class _ChunkScheduler:
         if packed_tables.failure and self.execution.on_error == "raise":
             del self.running[future]
             raise RunFailed(f"run {packed_tables.failure}")
-        with reporting_disk_errors(self.files.directory.parent):
+        with translate_disk_errors(self.files.directory.parent):
             self.files.add(chunk, packed_tables)
         del self.running[future]
         self.done[chunk] = packed_tables.cpu_s

@@ -17,12 +17,12 @@ from sengu.experiments.results.schema import TABLES
 from sengu.experiments.study.chunk_files import CHUNKS, ChunkFiles, PackedChunk, as_stream
 from sengu.experiments.study.errors import StudyError, StudyRefused
 from sengu.experiments.study.plan import Chunk, Study
-from sengu.experiments.study.spec_json import SPEC, as_bytes, describe_changes, study_from
+from sengu.experiments.study.spec_json import SPEC, describe_changes, encode_document, study_from
 from sengu.experiments.study.storage import (
     count_failed_runs,
     read_document,
-    reporting_disk_errors,
     require_complete,
+    translate_disk_errors,
 )
 from sengu.experiments.study.version_check import require_code, verify_complete_study
 
@@ -62,10 +62,10 @@ def reopen_extended(directory: Path, study: Study) -> Iterator[ChunkFiles]:
     (StudyError) or the block raises StudyRefused.
     """
     before = {name: (directory / name).read_bytes() for name in (SPEC, COMPLETE)}
-    content = as_bytes({**read_document(directory), "years": study.replications})
+    content = encode_document({**read_document(directory), "years": study.replications})
     files = ChunkFiles(directory, digest(content))
     try:
-        with reporting_disk_errors(directory):
+        with translate_disk_errors(directory):
             files.remove_all()
             (directory / CHUNKS).mkdir(exist_ok=True)
             for chunk, finished in _stored_chunks(directory, study):

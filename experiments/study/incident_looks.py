@@ -62,7 +62,7 @@ class IncidentLooks:
         needed = look.needed(goal)
         years_left = math.inf if needed is None else (needed - look.years) * costs.of_year
         while self.sizes:
-            years_cost, so_far = look.years * costs.of_year, self._events_spent()
+            years_cost, so_far = look.years * costs.of_year, self._count_events()
             events = self._estimate_cost(wanted, costs)
             self.budget = so_far + years_left
             if not self.promising:
@@ -78,10 +78,10 @@ class IncidentLooks:
                 self.sizes.clear()
                 break
             except _OverBudget:
-                # Resume the incidents once the years have cost as much.
+                # Resume incident mode once the simulated years have cost as much as it has.
                 break
             means = {target: self.studies[target].estimate for target in wanted}
-            reaches = tuple(goal.reaches_with_incident_means(look.reaches, means))
+            reaches = tuple(goal.measure_with_incident_means(look.reaches, means))
             latest = Look(look.years, reaches, size)
             if latest.reaches_goal(goal):
                 self.studies = {target: self.studies[target] for target in wanted}
@@ -105,7 +105,7 @@ class IncidentLooks:
         ]
         return tuple(means)
 
-    def _events_spent(self) -> int:
+    def _count_events(self) -> int:
         """Return the cost of the incidents so far, in events."""
         return sum(work.events for work in self.works.values())
 
@@ -114,7 +114,7 @@ class IncidentLooks:
 
     def _on_progress(self, incidents: int) -> None:
         self.done += incidents
-        if self.done < self.planned and self._events_spent() > self.budget:
+        if self.done < self.planned and self._count_events() > self.budget:
             raise _OverBudget
         left_s = self.pace.seconds_for(self.done, self.planned - self.done)
         if left_s is not None:

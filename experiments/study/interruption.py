@@ -115,7 +115,7 @@ def _current_deferral() -> _Deferral | None:
 
 
 @contextmanager
-def interruptions_deferred() -> Iterator[None]:
+def defer_interruptions() -> Iterator[None]:
     """Defer signals until the next call of :func:`interruptible`, or the end of the block.
 
     Signals without a Python handler, such as a default SIGTERM, are not deferred.
@@ -137,7 +137,7 @@ def interruptions_deferred() -> Iterator[None]:
 
 
 def interruptible(call: Callable[P, T], /, *args: P.args, **kwargs: P.kwargs) -> T:
-    """Call a function that is safe to interrupt, and allow signals while it runs."""
+    """Call a function that is safe to interrupt, with signal handling enabled."""
     deferral = _current_deferral() if _is_main_thread() else None
     if deferral is None:
         return call(*args, **kwargs)

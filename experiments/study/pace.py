@@ -11,7 +11,7 @@ from collections import deque
 
 
 class Pace:
-    """The rate of progress since this object was created."""
+    """A tracker of the rate of progress since it was created."""
 
     def __init__(self) -> None:
         self._began_s = time.monotonic()

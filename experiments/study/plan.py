@@ -51,7 +51,7 @@ class StudyPoint:
 
 @dataclass(frozen=True)
 class Study:
-    """Replications 0 to ``replications - 1`` of each point, each ``horizon_ns`` long.
+    """A study: ``replications`` runs of each point, each ``horizon_ns`` long.
 
     If ``precision`` is set, the study stops as soon as that goal is reached. For ``life_runs`` see
     `RunOrder`.
@@ -134,7 +134,7 @@ class ChunkQueue:
         saved: Mapping[Chunk, float] | None = None,
     ) -> None:
         if fixed_runs is not None and fixed_runs < 1:
-            raise ValueError(f"a chunk has at least 1 run, not {fixed_runs}")
+            raise ValueError(f"a chunk must have at least 1 run, not {fixed_runs}")
         self.study = study
         self.fixed_runs = fixed_runs
         self.cpu_s = [0.0] * len(study.points)
@@ -142,7 +142,7 @@ class ChunkQueue:
         self._weighted_runs = [0.0] * len(study.points)
         for chunk, cpu_s in (saved or {}).items():
             self.record_cost(chunk, cpu_s)
-        self._gaps = _gaps(study, saved or {})
+        self._gaps = _find_missing_chunks(study, saved or {})
         points = range(len(study.points))
         self._unknown = deque(p for p in points if self._gaps[p] and not self.finished[p])
         self._open = deque(points)
@@ -204,7 +204,7 @@ class ChunkQueue:
         return max(1, min(1000, math.ceil(CHUNK_CPU_S * runs / max(cpu_s, 1e-6))))
 
 
-def _gaps(study: Study, saved: Iterable[Chunk]) -> list[deque[Chunk]]:
+def _find_missing_chunks(study: Study, saved: Iterable[Chunk]) -> list[deque[Chunk]]:
     """Return the missing chunks of each point, in order."""
     gaps: list[deque[Chunk]] = [deque() for _ in study.points]
     ends = [0] * len(study.points)

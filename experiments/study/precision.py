@@ -132,7 +132,7 @@ class Precision:
             if reach.share > self.bound
         ]
 
-    def reaches_with_incident_means(
+    def measure_with_incident_means(
         self, reaches: Sequence[Reach], means: Mapping[PointMetric, Estimate]
     ) -> Iterator[Reach]:
         """Like `reaches`, but using ``means`` from incident mode where available."""
@@ -145,7 +145,7 @@ class Precision:
                 yield reach
 
     def to_json(self) -> dict[str, Any]:
-        """Return the goal in the form of ``spec.json``."""
+        """Serialise the goal for ``spec.json``."""
         return {
             "error": self.error_share,
             "metrics": list(self.metrics),
@@ -155,7 +155,7 @@ class Precision:
 
     @classmethod
     def from_json(cls, document: Mapping[str, Any]) -> Precision:
-        """Read the output of `to_json`; raises as the class does, and KeyError or TypeError."""
+        """Read the output of `to_json`; raises ValueError, KeyError or TypeError."""
         return cls(
             document["error"],
             tuple(document["metrics"]),

@@ -47,7 +47,7 @@ def with_ranges(summary: DesignSummary, unknown: RateUncertainty) -> DesignSumma
         for name in (CLASS_DOWN.number, DOWNTIME.number)
     }
     if unknown.unmet:
-        numbers |= _allow_for_undersampled(summary, unknown)
+        numbers |= _widen_for_undersampled(summary, unknown)
     # Undersampled causes are known to cost downtime, but rarely anything else.
     rates_only = replace(unknown, unmet=())
     return replace(
@@ -65,7 +65,7 @@ def with_ranges(summary: DesignSummary, unknown: RateUncertainty) -> DesignSumma
     )
 
 
-def _allow_for_undersampled(summary: DesignSummary, unknown: RateUncertainty) -> Numbers:
+def _widen_for_undersampled(summary: DesignSummary, unknown: RateUncertainty) -> Numbers:
     """Return the downtime estimates, with upper bounds that allow for undersampled causes."""
     numbers = {}
     for name in (CLASS_DOWN.number, DOWNTIME.number):
@@ -139,11 +139,13 @@ class RareCause(NamedTuple):
 
     @property
     def years(self) -> float:
-        """The years needed for each target to fail often enough."""
+        """The number of years needed to observe `MIN_FAULTS_PER_TARGET` faults per target."""
         return MIN_FAULTS_PER_TARGET * self.every_s / YEAR_S
 
 
-def with_rare_causes(summaries: Iterable[DesignSummary], document: Document) -> list[DesignSummary]:
+def account_for_rare_causes(
+    summaries: Iterable[DesignSummary], document: Document
+) -> list[DesignSummary]:
     """Mark the summaries that have too few years, and add the intervals for uncertain rates."""
     points = {(entry["design"], entry["profile"]): entry for entry in document["points"]}
     profiles = {
@@ -154,7 +156,7 @@ def with_rare_causes(summaries: Iterable[DesignSummary], document: Document) -> 
         point = points[summary.design, summary.profile]
         profile = profiles[point["profile-spec"]]
         rare = []
-        if summary.numbers and any(_undersampled_causes(profile, summary.years)):
+        if summary.numbers and any(_find_undersampled_causes(profile, summary.years)):
             design = from_json(document["designs"][point["design-spec"]], DesignSpec)
             minutes = summary.numbers[DOWNTIME.number].estimate
             rare = rare_causes(design, profile, summary.years, minutes)
@@ -191,7 +193,7 @@ def rare_causes(
     Only causes that could add noticeably to ``minutes`` of annual downtime are included.
     """
     rare = []
-    for cause, every_s in _undersampled_causes(profile, years):
+    for cause, every_s in _find_undersampled_causes(profile, years):
         fault = profile.faults[cause]
         if targets := targets_of(fault, design):
             strikes = (1 if fault.together else len(targets)) * YEAR_S / every_s
@@ -203,7 +205,7 @@ def rare_causes(
     )
 
 
-def _undersampled_causes(profile: ProfileSpec, years: float) -> Iterator[tuple[str, float]]:
+def _find_undersampled_causes(profile: ProfileSpec, years: float) -> Iterator[tuple[str, float]]:
     """Yield the name and MTBF of each cause that is too rare for this many years."""
     for cause, fault in profile.faults.items():
         if fault.every is not None and MIN_FAULTS_PER_TARGET * fault.every.mean_s > years * YEAR_S:
@@ -222,7 +224,7 @@ def _mean_duration_s(fault: FaultSpec, profile: ProfileSpec) -> float:
 
 
 def _mark_too_few(summary: DesignSummary, rare: list[RareCause]) -> DesignSummary:
-    """Mark the means for which a summary has too few years."""
+    """Flag the means of a summary that need more years, and explain why."""
     needed = math.ceil(rare[0].years * summary.runs / summary.years)
 
     def mark(value: Interval) -> Interval:
@@ -244,8 +246,8 @@ def _mark_too_few(summary: DesignSummary, rare: list[RareCause]) -> DesignSummar
         downtime_minutes_by_cause=by_cause(summary.downtime_minutes_by_cause),
         unserved_minutes_by_cause=by_cause(summary.unserved_minutes_by_cause),
         seconds_by_class={name: mark(value) for name, value in summary.seconds_by_class.items()},
-        too_few=f"{prefix} to know the downtime: {rare[0].cause} affects {rare[0].target} once in "
-        f"{format_seconds(rare[0].every_s)}, {needed:,} needed"
+        too_few=f"{prefix} to estimate the downtime: {rare[0].cause} affects {rare[0].target} "
+        f"once in {format_seconds(rare[0].every_s)}, {needed:,} needed"
         if marked[DOWNTIME.number].period != INCIDENT
         else "",
     )

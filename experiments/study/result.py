@@ -18,7 +18,7 @@ from sengu.experiments.results.parquet import batches, count_rows, read_columns,
 from sengu.experiments.results.schema import TABLES
 from sengu.experiments.results.summary import summarise_stored
 from sengu.experiments.results.tables import Tables, table_from_rows
-from sengu.experiments.study.rare_causes import with_rare_causes
+from sengu.experiments.study.rare_causes import account_for_rare_causes
 from sengu.experiments.study.spec_json import SPEC, describe_changes
 from sengu.experiments.study.storage import (
     count_failed_runs,
@@ -120,7 +120,7 @@ def read_summaries(
         )
         for summary in summarise_stored(directory, long_split_brain_s)
     )
-    return with_rare_causes(summaries, read_document(directory))
+    return account_for_rare_causes(summaries, read_document(directory))
 
 
 def load_if_complete(directory: Path, study: Study) -> StudyResult | None:

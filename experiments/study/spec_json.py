@@ -1,4 +1,4 @@
-"""``spec.json``: every input that determines a study's tables, in a form that can be run again.
+"""Read and write ``spec.json``, which holds all inputs needed to reproduce a study.
 
 ``docs/reference/study-files.md`` describes the format. Studies of every earlier version open here.
 """
@@ -50,7 +50,7 @@ _DIFFERENCES_SHOWN: Final = 3
 _TEXTS: Final = ("title", "description", "source")
 
 
-def document_of(study: Study) -> Document:
+def study_to_document(study: Study) -> Document:
     """Return the content of ``spec.json``: every input of the tables, with all defaults.
 
     Raises StudyRefused if two points have the same names.
@@ -89,7 +89,7 @@ def _require_utf_8(*names: str) -> None:
     """Raise StudyRefused for a file name that cannot be stored in a table."""
     for name in names:
         if not is_utf_8(name):
-            raise StudyRefused(f"{name}: this name is not UTF-8; rename the file")
+            raise StudyRefused(f"{name}: the name is not valid UTF-8; rename the file")
 
 
 def is_utf_8(name: str) -> bool:
@@ -110,14 +110,14 @@ def _add_spec(specs: dict[str, Any], name: str, spec: StrictModel) -> str:
     return key
 
 
-def as_bytes(document: Document) -> bytes:
+def encode_document(document: Document) -> bytes:
     """Encode a document as the contents of ``spec.json``."""
     return (json.dumps(document, indent=2) + "\n").encode()
 
 
-def _round_trip(study: Study) -> Document:
+def _round_trip_document(study: Study) -> Document:
     """Return a study's document as it would be read back from ``spec.json``."""
-    document: Document = json.loads(as_bytes(document_of(study)))
+    document: Document = json.loads(encode_document(study_to_document(study)))
     return document
 
 
@@ -129,8 +129,9 @@ def migrate(document: Document, directory: Path) -> Document:
     number = document.get("format", 1)
     if not isinstance(number, int) or number > FORMAT:
         raise StudyRefused(
-            f"{directory}: has format {str(number)[:20]}, and sengu {program_version()} reads up "
-            f"to {FORMAT}; upgrade to sengu {str(document.get('version'))[:20]} or later"
+            f"{directory}: has format {str(number)[:20]}, but sengu {program_version()} only "
+            f"reads formats up to {FORMAT}; upgrade to sengu "
+            f"{str(document.get('version'))[:20]} or later"
         )
     for earlier in range(number, FORMAT):
         document = MIGRATIONS[earlier](document)
@@ -169,12 +170,15 @@ def study_from(document: Document, directory: Path) -> Study:
             goal_from_json(document["precision"]) if "precision" in document else None,
             document["life_runs"],
         )
-        now = {**_round_trip(study), **{name: document[name] for name in ("version", "source")}}
+        now = {
+            **_round_trip_document(study),
+            **{name: document[name] for name in ("version", "source")},
+        }
     except (KeyError, TypeError, ValueError, AttributeError) as error:
         reason = " ".join(str(error).split())[:200]
         raise StudyRefused(f"{directory / SPEC}: cannot be read back: {reason}") from None
     if not has_same_source(document):
-        now = _without_later_options(document, now)
+        now = _drop_later_options(document, now)
     if now != document:
         raise StudyRefused(
             f"{directory}: cannot be run as it was stored: {summarise_differences(document, now)}"
@@ -182,13 +186,13 @@ def study_from(document: Document, directory: Path) -> Study:
     return study
 
 
-def _without_later_options(stored: Any, current: Any) -> Any:
+def _drop_later_options(stored: Any, current: Any) -> Any:
     """Return ``current`` without the keys that ``stored`` lacks."""
     if isinstance(stored, dict) and isinstance(current, dict):
         shared = ((key, value) for key, value in current.items() if key in stored)
-        return {key: _without_later_options(stored[key], value) for key, value in shared}
+        return {key: _drop_later_options(stored[key], value) for key, value in shared}
     if isinstance(stored, list) and isinstance(current, list) and len(stored) == len(current):
-        return [_without_later_options(*pair) for pair in zip(stored, current, strict=True)]
+        return [_drop_later_options(*pair) for pair in zip(stored, current, strict=True)]
     return current
 
 
@@ -202,11 +206,15 @@ def describe_changes(
     """
     if may_have_fewer_years and document.get("years", math.inf) < study.replications:
         document = {**document, "years": study.replications}
-    stored = _without_texts(_round_trip(_without_idle_faults(study_from(document, directory))))
-    return summarise_differences(stored, _without_texts(_round_trip(_without_idle_faults(study))))
+    stored = _drop_descriptions(
+        _round_trip_document(_drop_idle_faults(study_from(document, directory)))
+    )
+    return summarise_differences(
+        stored, _drop_descriptions(_round_trip_document(_drop_idle_faults(study)))
+    )
 
 
-def _without_idle_faults(study: Study) -> Study:
+def _drop_idle_faults(study: Study) -> Study:
     """Remove from each profile the faults that affect none of the study's designs."""
     designs: dict[str, list[DesignSpec]] = {}
     for point in study.points:
@@ -225,25 +233,25 @@ def _without_idle_faults(study: Study) -> Study:
     )
 
 
-def _without_texts(value: Any) -> Any:
+def _drop_descriptions(value: Any) -> Any:
     """Remove titles, descriptions and sources, which do not affect results."""
     if isinstance(value, dict):
         items = ((k, v) for k, v in value.items() if k not in _TEXTS or not isinstance(v, str))
-        return {key: _without_texts(inner) for key, inner in items if key != "provenance"}
+        return {key: _drop_descriptions(inner) for key, inner in items if key != "provenance"}
     return value
 
 
 def summarise_differences(old: Document, new: Document) -> str:
     """Describe the first few differences between two documents, or return "" if equal."""
-    named = (_with_named_points(old, new), _with_named_points(new, old))
+    named = (_prepare_for_comparison(old, new), _prepare_for_comparison(new, old))
     remaining = differences(*(named if named[0] != named[1] else (old, new)))
     shown = list(islice(remaining, _DIFFERENCES_SHOWN))
     more = sum(1 for _ in remaining)
     return "; ".join(shown) + (f"; and {more} more" if more else "")
 
 
-def _with_named_points(document: Document, other: Document) -> Document:
-    """Return the document with its points as text, and only the specs that both have."""
+def _prepare_for_comparison(document: Document, other: Document) -> Document:
+    """Prepare a document for comparison: name its points, and drop specs that ``other`` lacks."""
     try:
         points = [f"{point['design']} under {point['profile']}" for point in document["points"]]
         specs = {

@@ -43,7 +43,7 @@ class Look:
     incidents: int = 0
 
     def worst(self) -> Reach:
-        """Return the first metric that is furthest from the goal."""
+        """Return the metric that is furthest from the goal; the first one in case of a tie."""
         return max(self.reaches, key=lambda reach: reach.share)
 
     def reaches_goal(self, goal: Goal) -> bool:
@@ -56,7 +56,7 @@ class Look:
         return math.ceil(size * (reach / goal.bound) ** 2) if math.isfinite(reach) else None
 
     def to_json(self) -> dict[str, Any]:
-        """Return the check in the form of ``complete.json``; unknown distances are null."""
+        """Serialise the check for ``complete.json``; unknown distances are null."""
         reaches = [
             {**reach._asdict(), "share": reach.share if math.isfinite(reach.share) else None}
             for reach in self.reaches
@@ -83,7 +83,7 @@ class IncidentMean(NamedTuple):
     interval: Interval
 
     def to_json(self) -> dict[str, Any]:
-        """Return the mean in the form of ``complete.json``."""
+        """Serialise the mean for ``complete.json``."""
         interval = asdict(self.interval)
         # `needed` never applies to incident mode.
         del interval["needed"]
@@ -127,7 +127,7 @@ class Stopping:
         return not self.limit
 
     def to_json(self) -> dict[str, Any]:
-        """Return the record in the form of ``complete.json``."""
+        """Serialise the record for ``complete.json``."""
         return {
             "precision": self.precision.to_json(),
             "reached": self.reached,
@@ -203,7 +203,7 @@ class Looks:
                 )
                 self.samples[chunk.point].append(sample)
         # Merge the samples, because many small arrays waste memory.
-        self.samples = [[Sample.joined(pieces)] for pieces in self.samples]
+        self.samples = [[Sample.concatenate(pieces)] for pieces in self.samples]
         self.years = years
         samples = [sample for (sample,) in self.samples]
         needed = self._required_growth(samples)
@@ -221,7 +221,7 @@ class Looks:
         return look
 
     def _required_growth(self, samples: Sequence[Sample]) -> dict[str, float]:
-        """Return, by profile, the factor by which the years must grow to sample its rare causes."""
+        """Return how many times more years each profile needs to sample its rare causes."""
         factors = dict.fromkeys((profile for _, profile in self.names), 0.0)
         for point, sample in zip(self.points, samples, strict=True):
             years = float(sample.years.sum()) if sample.runs else 0.0

@@ -28,7 +28,13 @@ from sengu.experiments.study.chunk_files import (
 )
 from sengu.experiments.study.errors import StudyError, StudyRefused
 from sengu.experiments.study.plan import Chunk, Study
-from sengu.experiments.study.spec_json import SPEC, as_bytes, document_of, migrate, study_from
+from sengu.experiments.study.spec_json import (
+    SPEC,
+    encode_document,
+    migrate,
+    study_from,
+    study_to_document,
+)
 from sengu.experiments.study.stopping import Stopping
 
 TABLE_FILES: Final = tuple(f"{name}.parquet" for name in TABLES)
@@ -75,7 +81,7 @@ def read_json_object(path: Path) -> dict[str, Any]:
 
 
 @contextmanager
-def locked(directory: Path) -> Iterator[None]:
+def lock_directory(directory: Path) -> Iterator[None]:
     """Lock the study in ``directory`` against other processes for the duration of the block.
 
     The operating system releases the lock when the process ends. Systems without locks get no
@@ -103,7 +109,7 @@ def locked(directory: Path) -> Iterator[None]:
 
 
 @contextmanager
-def reporting_disk_errors(directory: Path) -> Iterator[None]:
+def translate_disk_errors(directory: Path) -> Iterator[None]:
     """Convert an OSError to a one-line StudyError."""
     try:
         yield
@@ -113,8 +119,8 @@ def reporting_disk_errors(directory: Path) -> Iterator[None]:
 
 def begin(directory: Path, study: Study) -> ChunkFiles:
     """Remove any study in the directory, write ``spec.json``, and return the chunk files."""
-    content = as_bytes(document_of(study))
-    with reporting_disk_errors(directory):
+    content = encode_document(study_to_document(study))
+    with translate_disk_errors(directory):
         _clear(directory)
         (directory / CHUNKS).mkdir(parents=True, exist_ok=True)
         with atomic_write(directory / SPEC, synced=True) as path:
@@ -126,9 +132,7 @@ def reopen(directory: Path) -> tuple[Study, ChunkFiles]:
     """Return a directory's unfinished study and its chunk files; else raise StudyRefused."""
     document = read_document(directory)
     if not is_unfinished(directory):
-        finished = (
-            "" if (directory / COMPLETE).exists() else f", and no finished one: no {COMPLETE}"
-        )
+        finished = "" if (directory / COMPLETE).exists() else f", and {COMPLETE} is missing too"
         raise StudyRefused(
             f"{directory}: contains no unfinished study: there is no {CHUNKS}{finished}"
         )
@@ -150,7 +154,7 @@ def finish(
     file cannot be written or a chunk has been damaged.
     """
     failed = 0
-    with reporting_disk_errors(directory):
+    with translate_disk_errors(directory):
         remove_unfinished(directory, FILES.__contains__)
         with ExitStack() as stack:
             writers = {}
@@ -158,7 +162,7 @@ def finish(
                 path = stack.enter_context(atomic_write(directory / file, synced=True))
                 writers[name] = stack.enter_context(TableWriter(path, name))
             for chunk in sorted(chunks):
-                with reporting_damage(directory):
+                with translate_damaged_chunks(directory):
                     tables = files.tables(chunk)
                 failed += tables["runs"]["status"].to_pylist().count("failed")
                 for name, writer in writers.items():
@@ -169,19 +173,19 @@ def finish(
 
 
 @contextmanager
-def reporting_spec_edits(directory: Path) -> Iterator[None]:
+def translate_foreign_chunks(directory: Path) -> Iterator[None]:
     """Raise StudyRefused if ``spec.json`` does not match the saved runs."""
     try:
         yield
     except ForeignChunk:
         raise StudyRefused(
-            f"{directory / SPEC}: was changed after the {count_saved_runs(directory)} saved runs "
-            "were made; undo the change, or start over with `sengu run --force`"
+            f"{directory / SPEC}: was changed after {count_saved_runs(directory)} runs had been "
+            "saved; undo the change, or start over with `sengu run --force`"
         ) from None
 
 
 @contextmanager
-def reporting_damage(directory: Path) -> Iterator[None]:
+def translate_damaged_chunks(directory: Path) -> Iterator[None]:
     """Convert DamagedChunk to a one-line StudyError."""
     try:
         yield
@@ -202,12 +206,12 @@ def _mark_complete(
     if stopping is not None:
         document["stopping"] = stopping.to_json()
     document[TABLES_KEY] = {name: checksum(directory / name) for name in TABLE_FILES}
-    document[_CHECKSUM_KEY] = _own_checksum(document)
+    document[_CHECKSUM_KEY] = _compute_record_checksum(document)
     with atomic_write(directory / COMPLETE, synced=True) as path:
         path.write_text(json.dumps(document) + "\n")
 
 
-def _own_checksum(document: dict[str, Any]) -> str:
+def _compute_record_checksum(document: dict[str, Any]) -> str:
     return digest(json.dumps(document).encode())
 
 
@@ -221,9 +225,9 @@ def count_failed_runs(directory: Path) -> int | None:
         record = read_json_object(path)
     except (FileNotFoundError, NotADirectoryError):
         return None
-    if {TABLES_KEY, _CHECKSUM_KEY} & {*record} and record.pop(_CHECKSUM_KEY, None) != _own_checksum(
-        record
-    ):
+    if {TABLES_KEY, _CHECKSUM_KEY} & {*record} and record.pop(
+        _CHECKSUM_KEY, None
+    ) != _compute_record_checksum(record):
         raise StudyRefused(f"{path}: is damaged: its checksum does not match")
     runs, failed = record.get("runs"), record.get("failed")
     if not isinstance(runs, int) or not isinstance(failed, int):
@@ -241,7 +245,7 @@ def count_failed_runs(directory: Path) -> int | None:
         raise StudyRefused(str(error)) from None
     if stored_runs != runs:
         raise StudyRefused(
-            f"{directory}: runs.parquet has {stored_runs} runs, and {COMPLETE} says {runs}: "
+            f"{directory}: runs.parquet has {stored_runs} runs, but {COMPLETE} lists {runs}; "
             "they belong to different studies"
         )
     return failed

@@ -1,4 +1,4 @@
-"""Continue a stored study after a release has added to a shipped design or profile."""
+"""Continue a stored study after a release has added values to a shipped design or profile."""
 
 from __future__ import annotations
 
@@ -19,7 +19,7 @@ M = TypeVar("M", bound=StrictModel)
 
 
 def adopt_fresh_start(study: Study, directory: Path) -> Study:
-    """Return the study with ``life_runs=1`` if the study stored in ``directory`` has that."""
+    """Return the study with ``life_runs=1`` if the one in ``directory`` was run that way."""
     try:
         is_fresh = read_document(directory).get("life_runs") == 1
     except StudyRefused:

@@ -32,7 +32,7 @@ def program_version() -> str:
 
 @cache
 def source_digest() -> str:
-    """Return twelve hexadecimal digits that change with any line of source that a run executes.
+    """Return a 12-digit hexadecimal hash of the source code that a simulation executes.
 
     Raises:
         FileNotFoundError: a package has no source, so changes to it would go unnoticed.

@@ -67,11 +67,14 @@ def verify_saved_chunks(
         )
     ]
     tables = [files.tables(chunk) for chunk in needed]
-    difference = first_difference(study, runs, lambda name: (chunk[name] for chunk in tables))
+    difference = describe_first_difference(
+        study, runs, lambda name: (chunk[name] for chunk in tables)
+    )
     if difference:
         raise StudyRefused(
-            f"{directory}: {saved_runs} of {study.runs} runs were saved {_version_note(document)}: "
-            f"{difference}; `sengu resume {quote(str(directory))} --as-is` finishes the study "
+            f"{directory}: {saved_runs} of {study.runs} runs were saved "
+            f"{_describe_version(document)}: {difference}; "
+            f"`sengu resume {quote(str(directory))} --as-is` finishes the study "
             "with them, or run it again in another directory"
         )
 
@@ -86,11 +89,13 @@ def verify_complete_study(directory: Path, study: Study, affected_runs: int) -> 
         return
     runs = choose_runs(_stored_runs(directory, study), affected_runs)
     columns = {name: [column.name for column in table] for name, table in TABLES.items()}
-    difference = first_difference(study, runs, lambda name: batches(directory, name, columns[name]))
+    difference = describe_first_difference(
+        study, runs, lambda name: batches(directory, name, columns[name])
+    )
     if difference:
         raise StudyRefused(
-            f"{directory}: already contains this study, saved {_version_note(document)}: "
-            f"{difference}; read it as it is, choose another directory, or rerun it with --force"
+            f"{directory}: already contains this study, saved {_describe_version(document)}: "
+            f"{difference}; use it unchanged, choose another directory, or rerun it with --force"
         )
 
 
@@ -103,8 +108,8 @@ def _stored_runs(directory: Path, study: Study) -> Iterator[Chunk]:
             yield Chunk(points[design, profile], run, run)
 
 
-def _version_note(document: Mapping[str, Any]) -> str:
-    return f"by sengu {document['version']}, and this version gives different results"
+def _describe_version(document: Mapping[str, Any]) -> str:
+    return f"by sengu {document['version']}, but this version gives different results"
 
 
 def choose_runs(chunks: Iterable[Chunk], affected_runs: int) -> Runs:
@@ -117,7 +122,9 @@ def choose_runs(chunks: Iterable[Chunk], affected_runs: int) -> Runs:
     return sorted([*spread, *(run for run in first_runs.items() if run[0] not in covered)])
 
 
-def first_difference(study: Study, runs: Runs, stored: Callable[[str], Iterable[Any]]) -> str:
+def describe_first_difference(
+    study: Study, runs: Runs, stored: Callable[[str], Iterable[Any]]
+) -> str:
     """Describe the first run that differs from its stored result; empty if none does.
 
     ``stored`` returns a table's rows in order, as Arrow tables.
@@ -133,7 +140,7 @@ def first_difference(study: Study, runs: Runs, stored: Callable[[str], Iterable[
         current = to_arrow(name, table_from_rows(name, rows[name]))
         old = _select_rows(name, study, runs, stored(name))
         if name in ADDED_TABLES:
-            current = _select_rows(name, study, _runs_in(old, study), [current])
+            current = _select_rows(name, study, _list_runs(old, study), [current])
         if old.num_rows != current.num_rows:
             return f"{name} had {old.num_rows} rows, now {current.num_rows}"
         for column in current.column_names:
@@ -165,7 +172,7 @@ def _select_rows(name: str, study: Study, runs: Runs, pieces: Iterable[Any]) -> 
     return pa.concat_tables(selected)
 
 
-def _runs_in(table: Any, study: Study) -> Runs:
+def _list_runs(table: Any, study: Study) -> Runs:
     """Return the runs that have rows in a table."""
     points = {(point.design_name, point.profile_name): n for n, point in enumerate(study.points)}
     columns = (table[column].to_pylist() for column in ("design", "profile", "replication"))

@@ -12,7 +12,7 @@ from typing import Final, TypeVar
 
 from sengu.experiments.study.dask_cluster import ClusterLost, dask_executor
 from sengu.experiments.study.errors import StudyError
-from sengu.experiments.study.interruption import interruptible, interruptions_deferred
+from sengu.experiments.study.interruption import defer_interruptions, interruptible
 from sengu.experiments.study.workers import (
     LocalFirstExecutor,
     MapInOrder,
@@ -71,7 +71,7 @@ def map_local_first(pool: Executor, work: Callable[[T], R], items: Iterable[T]) 
         done += 1
     futures = deque(submit(pool, work, item) for item in reversed(remaining))
     while futures:
-        with interruptions_deferred():
+        with defer_interruptions():
             if not futures[0].done() and futures[-1].cancel():
                 futures.pop()
                 result = interruptible(work, remaining.popleft())

@@ -31,7 +31,7 @@ from typing import Any, Final, ParamSpec, Protocol, TypeVar
 from sengu.experiments.simulation.recording.garbage import collect_between_runs, freeze_modules
 from sengu.experiments.study.container import limits
 from sengu.experiments.study.errors import StudyError
-from sengu.experiments.study.interruption import interruptible, interruptions_deferred
+from sengu.experiments.study.interruption import defer_interruptions, interruptible
 
 P = ParamSpec("P")
 T = TypeVar("T")
@@ -112,14 +112,14 @@ class Workers(ProcessPoolExecutor):
         # Signal by closing a pipe; a killed worker could leave a shared lock acquired.
         stop, self._stop = context.Pipe(duplex=False)
         # This starts multiprocessing's resource tracker, which must outlive a closed terminal.
-        with signals_blocked(_TERMINAL_SIGNALS):
+        with block_signals(_TERMINAL_SIGNALS):
             super().__init__(workers, context, init_worker, (stop, patient))
 
     def submit(self, fn: Callable[P, T], /, *args: P.args, **kwargs: P.kwargs) -> Future[T]:
         """Submit ``fn``; any workers started for it ignore Ctrl-C and SIGTERM."""
         module = getattr(getattr(fn, "func", fn), "__module__", "")
         is_own = str(module).startswith("sengu.")
-        with signals_blocked(_BLOCKED_IN_WORKERS), _hide_main_script() if is_own else nullcontext():
+        with block_signals(_BLOCKED_IN_WORKERS), _hide_main_script() if is_own else nullcontext():
             return super().submit(_run_abortable, pickle.dumps((fn, args, kwargs)))
 
     def stop_work(self) -> None:
@@ -178,25 +178,25 @@ def process_pool(workers: int) -> Iterator[Workers]:
         yield pool
     except BaseException as error:
         pool.stop_work()
-        with interruptions_deferred():
+        with defer_interruptions():
             pool.shutdown(cancel_futures=True)
         if isinstance(error, BrokenExecutor):
             raise StudyError(KILLED) from None
         raise
-    with interruptions_deferred():
+    with defer_interruptions():
         pool.shutdown()
 
 
 def submit(pool: Executor, fn: Callable[P, T], /, *args: P.args, **kwargs: P.kwargs) -> Future[T]:
     """Submit work; Ctrl-C and SIGTERM do not interrupt the pool itself."""
-    with interruptions_deferred():
+    with defer_interruptions():
         return pool.submit(fn, *args, **kwargs)
 
 
 def wait_for(future: Future[T]) -> None:
     """Wait until a future is done; Ctrl-C and SIGTERM interrupt the wait."""
     done: SimpleQueue[Future[T]] = SimpleQueue()
-    with interruptions_deferred():
+    with defer_interruptions():
         future.add_done_callback(done.put)
         interruptible(done.get)
 
@@ -205,7 +205,7 @@ def map_in_order(pool: Executor, work: Callable[[T], R], items: Iterable[T]) -> 
     """Submit all the work, and yield the results in the order of the items."""
     futures = deque(submit(pool, work, item) for item in items)
     while futures:
-        with interruptions_deferred():
+        with defer_interruptions():
             wait_for(futures[0])
             result = futures.popleft().result()
         yield result
@@ -272,7 +272,7 @@ def init_worker(stop: Connection, patient: bool = False) -> None:
 
 
 def _watch_parent(stop: Connection) -> None:
-    """Abort on request, and exit when the parent does; an orphan would wait forever."""
+    """Abort the current task when the parent asks, and exit when the parent exits."""
     parent = multiprocessing.parent_process()
     if parent is not None:
         wait_for_any([parent.sentinel, stop])
@@ -283,7 +283,7 @@ def _watch_parent(stop: Connection) -> None:
 
 
 def _exit_on_parent_sigterm() -> None:
-    """Exit on the SIGTERM that a pool sends to its other workers when one was killed.
+    """Exit on a SIGTERM from the parent, which a pool sends after one of its workers is killed.
 
     Any other SIGTERM goes to the whole group, so the parent receives it too and ends the work.
     """
@@ -293,7 +293,7 @@ def _exit_on_parent_sigterm() -> None:
 
 
 @contextmanager
-def signals_blocked(signals: Set[signal.Signals] = _TERMINAL_SIGNALS) -> Iterator[None]:
+def block_signals(signals: Set[signal.Signals] = _TERMINAL_SIGNALS) -> Iterator[None]:
     """Block signals in this thread, and permanently in processes started in the block."""
     if not hasattr(signal, "pthread_sigmask"):
         yield

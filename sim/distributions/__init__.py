@@ -24,7 +24,7 @@ from sengu.sim.distributions.mapping import (
     ConflictingKeysError,
     compatible_keys,
     distribution_from_mapping,
-    with_law_key,
+    rename_distribution_key,
 )
 from sengu.sim.distributions.parametric import Exponential, Gamma, Lognormal, Weibull
 from sengu.sim.distributions.text import distribution_to_text
@@ -46,5 +46,5 @@ __all__ = [
     "compatible_keys",
     "distribution_from_mapping",
     "distribution_to_text",
-    "with_law_key",
+    "rename_distribution_key",
 ]

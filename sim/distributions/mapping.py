@@ -69,7 +69,7 @@ class ConflictingKeysError(ValueError):
         self.keys = tuple(keys)
 
 
-def with_law_key(data: Mapping[str, T]) -> Mapping[str, T]:
+def rename_distribution_key(data: Mapping[str, T]) -> Mapping[str, T]:
     """Return the mapping with `distribution` renamed to `law`; unchanged if it has both."""
     if "law" in data:
         return data
@@ -131,7 +131,7 @@ def _normalize_law_key(data: Mapping[str, object]) -> Mapping[str, object]:
         raise ConflictingKeysError(
             ("law", "distribution"), "law and distribution are synonyms; use only one"
         )
-    return with_law_key(data)
+    return rename_distribution_key(data)
 
 
 def _family_name(data: Mapping[str, object]) -> str:
@@ -198,7 +198,9 @@ def _parse_mixture(items: Sequence[object], base: Path | None) -> Distribution:
         _reject_unknown_keys(context, [str(key) for key in entry], ("weight", "law"))
         for key in ("weight", "law"):
             if key not in entry:
-                raise ValueError(f'{context}: missing key "{key}"; it takes weight + law')
+                raise ValueError(
+                    f'{context}: missing key "{key}"; each entry needs "weight" and "law"'
+                )
         weights.append(_parse_number(entry["weight"], f"{context} weight"))
         try:
             components.append(

@@ -160,7 +160,7 @@ class Lognormal(SamplingMixin):
     def cdf(self, x_s: float) -> float:
         if x_s <= 0:
             return 0.0
-        # Two logarithms: the quotient of a tiny x_s would underflow to 0, which has none.
+        # Two logarithms: the quotient of a tiny x_s would underflow to 0.
         return _NORMAL.cdf((math.log(x_s) - math.log(self.median_s)) / self.log_sd)
 
     def quantile(self, u: float) -> float:
@@ -201,7 +201,7 @@ class Gamma(SamplingMixin):
         if not cls(high, 1.0).quantile(0.95) <= ratio <= cls(low, 1.0).quantile(0.95):
             raise ValueError(
                 f"gamma: no distribution has a p95 of {ratio:.4g} times its mean "
-                "(1.0017 to 5.827 is possible)"
+                "(the ratio must be between 1.0017 and 5.827)"
             )
         # 80 bisections of 7 decades, on a log scale, exceed the precision of a float.
         for _ in range(80):

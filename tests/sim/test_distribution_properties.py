@@ -58,7 +58,7 @@ DISTRIBUTIONS = SIMPLE | mixtures(SIMPLE) | mixtures(mixtures(SIMPLE)) | st.buil
 
 
 @given(DISTRIBUTIONS, U, U)
-def test_quantiles_never_fall(distribution: Distribution, u: float, v: float) -> None:
+def test_quantiles_are_monotonic(distribution: Distribution, u: float, v: float) -> None:
     """If this fails, a larger uniform number could give a shorter repair, which would break
     pairing.
     """
@@ -278,7 +278,7 @@ def test_an_invalid_mapping_is_explained(data: dict[str, object] | str, message:
 
 
 @pytest.mark.parametrize("u", [2.0**-54, 1 - 2.0**-53])
-def test_a_vanishing_quantile_has_a_probability(u: float) -> None:
+def test_the_cdf_accepts_a_tiny_quantile(u: float) -> None:
     """If this fails, the quantile of a mixture with a very skewed component would raise."""
     distribution = Mixture((0.2, 0.8), (Lognormal(2.0, 1.0), Weibull(0.05, 1.0)))
     assert 0 <= distribution.quantile(u) < math.inf
@@ -357,7 +357,7 @@ def test_a_trace_file_is_read(tmp_path: Path, text: str, encoding: str) -> None:
         ("1,2\n3,4\n", 'outages.csv:1: "1,2"'),
     ],
 )
-def test_a_wrong_trace_file_names_its_line(tmp_path: Path, text: str, message: str) -> None:
+def test_a_trace_file_error_names_its_line(tmp_path: Path, text: str, message: str) -> None:
     """If this fails, a damaged trace would silently be replayed in part."""
     (tmp_path / "outages.csv").write_text(text)
     with pytest.raises(ValueError, match=r".") as caught:

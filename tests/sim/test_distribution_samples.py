@@ -85,7 +85,7 @@ def residuals_s(
 
 
 @pytest.mark.parametrize("name", TWINS)
-def test_moments_and_quantiles_are_those_of_scipy(name: str) -> None:
+def test_moments_and_quantiles_match_scipy(name: str) -> None:
     """If this fails, a distribution would not match its name and parameters."""
     distribution, twin = TWINS[name]
     assert distribution.mean_s == pytest.approx(twin.mean(), rel=1e-5)
@@ -127,7 +127,7 @@ def test_empirical_values_are_equally_likely() -> None:
     assert stats.chisquare(counts, expected).pvalue > 0.001
 
 
-def test_a_trace_is_replayed_in_order_and_again() -> None:
+def test_a_trace_is_replayed_in_order_and_repeats() -> None:
     """If this fails, a recorded sequence of outages would be shuffled or cut short."""
     distribution, source = Replay((3.0, 1.0, 2.0)), stream("trace")
     assert distribution.first_residual_ns(source) == 3_000_000_000
@@ -174,13 +174,13 @@ def test_a_distribution_reproduces_its_statistics(
         (1.5, 1.10773),
     ],
 )
-def test_weibull_scales_are_those_of_the_reference_table(shape: float, scale: float) -> None:
+def test_weibull_scales_match_the_reference_table(shape: float, scale: float) -> None:
     """If this fails, a preset given by mean and shape would fail too often or too rarely."""
     assert Weibull.from_mean_shape(1.0, shape).scale_s == pytest.approx(scale, abs=6e-6)
 
 
 @pytest.mark.parametrize("name", SQUARED_VARIATION)
-def test_the_mean_residual_is_the_closed_form(name: str) -> None:
+def test_the_mean_residual_matches_the_closed_form(name: str) -> None:
     """If this fails, hosts in service at the start would fail too early or too late."""
     distribution, squared = SQUARED_VARIATION[name]
     draws = residuals_s(distribution, stream("residual", name))
@@ -217,7 +217,7 @@ def test_residuals_follow_the_equilibrium_distribution(name: str) -> None:
     ],
     ids=lambda distribution: type(distribution).__name__,
 )
-def test_residuals_are_those_of_a_long_renewal_process(distribution: Distribution) -> None:
+def test_residuals_match_a_long_renewal_process(distribution: Distribution) -> None:
     """If this fails, a stationary start would differ from a system that has long been
     in service.
     """

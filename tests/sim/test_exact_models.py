@@ -61,7 +61,7 @@ def test_engines_agree_on_models_with_tickers(engine: Engine) -> None:
             assert by_engine[0] == by_engine[1]
 
 
-def test_the_chains_are_those_of_the_benchmarks() -> None:
+def test_the_chains_match_the_published_benchmarks() -> None:
     """If this fails, a transition of a published model would be missing; their counts are known."""
     embedded = embedded_control.chain_of()
     assert (len(embedded.states), embedded.transitions) == (3478, 14639)
@@ -128,7 +128,7 @@ def test_the_standby_formulas_solve_their_chain(design: Design) -> None:
     assert served == pytest.approx(mttf_h(design))
 
 
-def test_poisson_ticks_are_poisson_and_can_be_jumped_to() -> None:
+def test_poisson_ticks_have_the_right_rate_and_can_be_skipped() -> None:
     """If this fails, the embedded system's timeouts would have the wrong rate, or shift when
     skipped.
     """
@@ -190,7 +190,7 @@ def test_an_outlier_is_resampled(offset: float) -> None:
     assert row.holds() is (offset == 0.0)
 
 
-def test_more_processes_change_no_number() -> None:
+def test_results_do_not_depend_on_the_number_of_processes() -> None:
     """If this fails, the validation would print different numbers on another machine."""
     model = MODELS[0]
     serial = model.sample(5)

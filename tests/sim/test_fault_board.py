@@ -114,7 +114,7 @@ def test_a_recorded_fault_below_the_threshold_has_no_effect(bench: Bench) -> Non
     assert bench.log == [("begin", 10), ("end", 20)]
 
 
-def test_a_recorded_fault_that_came_with_a_boot_needs_that_boot(bench: Bench) -> None:
+def test_a_recorded_boot_fault_occurs_only_with_its_boot(bench: Bench) -> None:
     """If this fails, shrinking would drop the crash that led to the boot, and keep
     its consequence.
     """

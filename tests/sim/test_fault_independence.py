@@ -78,7 +78,7 @@ def test_the_order_of_a_group_does_not_matter(order: list[str]) -> None:
     assert _group_histories(order) == _group_histories(list(TARGETS))
 
 
-def test_a_group_draws_a_duration_for_each_member_by_its_own_name() -> None:
+def test_group_durations_are_keyed_by_member_name() -> None:
     """If this fails, adding a host to a rack would change the recovery times of the others."""
     single, both = _group_histories(["a01"])["a01"], _group_histories(["a01", "a02"])["a01"]
     # The first fault has the same start and duration on a01 with or without a02. Later faults wait

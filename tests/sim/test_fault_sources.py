@@ -124,7 +124,7 @@ def test_the_machine_repair_model(people: int, mean_down: float) -> None:
     assert spread < 0.5
 
 
-def test_a_crew_serves_in_the_order_of_calls() -> None:
+def test_a_crew_handles_jobs_in_order() -> None:
     """If this fails, jobs would be done out of order, or an operator would do two at once."""
     kernel = Kernel()
     trace = Trace()
@@ -142,7 +142,7 @@ def test_a_crew_serves_in_the_order_of_calls() -> None:
     assert first == ["page", "acknowledged", "fixed"]
 
 
-def test_a_job_that_is_open_cannot_be_called_again() -> None:
+def test_an_open_job_cannot_be_submitted_twice() -> None:
     """If this fails, two jobs with the same name would share their draws."""
     crew = Crew(Kernel(), "crew/all", 1, Fixed(1.0), Fixed(1.0), Trace())
     crew.call("a", lambda: None)
@@ -219,7 +219,7 @@ def test_a_driven_source_fails_only_when_triggered_and_idle() -> None:
     assert down.begun == 4
 
 
-def test_a_kind_of_job_may_take_another_time() -> None:
+def test_a_kind_of_job_can_have_its_own_repair_time() -> None:
     """If this fails, a manual failover would take the same time as a restart."""
     kernel = Kernel()
     fix_times = {"decide": Fixed(90.0)}

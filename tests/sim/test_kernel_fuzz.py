@@ -80,7 +80,7 @@ def _rank_of_current_event(self: Kernel) -> None:
         self.settle()
 
 
-def _this_cell_only(self: _Cell[Any]) -> None:
+def _invalidate_only_this_cell(self: _Cell[Any]) -> None:
     if not self.status:
         self.status = _MAYBE_STALE
         self.entity.kernel.stale_cells.append(self)
@@ -132,7 +132,7 @@ BROKEN: list[tuple[type, str, Callable[..., object]]] = [
     (Ticker, "_schedule", _always_next_period),
     (Ticker, "recheck", _untracked_after_first_check),
     (Kernel, "step", _rank_of_current_event),
-    (_Cell, "mark_maybe_stale", _this_cell_only),
+    (_Cell, "mark_maybe_stale", _invalidate_only_this_cell),
     (_Cell, "refresh", _ignore_maybe_stale),
     (_Cell, "refresh", _stale_until_settled),
     (Watch, "recheck", _reactions_between_readings),
@@ -167,9 +167,9 @@ def test_a_broken_kernel_is_found(
     pytest.fail(f"only {detected} of {TRIED_ON_BROKEN_KERNELS} models show it")
 
 
-def test_the_audit_finds_a_forgotten_sleeper(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_the_audit_finds_a_ticker_that_was_not_woken(monkeypatch: pytest.MonkeyPatch) -> None:
     """If this fails, the audit engine would miss the very mistake that it exists to find."""
     monkeypatch.setattr(Ticker, "invalidate", lambda self: None)
-    with pytest.raises(AuditError, match="sleeps though its guard is true"):
+    with pytest.raises(AuditError, match="is asleep although its guard is true"):
         for seed in range(TRIED_ON_BROKEN_KERNELS):
             run_model(seed, "audit")

@@ -1,4 +1,4 @@
-"""Grids against brute-force enumeration."""
+"""Tick grids, checked against brute-force enumeration."""
 
 from __future__ import annotations
 
@@ -108,7 +108,7 @@ def test_a_grid_agrees_with_enumeration(
 
 
 @given(phase=st.integers(0, 10**12), period=st.integers(1, 10**12), at=st.integers(-5, 10**18))
-def test_after_and_until_bracket_the_instant(phase: int, period: int, at: int) -> None:
+def test_previous_and_next_tick_bracket_the_instant(phase: int, period: int, at: int) -> None:
     """If this fails, a regular grid would lose its phase over a year, or invent a tick before its
     phase.
     """
@@ -133,7 +133,7 @@ def test_gaps_that_do_not_grow_are_refused(first: int, growth: float) -> None:
         Growing(0, first, growth, 10)
 
 
-def test_every_gap_of_a_shuffled_grid_comes_up_once_a_block() -> None:
+def test_a_shuffled_grid_uses_every_gap_once_per_block() -> None:
     """If this fails, a program's random period would have the wrong mean."""
     gaps = (3, 1, 4, 1, 5)
     ticks = _shuffled(0, gaps)
@@ -143,7 +143,7 @@ def test_every_gap_of_a_shuffled_grid_comes_up_once_a_block() -> None:
 
 
 @pytest.mark.parametrize(("at", "step"), [(3, 0), (4, 1), (6, 1), (7, 2), (12, 2), (13, 0), (2, 2)])
-def test_a_stepped_grid_knows_its_step(at: int, step: int) -> None:
+def test_a_stepped_grid_reports_its_step(at: int, step: int) -> None:
     """If this fails, a loop would resume at the wrong step."""
     assert Stepped(3, (0, 1, 4), 10).step_at(at) == step
 
@@ -151,7 +151,7 @@ def test_a_stepped_grid_knows_its_step(at: int, step: int) -> None:
 @pytest.mark.parametrize("offsets", [(), (1, 2), (0, 0), (0, 5, 4), (0, 10)])
 def test_a_stepped_grid_refuses_offsets_out_of_order(offsets: tuple[int, ...]) -> None:
     """If this fails, two steps could share a tick, and one of them would never run."""
-    with pytest.raises(ValueError, match="offsets must rise"):
+    with pytest.raises(ValueError, match="offsets must increase"):
         Stepped(0, offsets, 10)
 
 

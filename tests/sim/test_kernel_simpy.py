@@ -107,7 +107,7 @@ def test_the_kernel_itself_is_an_environment_in_nanoseconds() -> None:
     assert logs[1] == logs[0]
 
 
-def test_seconds_are_not_taken_for_nanoseconds() -> None:
+def test_seconds_are_not_mistaken_for_nanoseconds() -> None:
     """If this fails, half a second would silently pass in no time."""
     kernel = Kernel()
     with pytest.raises(ValueError, match=r"0\.5 ns: the kernel counts whole nanoseconds"):
@@ -121,12 +121,12 @@ def test_seconds_are_not_taken_for_nanoseconds() -> None:
 @pytest.mark.parametrize("path", ["a", "b", "c", "d"])
 def test_a_process_and_a_ticker_share_one_order(engine: Engine, path: str) -> None:
     """If this fails, a tie between a script and a model would depend on the engine."""
-    seen = {kind: ties_of(kind, path) for kind in ("naive", engine)}
+    seen = {kind: run_tied_events(kind, path) for kind in ("naive", engine)}
     assert seen[engine] == seen["naive"]
     assert len(seen["naive"]) > 20
 
 
-def ties_of(engine: Engine, path: str) -> Log:
+def run_tied_events(engine: Engine, path: str) -> Log:
     kernel = Kernel(engine=engine)
     env = Environment(kernel, path)
     server = Server(kernel, "server")
@@ -173,7 +173,7 @@ def test_changes_by_a_process_are_settled(engine: Engine) -> None:
     assert seen == [(1.5, False)]
 
 
-def test_the_clock_of_a_program_is_that_of_the_kernel() -> None:
+def test_a_program_shares_the_kernel_clock() -> None:
     """If this fails, a delay would count from the program's last event instead of from now."""
     env = in_seconds()
     env.kernel.run_until(2_500_000_000)
@@ -188,7 +188,7 @@ def test_the_clock_of_a_program_is_that_of_the_kernel() -> None:
         env.run(until=1)
 
 
-def test_a_year_loses_no_event() -> None:
+def test_no_event_is_lost_to_rounding_over_a_year() -> None:
     """If this fails, a float that is coarser than a nanosecond would schedule an event in
     the past.
     """

@@ -155,7 +155,7 @@ def test_tracking_stops_after_an_error(lamp: Lamp) -> None:
     assert reader.notifications == 0
 
 
-def test_a_computed_cell_is_cached_and_cuts_off(kernel: Kernel, lamp: Lamp) -> None:
+def test_a_computed_cell_is_cached_with_early_cutoff(kernel: Kernel, lamp: Lamp) -> None:
     """If this fails, aggregates would be recomputed, or would wake their readers, needlessly."""
     other = Lamp(kernel, "other")
     house = House(kernel, (lamp, other))
@@ -220,7 +220,7 @@ class Diamond(Entity):
         return (self.left + self.right) / len(self.lamp.colour)
 
 
-def test_a_cell_over_two_that_change_together_is_computed_once(kernel: Kernel, lamp: Lamp) -> None:
+def test_a_diamond_dependency_is_computed_once(kernel: Kernel, lamp: Lamp) -> None:
     """If this fails, the sources that a cell refreshes while computing would make it
     stale again.
     """
@@ -263,7 +263,7 @@ def test_the_naive_engine_does_not_cache() -> None:
     assert len(house.computations) == 2
 
 
-def test_the_audit_finds_a_cell_written_behind_the_property() -> None:
+def test_the_audit_finds_a_write_that_bypasses_the_property() -> None:
     """If this fails, the audit would not check computed cells."""
     kernel = Kernel(engine="audit")
     lamp = Lamp(kernel, "lamp")

@@ -60,7 +60,7 @@ def test_a_sleeping_ticker_costs_no_events() -> None:
 
 @pytest.mark.parametrize("engine", ENGINES)
 @pytest.mark.parametrize("path", ["tick", "tock", "tuck", "teck"])
-def test_a_change_at_the_very_tick_is_seen_by_rank(engine: Engine, path: str) -> None:
+def test_a_change_at_a_tick_is_ordered_by_rank(engine: Engine, path: str) -> None:
     """If this fails, a tie between a fault and a tick would depend on the engine."""
     ticking = Ticking(engine, path)
     _set(ticking.kernel, ticking.knob, 1, 23)
@@ -111,18 +111,18 @@ def test_two_sources_cannot_share_a_rank() -> None:
         kernel.claim_rank("b")
 
 
-def test_a_watch_reacts_once_an_event_and_only_to_a_difference() -> None:
+def test_a_watch_reacts_once_per_event_and_only_to_changes() -> None:
     """If this fails, a meter or an interrupt would fire on transient states within an event."""
     kernel = Kernel()
     knob = Knob(kernel, "knob")
     seen: list[tuple[int, int]] = []
     watch = Watch(kernel, "watch", lambda: knob.value, lambda v: seen.append((kernel.now, v)), 0)
 
-    def there_and_back() -> None:
+    def change_and_revert() -> None:
         knob.value = 5
         knob.value = 0
 
-    kernel.call_at(2, kernel.claim_rank("flicker"), there_and_back)
+    kernel.call_at(2, kernel.claim_rank("flicker"), change_and_revert)
     _set(kernel, knob, 1, 4)
     _set(kernel, knob, 2, 6)
     kernel.run_until(5)
@@ -131,7 +131,7 @@ def test_a_watch_reacts_once_an_event_and_only_to_a_difference() -> None:
     assert seen == [(4, 1)]
 
 
-def test_reactions_come_after_all_readings_of_a_round() -> None:
+def test_reactions_run_after_all_reads_of_a_round() -> None:
     """If this fails, the state that a watch sees would depend on the evaluation order."""
     kernel = Kernel()
     knob, other = Knob(kernel, "knob"), Knob(kernel, "other")
@@ -149,7 +149,7 @@ def test_reactions_come_after_all_readings_of_a_round() -> None:
     assert seen == [(first, 0), (second, 1), (first, 1), (second, 1)]
 
 
-def test_an_alarm_is_due_from_its_moment_on() -> None:
+def test_an_alarm_is_due_from_its_deadline() -> None:
     """If this fails, a timeout would fire early, late or after being cancelled."""
     kernel = Kernel()
     alarm = Alarm(kernel, "alarm")
@@ -170,7 +170,7 @@ def test_an_alarm_is_due_from_its_moment_on() -> None:
 
 
 @pytest.mark.parametrize("engine", ENGINES)
-def test_a_timer_calls_once_and_for_its_last_setting(engine: Engine) -> None:
+def test_a_timer_fires_once_at_its_latest_deadline(engine: Engine) -> None:
     """If this fails, restarting a timer would not cancel its earlier call."""
     kernel = Kernel(engine=engine)
     timer = Timer(kernel, "timer")

@@ -36,7 +36,7 @@ def test_stall_lengths_match_the_survival_function(
 
 
 @given(st.lists(LOSSES | st.just(1 - 1e-12), min_size=1, max_size=4))
-def test_losses_of_several_faults_add_up_and_end_one_by_one(losses: list[float]) -> None:
+def test_overlapping_losses_combine_and_end_independently(losses: list[float]) -> None:
     """If this fails, overlapping faults would leave loss behind, or the later one would hide the
     first.
     """

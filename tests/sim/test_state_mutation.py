@@ -165,12 +165,14 @@ def declarations() -> tuple[Declaration, ...]:
     )
 
 
-def name_of(declaration: Declaration) -> str:
+def qualified_name(declaration: Declaration) -> str:
     cls, name = declaration
     return f"{cls.__module__}.{cls.__qualname__}.{name}"
 
 
-def listen_to(declaration: Declaration, read: set[Declaration], patch: pytest.MonkeyPatch) -> None:
+def record_reads(
+    declaration: Declaration, read: set[Declaration], patch: pytest.MonkeyPatch
+) -> None:
     """Add the declaration to ``read`` at each tracked read of its attribute."""
     cls, name = declaration
     tracked: Any = vars(cls)[name]
@@ -191,9 +193,11 @@ def test_every_declared_state_has_a_reader(monkeypatch: pytest.MonkeyPatch) -> N
     """
     read: set[Declaration] = set()
     for declaration in declarations():
-        listen_to(declaration, read, monkeypatch)
+        record_reads(declaration, read, monkeypatch)
     run_worlds()
-    unread = {name_of(declaration) for declaration in declarations() if declaration not in read}
+    unread = {
+        qualified_name(declaration) for declaration in declarations() if declaration not in read
+    }
     assert sorted(unread) == []
 
 

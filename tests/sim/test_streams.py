@@ -27,7 +27,7 @@ def draws(stream: Stream, count: int) -> list[float]:
     return [stream.uniform() for _ in range(count)]
 
 
-def test_the_same_name_is_the_same_stream() -> None:
+def test_the_same_name_gives_the_same_stream() -> None:
     """If this fails, two users of one stream would each restart it, and get the same draws."""
     streams = Streams(1, 0)
     assert streams.stream("host", "a01") is streams.stream("host", "a01")
@@ -58,7 +58,7 @@ def test_streams_are_independent_of_each_other() -> None:
     assert interleaved == alone
 
 
-def test_indexed_draws_advance_nothing() -> None:
+def test_indexed_draws_do_not_advance_the_stream() -> None:
     """If this fails, a tick that the fast engine skips would shift later draws."""
     plain, indexed = Streams(1, 0).stream("a"), Streams(1, 0).stream("a")
     values = []
@@ -70,7 +70,7 @@ def test_indexed_draws_advance_nothing() -> None:
     assert indexed.uniform_at(5) == plain.uniform_at(5)
 
 
-def test_blocks_are_invisible() -> None:
+def test_block_size_does_not_affect_the_numbers() -> None:
     """If this fails, a change of block size would change the results of every study."""
     stream = Streams(1, 0).stream("a")
     philox = np.random.Philox(key=int.from_bytes(stream.key, "little"))
@@ -107,7 +107,7 @@ def test_the_hash_seed_of_python_does_not_matter(hash_seed: str) -> None:
     assert first.stdout == second.stdout != b""
 
 
-def test_a_stream_goes_on_after_pickling() -> None:
+def test_a_stream_continues_after_pickling() -> None:
     """If this fails, a world sent to a worker would repeat or skip draws."""
     stream = Streams(1, 0).stream("a")
     draws(stream, 5)
@@ -160,7 +160,7 @@ def test_between_is_uniform() -> None:
     assert sum((count - 2000) ** 2 / 2000 for count in counts.values()) < 22.5
 
 
-def test_between_stays_below_its_end(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_between_excludes_its_upper_bound(monkeypatch: pytest.MonkeyPatch) -> None:
     """If this fails, a draw over a range of centuries could hit the excluded end."""
     stream = Streams(1, 0).stream("a")
     monkeypatch.setattr(stream, "_block", [1 - 2**-53])
@@ -188,7 +188,7 @@ def test_choice_and_shuffled_are_fair() -> None:
     assert sum((count - 1000) ** 2 / 1000 for count in orders.values()) < 20.5
 
 
-def test_orders_by_index_are_fair() -> None:
+def test_indexed_shuffles_are_uniform() -> None:
     """If this fails, the same gossip partner or election candidate would tend to come first."""
     stream = Streams(1, 0).stream("a")
     orders = Counter(tuple(stream.shuffled_at(index, range(4))) for index in range(24_000))
@@ -212,7 +212,7 @@ def test_indexes_and_sizes_have_limits() -> None:
         Stream(b"short")
 
 
-def test_ordinals_count_up_apart_from_the_draws() -> None:
+def test_ordinals_are_independent_of_the_draws() -> None:
     """If this fails, a replayed trace would skip or repeat values."""
     stream = Streams(1, 0).stream("a")
     stream.uniform()

@@ -1,4 +1,4 @@
-"""SVG drawings of a design, at rest or at one moment of a trial.
+"""SVG diagrams of a design, in its initial state or at one moment of a trial.
 
 topology   the parts of a design: sites, hosts, programs, replication and monitoring
 layout     the position of each part, which never changes during a trial

@@ -1,4 +1,4 @@
-"""The shapes of a design's drawing in one scene; ``templates/topology.svg`` renders them.
+"""The shapes that make up one scene of a diagram; ``templates/topology.svg`` renders them.
 
 Colour shows state only, with the meanings of ``figures/style.py``. Programs differ by letter.
 """
@@ -24,9 +24,9 @@ from sengu.experiments.figures.drawings.scene import (
     Pair,
     ProcessState,
     Scene,
-    requests_at_rest,
+    find_initial_requests,
 )
-from sengu.experiments.figures.drawings.topology import Topology, address_of, build_topology
+from sengu.experiments.figures.drawings.topology import Topology, build_topology, process_address
 from sengu.experiments.spec.phrases import join_words
 from sengu.models.base.system import HEALTHY_STYLES, Look, PlacedProgram, System
 
@@ -54,7 +54,7 @@ _SERVICE_STATUS: Final = {
 
 
 class Drawing(NamedTuple):
-    """A design laid out for drawing. ``assumed`` holds the boxes of hosts that sengu assumed."""
+    """A design laid out for drawing; ``assumed`` lists the boxes of hosts that were guessed."""
 
     design: DesignSpec
     topology: Topology
@@ -64,7 +64,7 @@ class Drawing(NamedTuple):
 
     @property
     def legend(self) -> dict[str, System]:
-        """The systems that are drawn, by their letter."""
+        """The systems in the drawing, keyed by their letter icon."""
         drawn = (program for programs in self.topology.programs.values() for program in programs)
         return {program.system.letter: program.system for program in drawn}
 
@@ -112,19 +112,19 @@ def draw(design: DesignSpec, *, small: bool = False) -> Drawing:
     return Drawing(design, topology, spacing, compute_layout(topology, spacing), dashed)
 
 
-def scene_at_rest(drawing: Drawing) -> Scene:
+def build_initial_scene(drawing: Drawing) -> Scene:
     """Return the scene before any fault: initial roles, replication and request paths."""
     topology = drawing.topology
     return Scene(
         processes={
-            address_of(server): ProcessState(MASTER, "leading")
+            process_address(server): ProcessState(MASTER, "leading")
             if server is servers[0]
             else ProcessState("synced" if server.system.all_write else "replica", "following")
             for servers in topology.stores.values()
             for server in servers
         },
         replication=frozenset(topology.replication),
-        requests=requests_at_rest(drawing.design),
+        requests=find_initial_requests(drawing.design),
     )
 
 
@@ -137,12 +137,12 @@ def service_status(scene: Scene) -> ProcessState:
     return status
 
 
-def drawn_hosts(drawing: Drawing, scene: Scene) -> Iterator[DrawnHost]:
+def build_host_shapes(drawing: Drawing, scene: Scene) -> Iterator[DrawnHost]:
     """Yield the hosts and their programs in a scene."""
     for name, box in drawing.layout.hosts.items():
         programs = []
         for program in drawing.topology.programs[name]:
-            address = address_of(program)
+            address = process_address(program)
             word, look = scene.processes.get(address, ProcessState("", "nominal"))
             if not program.system.stores_data and look in HEALTHY_STYLES:
                 word, look = "", "nominal"
@@ -154,7 +154,7 @@ def drawn_hosts(drawing: Drawing, scene: Scene) -> Iterator[DrawnHost]:
         yield DrawnHost(name, box, states.pop() if len(states) == 1 else "", programs)
 
 
-def drawn_arrows(drawing: Drawing, scene: Scene) -> Iterator[Arrow]:
+def build_arrows(drawing: Drawing, scene: Scene) -> Iterator[Arrow]:
     """Yield the arrows of a scene in drawing order, with the most important ones last."""
     topology, flowing = drawing.topology, scene.replication
     connected = {*flowing, *((target, source) for source, target in flowing)}
@@ -215,7 +215,7 @@ def describe(drawing: Drawing, scene: Scene) -> str:
     """Describe the drawing as text, for screen readers."""
     site_of = {host: site for site, hosts in drawing.topology.sites.items() for host in hosts}
     sentences = [f"{a} and {b} are partitioned." for a, b in sorted(scene.broken_links)]
-    for host in drawn_hosts(drawing, scene):
+    for host in build_host_shapes(drawing, scene):
         programs = "; ".join(
             f"{program.name} {program.badge.lower()}".strip() for program in host.programs
         )

@@ -22,7 +22,7 @@ _PACKAGE: Final = "sengu.experiments.figures.drawings"
 
 @cache
 def environment(*packages: str) -> Environment:
-    """Return the Jinja environment for the ``templates/`` of this package and the given ones."""
+    """Return a Jinja environment that loads ``templates/`` from this and the given packages."""
     jinja = Environment(
         loader=ChoiceLoader([PackageLoader(package) for package in (*packages, _PACKAGE)]),
         autoescape=True,
@@ -36,18 +36,18 @@ def environment(*packages: str) -> Environment:
 
 
 def svg(drawing: shapes.Drawing, scene: Scene | None = None) -> Markup:
-    """Render a drawing in a scene, or at rest. Every scene has the same size and positions.
+    """Render a scene, by default the initial one, as SVG. All scenes share one layout.
 
     Sites, links, hosts and programs carry ``data-site``, ``data-path``, ``data-host`` and
     ``data-program`` attributes.
     """
-    shown = scene or shapes.scene_at_rest(drawing)
+    shown = scene or shapes.build_initial_scene(drawing)
     template = environment().get_template("topology.svg")
     return Markup(
         template.render(
             drawing=drawing,
-            hosts=shapes.drawn_hosts(drawing, shown),
-            arrows=shapes.drawn_arrows(drawing, shown),
+            hosts=shapes.build_host_shapes(drawing, shown),
+            arrows=shapes.build_arrows(drawing, shown),
             broken_links=shown.broken_links,
             status=scene and shapes.service_status(scene),
             description=shapes.describe(drawing, shown),

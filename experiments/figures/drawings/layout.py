@@ -12,7 +12,7 @@ from itertools import combinations
 from typing import Final, NamedTuple
 from unicodedata import east_asian_width
 
-from sengu.experiments.figures.drawings.topology import Topology, address_of
+from sengu.experiments.figures.drawings.topology import Topology, process_address
 from sengu.models.base.system import PlacedProgram
 
 LEFT, MIDDLE, RIGHT = range(3)
@@ -106,7 +106,7 @@ def compute_layout(topology: Topology, spacing: Spacing = FULL) -> Layout:
     column_of = {
         address: columns[host] for host, host_slots in slots.items() for address in host_slots
     }
-    servers = ([*map(address_of, store)] for store in topology.stores.values())
+    servers = ([*map(process_address, store)] for store in topology.stores.values())
     pairs = [
         *topology.monitoring,
         *(pair for addresses in servers for pair in combinations(addresses, 2)),
@@ -154,11 +154,11 @@ def _program_slots(
     """Yield the box of each program relative to its host: named rows first, then letter icons."""
     rows = [program for program in programs if spacing.named or program.system.stores_data]
     for number, program in enumerate(rows):
-        yield address_of(program), Box(6, HOST_HEAD + ROW * number, width - 12, CHIP)
+        yield process_address(program), Box(6, HOST_HEAD + ROW * number, width - 12, CHIP)
     for number, program in enumerate(program for program in programs if program not in rows):
         row, column = divmod(number, (width - 11) // (CHIP + 1))
         top = HOST_HEAD + ROW * (len(rows) + row)
-        yield address_of(program), Box(6 + (CHIP + 1) * column, top, CHIP, CHIP)
+        yield process_address(program), Box(6 + (CHIP + 1) * column, top, CHIP, CHIP)
 
 
 def _assign_columns(topology: Topology) -> dict[str, int]:

@@ -73,7 +73,7 @@ class Scene(NamedTuple):
 
 
 class SceneRecorder:
-    """Records a scene at every change. Attach it to a trial that has not begun."""
+    """A recorder that captures a scene at every change. Attach it before the trial starts."""
 
     def __init__(self, trial: Trial) -> None:
         self._trial = trial
@@ -84,7 +84,7 @@ class SceneRecorder:
 
     @property
     def scenes(self) -> list[Scene]:
-        """The last scene before the first fault, whose time is negative, and all later ones."""
+        """All scenes, starting with the last one before the first fault (at a negative time)."""
         before = [scene for scene in self._scenes if scene.at_s < 0]
         return [*before[-1:], *self._scenes[len(before) :]]
 
@@ -119,7 +119,7 @@ def record_scenes(config: TrialConfig) -> tuple[Trial, list[Scene]]:
     return trial, recorders[0].scenes
 
 
-def requests_at_rest(design: DesignSpec) -> frozenset[Pair]:
+def find_initial_requests(design: DesignSpec) -> frozenset[Pair]:
     """Return the request paths before any fault, by simulating the design briefly.
 
     The result is empty for a design with scripts, because drawing must not run a user's code.
@@ -157,13 +157,13 @@ def _infrastructure_scene(world: World) -> Scene:
     routes = set(combinations(site_of, 2))
     closed = {pair for pair in routes if not world.network.route(*pair).open}
 
-    def link_of(route: Pair) -> Pair:
+    def site_pair(route: Pair) -> Pair:
         first, second = sorted(site_of[host] for host in route)
         return first, second
 
-    working = {link_of(route) for route in routes - closed}
-    links = {link for link in map(link_of, closed) if link[0] != link[1]} - working
-    unexplained = {route for route in closed if link_of(route) not in links}
+    working = {site_pair(route) for route in routes - closed}
+    links = {link for link in map(site_pair, closed) if link[0] != link[1]} - working
+    unexplained = {route for route in closed if site_pair(route) not in links}
     reachable = {host for route in routes - closed for host in route}
     isolated = {host for route in unexplained for host in route} - reachable
     hosts: dict[str, HostState] = {}
@@ -182,7 +182,7 @@ def _infrastructure_scene(world: World) -> Scene:
 
 def _process_states(world: World, lanes: Sequence[Lane]) -> Iterator[tuple[str, ProcessState]]:
     """Yield the state of each process; later entries for an address override earlier ones."""
-    # An operator may start a monitor during the run, so managers are asked each time.
+    # An operator may start a monitor during the run, so query the managers each time.
     monitors = (lane for manager in world.managers.values() for lane in manager.lanes)
     for lane in (*lanes, *monitors):
         word = lane.read()

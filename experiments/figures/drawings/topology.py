@@ -46,7 +46,7 @@ class Topology(NamedTuple):
         return {server.host for servers in self.stores.values() for server in servers}
 
 
-def address_of(program: PlacedProgram) -> str:
+def process_address(program: PlacedProgram) -> str:
     """Return the name of a program's process in a simulation, such as ``redis@a``."""
     return f"{program.process}@{program.host}"
 
@@ -80,10 +80,10 @@ def build_topology(design: DesignSpec) -> Topology:
         stores=stores,
         replication=[pair for servers in stores.values() for pair in _replication_pairs(servers)],
         monitoring=[
-            (address_of(monitor), address_of(server))
+            (process_address(monitor), process_address(server))
             for monitor in drawn
             for servers in [stores.get(monitor.watches, [])]
-            # Lines from monitors that run beside a server would hide everything else.
+            # Lines from monitors on a server's own host would clutter the drawing.
             if all(server.host != monitor.host for server in servers)
             for server in servers
         ],
@@ -113,7 +113,7 @@ def _group_hosts(
 
 
 def _replication_pairs(servers: list[PlacedProgram]) -> list[tuple[str, str]]:
-    addresses = [address_of(server) for server in servers]
+    addresses = [process_address(server) for server in servers]
     if servers[0].system.all_write:
         return [pair for a, b in combinations(addresses, 2) for pair in ((a, b), (b, a))]
     return [(addresses[0], replica) for replica in addresses[1:]]

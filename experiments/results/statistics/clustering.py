@@ -1,4 +1,4 @@
-"""Widen an interval for the correlation between the years of one service life.
+"""Widen an interval to account for correlation between the years of one service life.
 
 A *service life* is a series of consecutive years in one world. A master that has moved stays where
 it is for years, so these years are correlated. The *design effect* is the factor by which that

@@ -78,7 +78,7 @@ class Parts(NamedTuple):
     squares: float
 
 
-def parts_of(outages: Floats) -> Parts:
+def summarise_parts(outages: Floats) -> Parts:
     """Summarise an array of positive outages, shape (k,)."""
     if outages.size == 0:
         return Parts(0, 0.0, 0.0, 0.0)
@@ -88,7 +88,7 @@ def parts_of(outages: Floats) -> Parts:
 
 
 def unseen_factor(count: Floats) -> Floats:
-    """Return the expected ratio of a longer outage to the longest of `count` observed ones.
+    """Return the expected length of an unseen outage, relative to the longest of `count` seen.
 
     This is E[X | X > q] / q for a lognormal X with `HEAVIEST_LOG_SD`, where the longest of `count`
     falls below q with probability `P_LONGEST_IS_LOWER`: 69 for one outage, 3.7 for 30, 2.1 for
@@ -188,14 +188,14 @@ def rare_mean(
 
 
 def _total_variance(sample: Floats, poisson_variance: float) -> float:
-    """Return the variance of the total: that of independent outages, or of the years if larger."""
+    """Return the variance of the total: the larger of its Poisson and empirical estimates."""
     if sample.size < 2:
         return poisson_variance
     return max(poisson_variance, sample.size * float(np.var(sample, ddof=1)))
 
 
 def _unseen_outage(count: int, minimum: float) -> tuple[float, str]:
-    """Return the unseen outage relative to the longest observed, and the assumption behind it."""
+    """Return the relative length of the unseen outage, and a description of that assumption."""
     factor = float(unseen_factor(np.array(count, dtype=np.float64)))
     if minimum > factor:
         return minimum, f"as long as {KNOWN_LONGEST}"
@@ -205,17 +205,17 @@ def _unseen_outage(count: int, minimum: float) -> tuple[float, str]:
 def _validate_parts(sample: Floats, parts: Sequence[float] | Floats | Parts | None) -> Parts:
     """Validate a sample and return its parts; raises ValueError like `rare_mean`."""
     if sample.ndim != 1 or sample.size == 0:
-        raise ValueError(f"need at least one value in one dimension, got shape {sample.shape}")
+        raise ValueError(f"expected a non-empty one-dimensional array, got shape {sample.shape}")
     if isinstance(parts, Parts):
         outages, smallest, finite = parts, 1.0, math.isfinite(parts.longest)
     else:
         pieces = sample[sample > 0] if parts is None else np.asarray(parts, dtype=np.float64)
         finite = bool(np.isfinite(pieces).all())
-        outages, smallest = parts_of(pieces), float(pieces.min()) if pieces.size else 1.0
+        outages, smallest = summarise_parts(pieces), float(pieces.min()) if pieces.size else 1.0
     if not (finite and np.isfinite(sample).all()):
         raise ValueError("values must not be NaN or infinite; exclude failed runs")
     if sample.min() < 0 or smallest <= 0:
-        raise ValueError("values must not be below 0, and parts must be above 0")
+        raise ValueError("values must be non-negative, and parts must be positive")
     if not math.isclose(sample.sum(), outages.total, rel_tol=1e-6):
         raise ValueError(f"the parts sum to {outages.total}, but the values to {sample.sum()}")
     return outages

@@ -42,7 +42,7 @@ def distance(
     means: tuple[Interval, Interval] | None = None,
     confidence: float = CONFIDENCE,
 ) -> float:
-    """Return the distance from a decision, which is reached at 1 or less; inf if unknown.
+    """Return how far the test is from a decision: at most 1 if decided, and inf if unknown.
 
     Intervals shrink with the square root of the sample size, so a distance d needs about d^2 times
     as many years.
@@ -73,7 +73,7 @@ def distance_of_means(more: Interval, less: Interval, worth: float) -> float:
 
 
 def _distance(interval: Interval, margin: float) -> float:
-    """Return the distance of a difference from either superiority or equivalence."""
+    """Return how far an interval is from showing either superiority or equivalence."""
     if interval.low is None or interval.high is None:
         return math.inf
     centre = interval.estimate

@@ -85,7 +85,7 @@ def difference(
     low, high, method = None, None, "no interval: a single observation"
     if n > 1:
         low, high = -_upper_bound(-sample, seen, confidence), _upper_bound(sample, seen, confidence)
-        method = "shifted gamma, with room for an unseen outage on either side"
+        method = "shifted gamma, allowing for an unseen outage on either side"
     return Interval(
         estimate=float(sample.mean()),
         low=low,
@@ -119,7 +119,7 @@ def difference_of_designs(
     needed = max((mean.needed or 0 for mean in means), default=0)
     if INCIDENT in {mean.period for mean in means}:
         return difference_of_means(*means, confidence=confidence)
-    paired, life_runs = gaps(more, less), means[0].life_runs
+    paired, life_runs = subtract_paired(more, less), means[0].life_runs
     years = widen_for_clustering(
         difference(paired, confidence), paired, life_runs, (-math.inf, None)
     )
@@ -136,7 +136,7 @@ def difference_of_designs(
     return replace(years, low=low, high=high, method=f"{years.method}; {from_means.method}")
 
 
-def gaps(more: Floats, less: Floats) -> Floats:
+def subtract_paired(more: Floats, less: Floats) -> Floats:
     """Return the annual differences, with 0 where the values differ only by rounding."""
     differences: Floats = np.where(
         np.isclose(more, less, rtol=_ROUNDING, atol=0.0), 0.0, more - less
@@ -145,7 +145,7 @@ def gaps(more: Floats, less: Floats) -> Floats:
 
 
 def negate(interval: Interval) -> Interval:
-    """Return the interval of the opposite difference."""
+    """Return the interval with its sign reversed."""
     low, high = (None if bound is None else -bound for bound in (interval.high, interval.low))
     # Subtracting from 0.0 avoids a negative zero.
     return replace(interval, estimate=0.0 - interval.estimate, low=low, high=high)
@@ -167,7 +167,7 @@ def difference_of_means(
     scale = 1.0 if confidence == 0.95 else float(ndtri((1 + confidence) / 2) / ndtri(0.975))
 
     def margin(bound: float | None, other_bound: float | None) -> float | None:
-        """The distance to a confidence bound; None if either mean has no bound."""
+        """Return the distance to a confidence bound; None if either mean has no bound."""
         if bound is None or other_bound is None:
             return None
         first, second = abs(bound - more.estimate), abs(other_bound - less.estimate)
@@ -211,7 +211,7 @@ def _upper_bound(sample: Floats, seen: int, confidence: float) -> float:
 
 
 def _unseen_difference(scaled: Floats, seen: int) -> float:
-    """Return the unseen positive difference, relative to the largest absolute difference."""
+    """Return the allowance for an unseen outage, relative to the largest absolute difference."""
     positive = scaled[scaled > 0]
     counts = np.array([seen, max(1, positive.size)], dtype=np.float64)
     overall, same_sign = UNSEEN_SCALE * unseen_factor(counts)

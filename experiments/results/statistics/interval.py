@@ -72,7 +72,7 @@ class Interval:
 
     @property
     def has_mean(self) -> bool:
-        """Whether the estimate may be quoted as a mean."""
+        """Whether the sample is large enough to report the mean."""
         return not self.thin and self.needed is None
 
     @property
@@ -82,7 +82,7 @@ class Interval:
 
     @property
     def is_too_wide(self) -> bool:
-        """Whether the upper bound of a positive mean is too far above it to be worth printing."""
+        """Whether the upper bound is too far above a positive mean to be informative."""
         is_positive = self.estimate > 0 and self.low is not None and self.low >= 0
         return is_positive and self.high is not None and self.high > _USELESS_FACTOR * self.estimate
 

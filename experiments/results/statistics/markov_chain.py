@@ -58,7 +58,7 @@ def _advance(rates: Floats, duration: float) -> tuple[Floats, Floats]:
     Uses scaling and squaring; importing `scipy.linalg.expm` would take longer than all calls.
     """
     step = duration / 2**_SQUARINGS
-    # The identity is kept apart, so that small rates are not lost in rounding.
+    # The identity matrix is handled separately, so that small rates are not lost in rounding.
     change = (rates - np.diag(rates.sum(axis=1))) * step
     times = np.eye(len(rates)) * step
     for _ in range(_SQUARINGS):

@@ -91,7 +91,7 @@ def finite_sample(values: Sequence[float] | NDArray[np.float64]) -> NDArray[np.f
     """Convert values to an array; raises ValueError if it is empty or not finite."""
     sample = np.asarray(values, dtype=np.float64)
     if sample.ndim != 1 or sample.size == 0:
-        raise ValueError(f"need at least one value in one dimension, got shape {sample.shape}")
+        raise ValueError(f"expected a non-empty one-dimensional array, got shape {sample.shape}")
     if not np.isfinite(sample).all():
         raise ValueError("values must not be NaN or infinite; exclude failed runs")
     return sample
@@ -114,7 +114,7 @@ def never_seen(
     p_any_high = 1.0 - (1.0 - confidence) ** (1.0 / n)
     high, bound = None, "no bound on the mean"
     if largest is not None:
-        high, bound = p_any_high * largest, "P(any) times the greatest possible value"
+        high, bound = p_any_high * largest, "P(any) times the largest possible value"
     if longest is not None:
         rate = -math.log((1.0 - confidence) / 2) / n
         if high is None or rate * longest < high:

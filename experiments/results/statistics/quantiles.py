@@ -56,7 +56,7 @@ def quantile(
     require_confidence(confidence)
     sample = np.sort(np.asarray(values, dtype=np.float64))
     if sample.ndim != 1 or sample.size == 0:
-        raise ValueError(f"need at least one value in one dimension, got shape {sample.shape}")
+        raise ValueError(f"expected a non-empty one-dimensional array, got shape {sample.shape}")
     if np.isnan(sample).any():
         raise ValueError("values must not be NaN; exclude failed runs")
     if not 0.0 < p < 1.0:
@@ -69,7 +69,7 @@ def quantile(
     if low is None or high is None:
         side = "a lower" if high is not None else "an upper" if low is not None else "any"
         method = f"order statistics: {n} {period}s are too few for {side} bound"
-    # Rounding in n * p (20 * 0.95 = 19.000000000000004 on some p) must not move the rank.
+    # Rounding in n * p (20 * 0.95 = 19.000000000000004 for example) must not move the rank.
     rank = max(1, math.ceil(n * p - 1e-9))
     return Interval(
         estimate=float(sample[rank - 1]),

@@ -101,7 +101,9 @@ def count_rate(
     observed = np.asarray(counts, dtype=np.int64)
     lengths = np.asarray(years, dtype=np.float64)
     if observed.size == 0 or observed.shape != lengths.shape:
-        raise ValueError(f"need one count per run, got shapes {observed.shape} and {lengths.shape}")
+        raise ValueError(
+            f"expected one count per run, got shapes {observed.shape} and {lengths.shape}"
+        )
     total = int(observed.sum())
     exact = replace(poisson_rate(total, float(lengths.sum()), confidence), n=int(observed.size))
     if total == 0 or observed.size < 2:
@@ -111,4 +113,6 @@ def count_rate(
     if float(chdtrc(observed.size - 1, dispersion)) >= P_OVERDISPERSED:
         return exact
     interval = mean(observed / lengths, confidence, events=total)
-    return replace(interval, method=f"{interval.method}; counts more scattered than Poisson")
+    return replace(
+        interval, method=f"{interval.method}; counts are overdispersed relative to Poisson"
+    )

@@ -26,7 +26,7 @@ Counts = Sequence[int] | NDArray[np.int64]
 Floats = NDArray[np.float64]
 
 _MULTIPLES: Final = np.geomspace(1.0, 1e4, 300)
-"""Candidate multiples of the sample size for `runs_to_decide`."""
+"""Candidate multiples of the sample size for `estimate_runs_needed`."""
 
 
 def share_of_periods(
@@ -51,7 +51,7 @@ def share_of_periods(
         estimate=share,
         low=float(low[0]),
         high=float(high[0]),
-        method=f"Clopper-Pearson, as of {effective_n:.0f} independent {period}s (design effect)",
+        method=f"Clopper-Pearson, effective sample size {effective_n:.0f} {period}s",
         n=int(observed.size) * each,
         events=int(observed.sum()),
         period=period,
@@ -59,7 +59,9 @@ def share_of_periods(
     )
 
 
-def runs_to_decide(counts: Counts, each: int, bound: float, confidence: float) -> float | None:
+def estimate_runs_needed(
+    counts: Counts, each: int, bound: float, confidence: float
+) -> float | None:
     """Estimate the runs needed to decide whether the probability is above ``bound``.
 
     Returns None if none of `_MULTIPLES` would suffice. Raises like `share_of_periods`.
@@ -74,7 +76,7 @@ def _effective_sample(counts: Counts, each: int) -> tuple[float, float]:
     """Return the share of periods with the event, and the effective sample size."""
     observed = np.asarray(counts, dtype=np.int64)
     if observed.size == 0 or observed.min() < 0 or observed.max() > each:
-        raise ValueError(f"need at least one run, and counts from 0 to {each}")
+        raise ValueError(f"expected at least one run, with counts from 0 to {each}")
     number = float(observed.size * each)
     share = float(observed.sum()) / number
     if observed.size < 2 or share in (0.0, 1.0):

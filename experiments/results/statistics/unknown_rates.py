@@ -64,7 +64,7 @@ class UndersampledCause:
 
 @dataclass(frozen=True)
 class RateUncertainty:
-    """The uncertainty of the failure rates behind a design's years under a profile.
+    """The uncertainty of the failure rates that affect one design under one profile.
 
     ``rates`` maps causes to distributions that specify the uncertainty of their mean.
     """
@@ -101,7 +101,7 @@ def rate_bounds(distribution: Distribution, confidence: float = 0.95) -> tuple[f
 def with_unknown_rates(mean: Interval, parts: Parts, unknown: RateUncertainty) -> Interval:
     """Widen the interval of a mean to include rate uncertainty, at the same confidence level."""
     draws = _sample_mean(mean, "the mean") * _sample_rate_ratio(parts, unknown)
-    return _with_quantile_bounds(mean, draws, draws + _sample_missed_harm(unknown))
+    return _set_quantile_bounds(mean, draws, draws + _sample_missed_harm(unknown))
 
 
 def difference_with_unknown_rates(
@@ -125,7 +125,7 @@ def difference_with_unknown_rates(
     # The sampling error, and any part that only incident mode found, scale with the average rate.
     average = gaps / total_gap if total_gap else 1.0
     draws = rescaled + average * (difference.estimate - explained + _sample_error(difference))
-    return _with_quantile_bounds(
+    return _set_quantile_bounds(
         difference, draws - _sample_missed_harm(unknown[1]), draws + _sample_missed_harm(unknown[0])
     )
 
@@ -141,7 +141,7 @@ def least_known(parts: Parts, unknown: RateUncertainty) -> str:
     return max(widths, key=lambda cause: widths[cause], default="")
 
 
-def _with_quantile_bounds(interval: Interval, lows: Floats, highs: Floats) -> Interval:
+def _set_quantile_bounds(interval: Interval, lows: Floats, highs: Floats) -> Interval:
     """Return the interval with its bounds replaced by quantiles of the draws."""
     tail = (1 - interval.confidence) / 2
     return replace(
@@ -221,7 +221,7 @@ def _sample_error(difference: Interval) -> Floats:
 
 
 def _sample_missed_harm(unknown: RateUncertainty) -> Floats:
-    """Sample the impact that undersampled causes may add, via the share of harmful faults."""
+    """Sample the additional impact of undersampled causes from their share of harmful faults."""
     from scipy.special import betaincinv
 
     missed = np.zeros(DRAWS)

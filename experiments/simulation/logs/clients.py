@@ -27,7 +27,7 @@ class Failure(NamedTuple):
     message: str
 
 
-def failures(trial: Trial, listener: Listener) -> Iterator[Failure]:
+def find_failed_writes(trial: Trial, listener: Listener) -> Iterator[Failure]:
     """Yield the failed writes that each instance logs."""
     listener.close()
     design = trial.world.service.design

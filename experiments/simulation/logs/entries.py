@@ -54,7 +54,7 @@ Stories = Mapping[str, Story]
 def build_log_entries(
     trial: Trial, listener: Listener, stories: Stories = MappingProxyType({})
 ) -> list[Entry]:
-    """Return the log lines in order; ``stories`` adds the cause for some processes."""
+    """Return the log lines in order; ``stories`` gives the reasons why some processes fail."""
     return [*_EntryWriter(trial).lines(collect_events(trial, listener), stories)]
 
 
@@ -100,7 +100,7 @@ class _EntryWriter:
             host = record.entity.rpartition("@" if program else "/")[2]
             if host not in self._addresses:
                 continue
-            fields = {name: _host_in(str(value)) for name, value in record.fields}
+            fields = {name: _extract_host(str(value)) for name, value in record.fields}
             if record.event == "role" and fields["role"] in MASTER and program:
                 self._leaders[program.group] = host
             is_unit = record.event.startswith(("unit ", "host "))
@@ -112,22 +112,24 @@ class _EntryWriter:
             if story == "refused" and record.event == "unit stopped":
                 yield from self._start_failure_entries(record, program, host)
             if story == "full" and record.event == "hung":
-                yield from self._entries_for(log, "waits-for-space", record, program, host, fields)
+                yield from self._build_entries(
+                    log, "waits-for-space", record, program, host, fields
+                )
             if story == "slow" and record.event == "resumed":
-                yield from self._entries_for(
+                yield from self._build_entries(
                     log, "slow-disk", record, program, host, {"took": "9s"}
                 )
-            yield from self._entries_for(log, event_text, record, program, host, fields)
+            yield from self._build_entries(log, event_text, record, program, host, fields)
 
     def _start_failure_entries(
         self, record: Record, program: PlacedProgram | None, host: str
     ) -> Iterator[Entry]:
         if program is not None and program.system.log is not None:
             log = program.system.log
-            yield from self._entries_for(log, "refuses-file", record, program, host, {})
-            yield from self._entries_for(HOST_LOG, "unit refused", record, program, host, {})
+            yield from self._build_entries(log, "refuses-file", record, program, host, {})
+            yield from self._build_entries(HOST_LOG, "unit refused", record, program, host, {})
 
-    def _entries_for(
+    def _build_entries(
         self,
         log: ProgramLog,
         event_text: str,
@@ -151,8 +153,8 @@ class _EntryWriter:
             yield Entry(at_s, host, record.entity, log, line, values, leader == host)
 
 
-def _host_in(value: str) -> str:
-    """Reduce a process name to its host, as programs name peers; keep a proxy's server as is."""
+def _extract_host(value: str) -> str:
+    """Return the host of a process name. A proxy's ``backend/server`` is returned unchanged."""
     return value if "/" in value else value.rpartition("@")[2]
 
 

@@ -18,7 +18,7 @@ from sengu.experiments.simulation.logs.background import (
     host_lines,
     periodic_times,
 )
-from sengu.experiments.simulation.logs.clients import Failure, Style, failures
+from sengu.experiments.simulation.logs.clients import Failure, Style, find_failed_writes
 from sengu.experiments.simulation.logs.entries import (
     Entry,
     Stories,
@@ -113,7 +113,7 @@ def write_logs(trial: Trial, listener: Listener, directory: Path, layout: LogLay
 
 
 def write_drill(order: TrialConfig, directory: Path, form: Form) -> list[Path]:
-    """Run a trial, and write its logs with the timestamps of last night."""
+    """Run a trial, and write its logs as if it had happened last night."""
     listener = Listener()
     trial = run_trial(order, listener.attach)
     midnight = datetime.now(UTC).replace(hour=0, minute=0, second=0, microsecond=0)
@@ -129,7 +129,7 @@ class _LogGenerator:
         self._trial, self._listener, self._layout = trial, listener, layout
         self._end_s = (trial.end_ns - trial.start_ns) / 1e9 + layout.after_s
         self._entries = build_log_entries(trial, listener, layout.stories)
-        self._failures = [*failures(trial, listener)]
+        self._failures = [*find_failed_writes(trial, listener)]
         self._downtimes = silent_periods(trial, self._entries, self._end_s)
 
     @property
@@ -154,7 +154,7 @@ class _LogGenerator:
         return format_line(entry, self._time(entry.at_s, entry.host), zone)
 
     def _repeated_entries(self) -> Iterator[Entry]:
-        """Yield the status lines that repeat until the process logs something else."""
+        """Yield the periodic status lines that a process repeats between its other log lines."""
         by_process: dict[str, list[Entry]] = defaultdict(list)
         for entry in self._entries:
             if entry.program.name != "host":
@@ -169,14 +169,14 @@ class _LogGenerator:
                     ends_s = min(
                         (start for start, _ in downtimes if start > current.at_s), default=until_s
                     )
-                    hangs = any(start == ends_s for start, _ in self._hang_starts(process))
+                    hangs = any(start == ends_s for start, _ in self._find_hang_starts(process))
                     until_s = until_s if hangs else min(until_s, ends_s)
                     for at_s in periodic_times(
                         _REPEAT_S, "", (start_s + _REPEAT_S / 2, until_s), downtimes
                     ):
                         yield current._replace(at_s=at_s)
 
-    def _hang_starts(self, process: str) -> Iterator[Span]:
+    def _find_hang_starts(self, process: str) -> Iterator[Span]:
         """Yield the start of each hang of a process."""
         for record in self._trial.world.trace.records:
             if record.entity == process and record.event == "hung":

@@ -1,4 +1,4 @@
-"""Log formats: a line as its program, syslog, the journal, Docker or Kubernetes writes it."""
+"""Format log lines for a program's own file, syslog, the journal, Docker or Kubernetes."""
 
 from __future__ import annotations
 
@@ -42,7 +42,7 @@ class LogRecord(NamedTuple):
 
 
 def format_line(entry: Entry, at: datetime, zone: Zone) -> LogRecord:
-    """Format a line of a program's table as the program writes it; ``at`` is UTC."""
+    """Format a log entry as its program would write it; ``at`` is UTC."""
     log, line = entry.program, entry.line
     local = at + timedelta(hours=zone.utc_offset_h)
     milliseconds = f"{at.microsecond // 1000:03d}"

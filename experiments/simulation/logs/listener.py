@@ -33,7 +33,7 @@ class Symptom(NamedTuple):
 
 
 class Listener:
-    """A recorder of the symptoms in a trial, in the order in which they end.
+    """A recorder of the symptoms in a trial, ordered by end time.
 
     ``failing`` holds the `FailingWrites` of applications, and ``notices`` the `Notice` tuples of
     all other programs.
@@ -103,7 +103,7 @@ def _find_failing_writes(instance: Application, kinds: dict[str, str]) -> Failin
 
 
 def _failure_mode(pool: Pool) -> WriteFailure | None:
-    """Return how a pool's writes fail; None if they wait, which no application logs."""
+    """Return how a pool's writes fail, or None if they block, since that is not logged."""
     server = pool.reached_server
     if server is not None:
         return "read-only" if server.read_only else None

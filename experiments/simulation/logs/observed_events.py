@@ -1,4 +1,4 @@
-"""Extend the trace of a trial with what peers notice and what systemd does.
+"""Add the events that peers and systemd would log to the trace of a trial.
 
 Times count from the start of the script.
 """
@@ -227,12 +227,12 @@ def _proxy_events(trial: Trial, trace: Iterable[Record]) -> Iterator[Record]:
 
 
 def _notice_events(trial: Trial, listener: Listener) -> Iterator[Record]:
-    """Yield the messages about conditions that have persisted, and about their end."""
+    """Yield the messages that programs log when a condition persists, and when it clears."""
     lasted: dict[tuple[str, str], list[tuple[Notice, int, int]]] = defaultdict(list)
     for process, notices, start_ns, end_ns in listener.notices:
         for notice in notices:
             spans = lasted[process, notice.record]
-            # A peer that first refused and is now silent has not recovered in between.
+            # A peer that refused connections and now times out has not recovered in between.
             is_continued = spans and spans[-1][2] == start_ns
             spans.append((*spans.pop()[:2], end_ns) if is_continued else (notice, start_ns, end_ns))
     for (process, _), spans in lasted.items():

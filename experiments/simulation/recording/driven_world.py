@@ -1,4 +1,4 @@
-"""A world with its recorder, ready to run to a point in time or from fault to fault.
+"""A world and its recorder, which can be run to a given time or one fault at a time.
 
 Every simulation uses one: a year of a study, a replayed incident, or a trial. `Resettable` restores
 a world between trials, which is faster than building it again.
@@ -33,7 +33,7 @@ only accumulates, and some designs take a century to reach their steady state.
 
 @dataclass(frozen=True)
 class RunOrder:
-    """The parameters of a run.
+    """The parameters of a simulation run.
 
     Every ``life_runs`` consecutive replications form one *service life*: each run continues in the
     world that the previous one left, with its moved masters and latent faults. If ``life_runs`` is
@@ -96,7 +96,7 @@ def build_run(
     driven: bool = False,
     faults: Sequence[RecordedFault] | None = None,
 ) -> DrivenWorld:
-    """Return the world at the start of a run, after the earlier runs of its service life.
+    """Build the world for a run, and simulate any earlier runs of the same service life.
 
     ``driven`` and ``faults`` are passed to `build_world`.
     """

@@ -1,4 +1,4 @@
-"""Record a run for its tables: time by class and stage, and incidents."""
+"""Record a run's incidents, and its time in each service class and outage stage."""
 
 from __future__ import annotations
 
@@ -25,7 +25,7 @@ from sengu.sim.watch import Watch
 
 @dataclass
 class Incident:
-    """The period from a fault in the nominal state until that state is restored."""
+    """An incident: the period from the first fault until the system is nominal again."""
 
     start_ns: int
     cause: str
@@ -58,7 +58,7 @@ class FaultCount(Entity):
 
 
 class RecoveryDebt(Entity):
-    """A meter of the time in which a design has recovered from an outage but lacks redundancy.
+    """A meter of the time between the end of an outage and the return of redundancy.
 
     ``owed`` is true from the end of an outage until the availability class is "good" again.
     """
@@ -93,7 +93,7 @@ def _has_two_masters(store: Store) -> bool:
 
 
 def backend_loads(world: World) -> tuple[BackendLoad, ...]:
-    """Return meters for every instance that others call."""
+    """Return load meters for every backend instance."""
     return tuple(
         _meter_backend(world, instance) for instance in world.instances if instance.callers
     )
@@ -124,7 +124,7 @@ class Recorder:
         self.world = world
         kernel, service = world.kernel, world.service
         self.outage = stage = OutageStage(kernel, service, world.runbooks)
-        self.failovers = FailoverCounter(world, stage.master_replaced)
+        self.failovers = FailoverCounter(world, stage.record_failover)
         self.split_brains = 0
         self.incidents: list[Incident] = []
         self.open: Incident | None = None
@@ -136,7 +136,7 @@ class Recorder:
         self.stages.listen(self._add_stage_time)
         self.names = StateMeter(kernel, "meter/name", lambda: service.names, service.names)
         self.written = StateMeter(
-            kernel, "meter/written", lambda: service.split_written, initial=False
+            kernel, "meter/written", lambda: service.has_split_writes, initial=False
         )
         self.unserved = StateMeter(
             kernel,
@@ -174,7 +174,7 @@ class Recorder:
         self._earlier_controls: dict[str, float] = {}
 
     def start_next_run(self) -> None:
-        """Measure another run from now on, in the same world; the recorder must be closed.
+        """Start recording the next run in the same world; the recorder must be closed.
 
         An incident that is in progress continues as the first one of the new run.
         """
@@ -199,7 +199,7 @@ class Recorder:
             self._begin_incident(previous[-1].cause, previous[-1].target)
 
     def totals(self) -> dict[str, float]:
-        """Return how much each counter has grown in this run."""
+        """Return the increase of each counter during this run."""
         # The count of lost writes can decrease, when an old MySQL master returns with them.
         return {
             name: max(0, count - self._baseline.get(name, 0))

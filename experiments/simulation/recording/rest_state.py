@@ -1,4 +1,4 @@
-"""The quiescent state of a world between incidents, which earlier faults have left behind."""
+"""The quiescent state of a world between incidents, such as which servers are masters."""
 
 from __future__ import annotations
 
@@ -23,7 +23,7 @@ class RestState(NamedTuple):
     details: tuple[str, ...]
 
     def distance_to(self, other: RestState) -> tuple[int, int]:
-        """Return the number of masters, and of details, in which two states differ."""
+        """Count the masters and the other details that differ between two states."""
         return len({*self.masters} ^ {*other.masters}), len({*self.details} ^ {*other.details})
 
 

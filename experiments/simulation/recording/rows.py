@@ -53,7 +53,7 @@ def run_row(point: Point, recorder: Recorder) -> Row:
 
 
 def load_rows(point: Point, recorder: Recorder) -> list[Row]:
-    """Return the rows of ``loads``: the backends of every application that is called, by name."""
+    """Return the rows of ``loads``, one for each backend instance, sorted by name."""
     counters = recorder.totals()
     backends = (load.backend for load in recorder.loads)
     arrived = {backend: counters[f"requests {backend.process.path}"] for backend in backends}

@@ -43,7 +43,7 @@ def load_lane(instance: Application) -> str:
 def upper_lanes(world: World) -> list[Lane]:
     """Return the lanes above the monitors: machines, and the servers of all stores."""
     hosts = [
-        Lane(host_lane(name), "host", _host_reader(world, host))
+        Lane(host_lane(name), "host", _make_host_reader(world, host))
         for name, host in world.hosts.items()
         if name != PUBLIC
     ]
@@ -59,8 +59,8 @@ def lower_lanes(world: World) -> list[Lane]:
         for group in world.applications.values()
         for instance in sorted(group, key=lambda instance: natural_key(instance.process.path))
     ]
-    if world.names is not None and (host := names_host(world)):
-        lanes.append(Lane(NAMES_PREFIX + host, "names", _names_reader(world.names, host)))
+    if world.names is not None and (host := find_templated_host(world)):
+        lanes.append(Lane(NAMES_PREFIX + host, "names", _make_names_reader(world.names, host)))
     for front in reversed(world.fronts.values()):
         lanes += front.lanes
     lanes += [
@@ -74,9 +74,11 @@ def lower_lanes(world: World) -> list[Lane]:
         for instance in instances
         if instance.callers
     ]
-    lanes += [Lane(name_lane(name), "name", partial(_state_of, name)) for name in service.published]
     lanes += [
-        Lane(instance.process.path, "application", _application_reader(world, instance))
+        Lane(name_lane(name), "name", partial(_name_state, name)) for name in service.published
+    ]
+    lanes += [
+        Lane(instance.process.path, "application", _make_application_reader(world, instance))
         for instance in instances
     ]
     return [
@@ -90,7 +92,7 @@ def _split_brain_state(world: World) -> str:
     return "split-brain" if world.service.second == "split-brain" else "none"
 
 
-def names_host(world: World) -> str:
+def find_templated_host(world: World) -> str:
     """Return the first application host whose hosts file is rendered from Consul, or ""."""
     if world.names is None:
         return ""
@@ -98,7 +100,7 @@ def names_host(world: World) -> str:
     return next((host for host in hosts if host in world.names.templates), "")
 
 
-def _host_reader(world: World, host: Host) -> Callable[[], str]:
+def _make_host_reader(world: World, host: Host) -> Callable[[], str]:
     others = [name for name in world.hosts if name not in (host.name, PUBLIC)]
     routes = [world.network.route(host.name, other) for other in others]
 
@@ -115,8 +117,8 @@ def _host_reader(world: World, host: Host) -> Callable[[], str]:
     return condition
 
 
-def _names_reader(names: Names, host: str) -> Callable[[], str]:
-    """Return a reader for whether dnsmasq runs and the hosts file matches Consul's catalogue."""
+def _make_names_reader(names: Names, host: str) -> Callable[[], str]:
+    """Return a function that reports whether dnsmasq is running and the hosts file is current."""
     template, dnsmasq, file = names.templates[host], names.dnsmasqs[host], names.files[host]
 
     def condition() -> str:
@@ -134,7 +136,7 @@ def _script_state(script: Script) -> str:
 
 
 def _load_state(instance: Application) -> str:
-    """Classify the share of its callers' requests that an instance receives."""
+    """Classify an instance's share of the incoming requests."""
     if instance.overloaded:
         return "overloaded"
     if not instance.load_per_s:
@@ -143,7 +145,7 @@ def _load_state(instance: Application) -> str:
     return "all" if instance.load_per_s > 0.999 * offered_per_s else "some"
 
 
-def _application_reader(world: World, instance: Application) -> Callable[[], str]:
+def _make_application_reader(world: World, instance: Application) -> Callable[[], str]:
     down_below = world.service.design.applications[instance.name].down_below
 
     def condition() -> str:
@@ -161,5 +163,5 @@ def _application_reader(world: World, instance: Application) -> Callable[[], str
     return condition
 
 
-def _state_of(published: PublishedName) -> str:
+def _name_state(published: PublishedName) -> str:
     return published.state

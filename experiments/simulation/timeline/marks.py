@@ -9,10 +9,10 @@ from typing import Final, NamedTuple
 from sengu.experiments.simulation.timeline.lanes import (
     CLASS_LANE,
     NAMES_PREFIX,
+    find_templated_host,
     host_lane,
     load_lane,
     name_lane,
-    names_host,
 )
 from sengu.experiments.simulation.world.world import World
 from sengu.models.assembly.faults.targets import TargetNames
@@ -40,9 +40,9 @@ class LaneMap:
     consul: str = "consul"
 
     @classmethod
-    def in_world(cls, world: World) -> LaneMap:
+    def from_world(cls, world: World) -> LaneMap:
         """Build the mapping for a world."""
-        host = names_host(world)
+        host = find_templated_host(world)
         return cls(
             targets=world.targets.names,
             of_checks=_check_lanes(world),
@@ -58,7 +58,7 @@ class LaneMap:
         """Return whether a fault's target has its own lane. A link uses the lane of a host."""
         return target in self.targets.processes or target in self.targets.site_of
 
-    def of_target(self, target: str) -> str:
+    def find_lane(self, target: str) -> str:
         """Return the lane that shows a fault's target; a site or link uses its first host."""
         if target in self.targets.processes:
             return target
@@ -100,7 +100,7 @@ class MarkedEvent(NamedTuple):
 def collect_marks(
     records: Iterable[Record], lanes: Collection[str], places: LaneMap
 ) -> list[MarkedEvent]:
-    """Return the marks of a trace that fall on one of the ``lanes``."""
+    """Return the marks for the trace records that belong to one of the ``lanes``."""
     marks = []
     for record in records:
         fields = dict(record.fields)
@@ -134,7 +134,7 @@ def _mark_fault(record: Record, fields: Fields, places: LaneMap) -> Place:
         # The lane belongs to one end of the link, so the label must name the link.
         subject = kind if places.has_lane(target) else f"{kind} {target}"
         label = f"{subject} begins" if begins else f"{subject} ends"
-    return places.of_target(target), label
+    return places.find_lane(target), label
 
 
 def _mark_check_status(record: Record, fields: Fields, places: LaneMap) -> Place:

@@ -33,7 +33,7 @@ class Row(NamedTuple):
     end_ns: int
 
 
-def rows_between(collector: Collector, start_ns: int, end_ns: int) -> dict[str, list[Row]]:
+def clip_rows(collector: Collector, start_ns: int, end_ns: int) -> dict[str, list[Row]]:
     """Return the bars of each lane, clipped to a time range, with the lanes in drawing order."""
     return {
         lane: [
@@ -93,7 +93,7 @@ def _drop_duplicate_hosts(
 
 
 def _is_only_partitioned(rows: Sequence[Row]) -> bool:
-    """Return whether a lane is a host whose only trouble is a partition from some other hosts."""
+    """Return whether a lane is a host that is healthy apart from a partial partition."""
     return all(row.kind == "host" and row.state in ("up", "cut") for row in rows)
 
 

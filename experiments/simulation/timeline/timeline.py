@@ -13,8 +13,8 @@ from sengu.experiments.simulation.timeline.collector import Collector
 from sengu.experiments.simulation.timeline.lanes import CLASS_LANE, SPLIT_BRAIN_LANE
 from sengu.experiments.simulation.timeline.marks import LaneMap, MarkedEvent, collect_marks
 from sengu.experiments.simulation.timeline.selection import (
+    clip_rows,
     merge_identical_lanes,
-    rows_between,
     select_rows,
 )
 from sengu.experiments.simulation.trials.still_failing import still_failing
@@ -52,13 +52,13 @@ def trial_timeline(order: TrialConfig) -> tuple[Trial, Timeline]:
     after_ns = max(last_ns - trial.fault_ns, 10 * NS_PER_S)
     start_ns = max(trial.start_ns, trial.fault_ns - after_ns // 20)
     end_ns = min(trial.end_ns, trial.fault_ns + round(1.06 * after_ns))
-    last_marks = _last_marks(collector, start_ns)
+    last_marks = _build_final_marks(collector, start_ns)
     if last_marks or trial.world.service.second == "split-brain":
         end_ns = trial.end_ns
     return trial, build_timeline(collector, start_ns, end_ns, trial.start_ns, last_marks)
 
 
-def _last_marks(collector: Collector, start_ns: int) -> list[MarkedEvent]:
+def _build_final_marks(collector: Collector, start_ns: int) -> list[MarkedEvent]:
     """Return marks for everything that is still failing at the end of a trial.
 
     Each mark is placed where the last state of its lane begins.
@@ -87,13 +87,13 @@ def build_timeline(
     origin_ns: int,
     more_marks: Sequence[MarkedEvent] = (),
 ) -> Timeline:
-    """Return the timeline that a closed collector recorded between two kernel times."""
+    """Build the timeline between two simulated times from a closed collector."""
     import pandas as pd
 
     world = collector.world
     records = [record for record in world.trace.records if start_ns <= record.time_ns <= end_ns]
-    all_rows = rows_between(collector, start_ns, end_ns)
-    own_marks = [*collect_marks(records, collector.lanes, LaneMap.in_world(world)), *more_marks]
+    all_rows = clip_rows(collector, start_ns, end_ns)
+    own_marks = [*collect_marks(records, collector.lanes, LaneMap.from_world(world)), *more_marks]
     all_rows, marks = merge_identical_lanes(all_rows, own_marks, world.applications)
     rows = select_rows(all_rows, collector.groups, {mark.lane for mark in marks})
     lanes = {row.lane for row in rows}

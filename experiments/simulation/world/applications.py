@@ -41,7 +41,7 @@ def connect(
     stores: Mapping[str, Store],
     directory: Directory,
 ) -> None:
-    """Give every instance its steady-state connections and calls."""
+    """Connect every instance to its data stores and to the applications that it calls."""
     for name in sorted(applications):
         for instance in applications[name]:
             _connect_stores(ground, instance, stores, directory)

@@ -66,7 +66,7 @@ def build_world(
     fault sources fire only on request. Everything is built in a fixed order, by name, so the order
     of entries in a file has no effect. Raises ValueError for an unknown target.
     """
-    managed = _stores_started_by_manager(design)
+    managed = _find_managed_stores(design)
     ground = Infrastructure.from_design(kernel, design, traced=traced, started_by_manager=managed)
     kinds = {name: kind for kind in STORES for name in design.stores_in(kind.block)}
     stores = {name: kind.build(ground, name) for name, kind in kinds.items()}
@@ -113,7 +113,7 @@ def build_world(
     return _settle(world)
 
 
-def _stores_started_by_manager(design: DesignSpec) -> frozenset[str]:
+def _find_managed_stores(design: DesignSpec) -> frozenset[str]:
     """Return the data stores whose servers are started only by their manager."""
     blocks = (getattr(design, kind.block) for kind in MANAGERS if kind.starts_servers)
     return frozenset(name for block in blocks for name in block)
@@ -128,12 +128,12 @@ def _start_managers(
         manager.store.name: manager
         for kind in MANAGERS
         if getattr(design, kind.block)
-        for manager in kind.start(ground, _stores_of_block(design, kind.of, stores), clusters)
+        for manager in kind.start(ground, _select_stores(design, kind.of, stores), clusters)
     }
     return {name: started.get(name) or ManagerOf(ground, store) for name, store in stores.items()}
 
 
-def _stores_of_block(
+def _select_stores(
     design: DesignSpec, block: str, stores: Mapping[str, Store]
 ) -> Mapping[str, Store]:
     """Return the stores of a design block, or all stores if ``block`` is empty."""
@@ -154,7 +154,7 @@ def _start_runbook_users(
 
 
 def _build_directory(ground: Infrastructure, context: BuildContext) -> Directory:
-    """Start the name service, proxies and virtual IPs, and return the directory of them."""
+    """Start the name service, proxies and virtual IPs, and return their `Directory`."""
     names = _build_names(ground, context.clusters.get("consul"))
     stores = sorted(context.stores.items())
     static_addresses = {name: StaticAddress(ground.kernel, store) for name, store in stores}

@@ -23,7 +23,7 @@ if TYPE_CHECKING:
     from sengu.experiments.simulation.world.world import World
 
 LOCALHOST: Final = "localhost"
-CONNECT: Final = Command("connect", lambda subject: True, "`True`; it accepts TCP connections")
+CONNECT: Final = Command("connect", lambda subject: True, "`True` if it accepts TCP connections")
 """A command that every program accepts, even a hung one."""
 
 
@@ -123,12 +123,12 @@ def _host_callees(world: World) -> Iterator[tuple[str, Callee]]:
         dig = None
         if consul is not None:
             dig = consul.name_servers.get(name) or partial(consul.dns.answer, from_host=name)
-        addresses = _addresses_on(name, world.fronts.get("address"))
+        addresses = _assignable_addresses(name, world.fronts.get("address"))
         subject = HostContext(host, world.processes, world.stores, written, dig, addresses)
         yield name, Callee(host, None, HOSTS, subject, lambda: True)
 
 
-def _addresses_on(host: str, front: Front | None) -> dict[str, MovedAddress]:
+def _assignable_addresses(host: str, front: Front | None) -> dict[str, MovedAddress]:
     """Return the virtual IPs that scripts may assign to a host."""
     addresses = front if isinstance(front, Addresses) else {}
     return {
@@ -163,7 +163,7 @@ def _check_login(server: Server) -> None:
 
 
 def _program_callees(world: World) -> Iterator[tuple[str, Callee]]:
-    """Yield each process with only the ``connect`` command, then again with its own commands."""
+    """Yield a callee for each process: first a generic one, then one with its own commands."""
     for path, process in world.processes.items():
         yield path, Callee.program(process, (), None)
     for program in world.instances:

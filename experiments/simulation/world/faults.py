@@ -90,7 +90,7 @@ def _duration(spec: FaultSpec, design: DesignSpec, target: str) -> Distribution 
 
 
 def _min_effective_ns(spec: FaultSpec, design: DesignSpec) -> int:
-    """Return the shortest duration at which a fault can have any effect, ns."""
+    """Return the shortest duration at which a fault can have any effect, in ns."""
     if spec.felt_from is None or design.scripts:
         return 0
     return min(spec.felt_from, shortest_timeout_ns(design) or spec.felt_from)
@@ -186,7 +186,7 @@ def first_store(design: DesignSpec) -> str:
 
 
 def stores_never_killed(design: DesignSpec, profile: ProfileSpec) -> list[System]:
-    """Return the kinds of data stores that the profile never kills, if it kills any program."""
+    """Return the kinds of data store that no ``kill`` fault targets; empty without such faults."""
     kills = [spec for spec in profile.faults.values() if spec.fault == "kill"]
     killed = {name for spec in kills for name in targets_of(spec, design)}
     stores = (system for system in SYSTEMS if system.stores_data) if kills else ()
@@ -200,7 +200,7 @@ def stores_never_killed(design: DesignSpec, profile: ProfileSpec) -> list[System
 def unsupervised_kill_targets(
     design: DesignSpec, profile: ProfileSpec, processes: Mapping[str, Process]
 ) -> dict[str, list[str]]:
-    """Return, by cause, the processes that stay down after a kill as they have no supervisor."""
+    """Return, for each cause, the unsupervised processes that would stay down after a kill."""
     by_cause = {}
     for cause, spec in sorted(profile.faults.items()):
         names = targets_of(spec, design) if spec.fault == "kill" else ()

@@ -33,7 +33,7 @@ class HostContext(NamedTuple):
         if name not in self.addresses:
             known = ", ".join(self.addresses) or "none"
             raise ValueError(
-                f"{self.host.name} cannot hold the address '{name}'; it can hold: {known}"
+                f"{self.host.name} cannot take the address '{name}'; allowed addresses: {known}"
             )
         return self.addresses[name]
 
@@ -44,7 +44,7 @@ class HostContext(NamedTuple):
         if process is None:
             paths = [other.path for other in self.processes.values() if other.host is self.host]
             known = ", ".join(sorted(path.partition("@")[0] for path in paths))
-            raise ValueError(f"{self.host.name} has no unit '{program}'; it has {known}")
+            raise ValueError(f"{self.host.name} has no unit '{program}'; its units are {known}")
         return process
 
 
@@ -67,7 +67,7 @@ def _restart(context: HostContext, unit: str) -> None:
     _start(context, unit)
 
 
-def _dig(context: HostContext, name: str) -> tuple[str, ...]:
+def _run_dig(context: HostContext, name: str) -> tuple[str, ...]:
     if context.dig is None:
         raise ValueError("this design has no DNS, because it has no consul block")
     answer = context.dig(name)
@@ -97,13 +97,13 @@ def _send_arp(context: HostContext, name: str) -> None:
 HOSTS: Final = (
     Command("ping", lambda context: True, "`True`"),
     Command("systemctl is-active <unit>", _is_active, '`"active"` or `"inactive"`'),
-    Command("systemctl start <unit>", _start, "`None`; it starts", acts=True),
-    Command("systemctl stop <unit>", _stop, "`None`; it stops cleanly", acts=True),
-    Command("systemctl restart <unit>", _restart, "`None`; it stops and starts", acts=True),
+    Command("systemctl start <unit>", _start, "`None`; the unit starts", acts=True),
+    Command("systemctl stop <unit>", _stop, "`None`; the unit stops cleanly", acts=True),
+    Command("systemctl restart <unit>", _restart, "`None`; the unit restarts", acts=True),
     Command(
         "ip address add <address>",
         lambda context, name: context.address(name).set(True),
-        "`None`; the host has the address; `arping` announces it to clients",
+        "`None`; the address is added to the host; use `arping` to announce it to clients",
         acts=True,
     ),
     Command(
@@ -112,8 +112,15 @@ HOSTS: Final = (
         "`None`",
         acts=True,
     ),
-    Command("arping -A <address>", _send_arp, "`None`; clients send to this host", acts=True),
-    Command("dig +short <name>", _dig, "the hosts of a name in Consul, as a tuple"),
+    Command(
+        "arping -A <address>",
+        _send_arp,
+        "`None`; clients now send their packets to this host",
+        acts=True,
+    ),
+    Command(
+        "dig +short <name>", _run_dig, "a tuple of the hosts that the name resolves to in Consul"
+    ),
     Command(
         "write-hosts <store> <host>",
         _write_hosts,

@@ -55,8 +55,8 @@ def reboot_commands(design: DesignSpec, host: str) -> tuple[str, ...]:
     )
 
 
-def restarted_together(design: DesignSpec, process: str) -> tuple[str, ...]:
-    """Return the processes that one upgrade restarts: all that the package has on that host."""
+def find_package_processes(design: DesignSpec, process: str) -> tuple[str, ...]:
+    """Return the processes on a host that are restarted when their package is upgraded."""
     host = process.partition("@")[2]
     programs = [program for program in design.programs() if program.host == host]
     system = next(program.system for program in programs if f"{program.process}@{host}" == process)
@@ -72,7 +72,7 @@ def upgrade_commands(design: DesignSpec, process: str) -> Iterator[str]:
     system, packages = systems[name], _packages(design, process)
     runner = next((other.process for other in systems.values() if other.runs == name), "")
     unit = runner or _unit(system, name)
-    several = len(restarted_together(design, process)) > 1
+    several = len(find_package_processes(design, process)) > 1
     install = f"apt-get install --only-upgrade {' '.join(packages)}"
     if system.upgrade == "stop":
         yield f"ssh {host} 'apt-get update && {install} --download-only'"

@@ -63,7 +63,7 @@ class StoreKind(NamedTuple):
 
 
 class ManagerKind(NamedTuple):
-    """A kind of failover manager. A store without one is failed over by operators.
+    """A kind of failover manager. Operators fail over any store that has none.
 
     ``start`` yields one manager per store; several may share one program. ``of`` names the block of
     the stores that it can manage, or is empty for all. If ``starts_servers`` is true, only this

@@ -90,7 +90,7 @@ class Directory:
         proxy: RoutingProxy = proxies.near(store.name, process.host.name)
         return proxy
 
-    def name_of(self, target: str, resolver: str, lookup: str | None) -> str:
+    def lookup_name(self, target: str, resolver: str, lookup: str | None) -> str:
         """Return the name under which a store or an application is looked up."""
         if lookup is not None:
             return lookup
@@ -103,10 +103,12 @@ class Directory:
     def master_name(self, store: str, use: StoreUseSpec) -> str:
         """Return the name that an instance looks up to find the master of a store."""
         return (
-            store if use.resolver == "endpoint" else self.name_of(store, use.resolver, use.lookup)
+            store
+            if use.resolver == "endpoint"
+            else self.lookup_name(store, use.resolver, use.lookup)
         )
 
-    def look_up(
+    def make_lookup(
         self, resolver: str, name: str, process: Process, runtime: Runtime = "libc"
     ) -> Callable[[], Answer]:
         """Return a function that resolves ``name`` for a process, using its runtime's cache."""
@@ -137,7 +139,7 @@ class Directory:
     def resolver(
         self, store: Store, use: StoreUseSpec, process: Process
     ) -> Callable[[], Resolution]:
-        """Return the function by which an instance finds the master of a store."""
+        """Return a function that finds the master of a store for an instance."""
         if use.resolver in get_args(VipProvider):
             return self._virtual_ip_resolver(store, use, process, use.haproxy)
         if use.haproxy is not None:
@@ -157,11 +159,11 @@ class Directory:
         if use.resolver == "first-host":
             return partial(_resolve_first_host, store, use, End(process, self.network))
         name = self.master_name(store.name, use)
-        look_up = self.look_up(use.resolver, name, process, use.runtime)
-        virtual_ip = self._moving_endpoint(store, use)
+        lookup = self.make_lookup(use.resolver, name, process, use.runtime)
+        virtual_ip = self._floating_endpoint(store, use)
 
         def resolve_name() -> Resolution:
-            answer = look_up()
+            answer = lookup()
             servers: list[Server] = []
             shares = []
             for address, share in zip(answer.hosts, answer.shares, strict=True):
@@ -177,13 +179,13 @@ class Directory:
         return resolve_name
 
     def _resolve_static_slots(self, store: Store, process: Process) -> Resolution:
-        """Resolve to the initial master until it has become a replica and replies with MOVED."""
+        """Resolve to the initial master until it is demoted and starts to reply with MOVED."""
         initial, host = self.written[store.name].read(process.host.name), process.host.name
         moved = not initial.is_master and End(process, self.network).receives_from(initial.process)
         return self.managers[store.name].ask(host) if moved else Resolution((initial,))
 
-    def _moving_endpoint(self, store: Store, use: StoreUseSpec) -> Address | None:
-        """Return the endpoint of a store if clients connect through its moving address."""
+    def _floating_endpoint(self, store: Store, use: StoreUseSpec) -> Address | None:
+        """Return the endpoint of a store if clients connect through its floating address."""
         if use.resolver != "endpoint":
             return None
         endpoint = self.endpoints[store.name]
@@ -213,7 +215,7 @@ class Directory:
     def replicas(
         self, store: Store, use: StoreUseSpec, process: Process
     ) -> Callable[[], Resolution]:
-        """Return the function by which an instance finds servers to read from."""
+        """Return a function that finds the servers that an instance can read from."""
         listen = use.reads.haproxy if use.reads is not None else None
         if listen is not None:
             if use.resolver in get_args(VipProvider) and self._listens_on_all_holders(
@@ -238,7 +240,7 @@ class Directory:
     def _virtual_ip_resolver(
         self, store: Store, use: StoreUseSpec, process: Process, listen: str | None
     ) -> Callable[[], Resolution]:
-        """Return the function by which an instance connects to the holder of a virtual IP.
+        """Return a function that resolves a virtual IP to the server behind it.
 
         ``listen`` is the HAProxy section that accepts the connection on that host, if any.
         """
@@ -269,7 +271,7 @@ class Directory:
     def initial_connections(
         self, store: Store, use: StoreUseSpec, process: Process
     ) -> list[tuple[Server, Relay | None, Address | None]]:
-        """Return the initial connections of an instance, each as server, proxy and virtual IP.
+        """Return the initial connections of an instance, as (server, proxy, virtual IP).
 
         They go to the initial master, or to all healthy servers of a proxy if several accept
         writes.
@@ -286,7 +288,7 @@ class Directory:
         self, store: Store, use: StoreUseSpec, process: Process
     ) -> tuple[Relay | None, Address | None]:
         """Return the proxy and the virtual IP of the connection to the initial master."""
-        host, address = process.host.name, self._moving_endpoint(store, use)
+        host, address = process.host.name, self._floating_endpoint(store, use)
         if use.resolver in get_args(VipProvider):
             virtual_ip = self.address(use)
             host, address = virtual_ip.first.host, virtual_ip.arp_entry_of(host)
@@ -301,15 +303,15 @@ class Directory:
     def backends(
         self, callee: str, call: CallSpec, process: Process
     ) -> Callable[[], tuple[BackendShare, ...]]:
-        """Return the function by which a process finds the instances of another application."""
+        """Return a function that finds the instances of a called application."""
         if call.resolver in get_args(VipProvider):
             return self._virtual_ip_backends(callee, call, process)
         if call.haproxy is not None:
             return backend_resolver(
                 self.proxies.near(call.haproxy, process.host.name), self.applications[callee]
             )
-        name = self.name_of(callee, call.resolver, call.lookup)
-        answer = self.look_up(call.resolver, name, process, call.runtime)
+        name = self.lookup_name(callee, call.resolver, call.lookup)
+        answer = self.make_lookup(call.resolver, name, process, call.runtime)
         by_host = {instance.process.host.name: instance for instance in self.applications[callee]}
 
         def resolve() -> tuple[BackendShare, ...]:
@@ -326,7 +328,7 @@ class Directory:
     def _virtual_ip_backends(
         self, callee: str, call: CallSpec, process: Process
     ) -> Callable[[], tuple[BackendShare, ...]]:
-        """Return the function that finds backends through a virtual IP, with or without HAProxy."""
+        """Return a function that finds backends through a virtual IP, with or without HAProxy."""
         entry = self.address(call).arp_entry_of(process.host.name)
         instances = self.applications[callee]
         resolvers = {
@@ -360,7 +362,7 @@ def _resolve_first_host(store: Store, use: StoreUseSpec, client: End) -> Resolut
 
 
 def _reachable_masters(store: Store, client: End) -> tuple[Server, ...]:
-    """Return the masters; of several that replicate the same writes, the first reachable one."""
+    """Return the masters, or only the first reachable one if they replicate the same writes."""
     masters: list[Server] = []
     for master in store.accepting:
         peers = store.co_writers(master)
@@ -398,7 +400,7 @@ class PublishedName(Entity):
 
     @computed
     def state(self) -> NameState:
-        """Whether the name has no address, several, that of a writable master, or another one."""
+        """The result of resolving the name: "empty", "double", "right" or "wrong"."""
         lookups = (lookup for client, lookup in self.seen_by if client.process.running)
         hosts = next(lookups, self.seen_by[0][1])().hosts
         if not hosts:
@@ -427,7 +429,7 @@ def published_names(
                 dns_name = directory.master_name(store, use)
                 if use.resolver == "system" and design.has_hosts_entry(dns_name):
                     continue  # nothing publishes a hand-written entry
-                lookup = directory.look_up(use.resolver, dns_name, instance.process)
+                lookup = directory.make_lookup(use.resolver, dns_name, instance.process)
                 clients.setdefault(dns_name, []).append((instance, lookup))
                 store_of[dns_name] = stores[store]
     return tuple(

@@ -93,7 +93,9 @@ def start_operators(
             written = world.directory.written[name]
             addresses = world.fronts.get("vip_manager") if name in ground.design.patroni else None
             is_misrouted = partial(find_stale_daemons, addresses, runbook.store)
-            add_stuck_client_alert(on_call, _pools_of(world, name), runbook, written, is_misrouted)
+            add_stuck_client_alert(
+                on_call, _store_pools(world, name), runbook, written, is_misrouted
+            )
     for name, runbook in sorted(runbooks.items()):
         if on_call is not None:
             if name in spec.promote_by_hand:
@@ -106,7 +108,7 @@ def start_operators(
             world.swaps[name] = PlannedSwaps(
                 spec.swaps,
                 runbook,
-                _pools_of(world, name),
+                _store_pools(world, name),
                 crew,
                 _add_operator(world, f"swaps/{name}"),
                 partial(_is_master_published, world, name),
@@ -122,7 +124,7 @@ def switch_over(world: World, name: str, fenced: bool) -> None:
             f"switchovers/{name}",
             failover_time or _SCRIPTED_SWITCHOVER,
             world.runbooks[name],
-            _pools_of(world, name),
+            _store_pools(world, name),
             _add_operator(world, f"switchovers/{name}"),
             partial(_is_master_published, world, name),
         )
@@ -144,7 +146,7 @@ def _add_operator(world: World, name: str) -> Operator:
     return operator
 
 
-def _pools_of(world: World, store: str) -> tuple[Pool, ...]:
+def _store_pools(world: World, store: str) -> tuple[Pool, ...]:
     return tuple(
         pool for instance in world.instances for pool in instance.pools if pool.store == store
     )

@@ -43,7 +43,8 @@ STAGE_PRECEDENCE: Final[tuple[Stage, ...]] = (
 )
 """The stages, from the furthest from recovery to the nearest.
 
-They wait, in this order, for operators, the end of a fault, programs and clients.
+Stages that wait for an operator come first, then those that wait for the end of a fault, for a
+program, and for clients.
 """
 
 
@@ -166,7 +167,7 @@ class OutageStage(Entity):
                 yield from self._instance_blockers(backend, visited)
 
     def _hop_stage(self, sender: Process, receiver: Process) -> Stage | None:
-        """Return the stage that keeps ``receiver`` from answering, or None if it answers."""
+        """Return the outage stage that explains why ``receiver`` does not respond, or None."""
         route = self.service.network.route(sender.host.name, receiver.host.name)
         if not receiver.running:
             return "backend"
@@ -206,7 +207,7 @@ class OutageStage(Entity):
 
     # False alarms ----------------------------------------------------------------------------
 
-    def master_replaced(self, store: Store, served: Server | None) -> None:
+    def record_failover(self, store: Store, served: Server | None) -> None:
         """Record a failover. ``served`` is the old master if it was still able to serve."""
         others = tuple(alarm for alarm in self.false_alarms if alarm.store != store.name)
         fresh = () if served is None else (FalseAlarm(store.name, served),)

@@ -29,7 +29,7 @@ matches the measured rounds (tests/fidelity/data/planned-real).
 
 
 def maintenance_for(targets: tuple[str, ...], lasts: Distribution | None) -> Work:
-    """Return the work for these targets: a reboot for hosts, an upgrade for processes."""
+    """Return the maintenance for these targets: a reboot for hosts, an upgrade for processes."""
     if any("@" in target for target in targets):
         return Work("down", targets, lasts or UNPACK_TIME)
     return Work("reboot", targets, lasts)
@@ -60,7 +60,7 @@ def is_independent(fault: RecordedFault, profile: ProfileSpec) -> bool:
 
 
 class PatchDays:
-    """The schedule of one kind of work. A date is skipped if the previous round is unfinished."""
+    """A maintenance schedule. A window is skipped if the previous round is unfinished."""
 
     def __init__(
         self,
@@ -88,7 +88,7 @@ class PatchDays:
             self.round.begin()
 
     def _targets(self) -> tuple[str, ...]:
-        """Return the targets of the current date."""
+        """Return the targets of the current maintenance window."""
         if self.recorded is None:
             return self.work.targets
         window = range(self.world.kernel.now, self.world.kernel.now + self.spec.every)

@@ -21,7 +21,7 @@ _AWAIT_ADDRESS: Final = "ssh {} ip -br -4 address   # until it has the moving ad
 
 
 def move_leader(world: World, target: str, remaining: Sequence[str]) -> Iterator[str]:
-    """Move etcd leadership off a member that is about to stop, preferably to a maintained one.
+    """Move etcd leadership off a member that is about to stop, preferably to an updated one.
 
     The leader at maintenance time is not known in advance, so the command is issued for every
     member.
@@ -79,8 +79,8 @@ class ManualAddressMoves:
         running = (instance for instance in self._vrrp_instances if instance.process.running)
         return all(instance.role != "BACKUP" or instance.leaders for instance in running)
 
-    def waiting(self) -> list[str]:
-        """Return the stores whose master must move back before every keepalived can run again."""
+    def waiting_stores(self) -> list[str]:
+        """Return the stores whose master must move back before their keepalived is restarted."""
         return sorted({store for store, _ in self._stopped.values()})
 
     def follow(self, store: str, old: Server, successor: Server) -> Iterator[None]:
@@ -88,7 +88,7 @@ class ManualAddressMoves:
 
         The address may move first, to a read-only replica that is still being promoted.
         """
-        instances, servers = self._instances_of(store), self.world.stores[store]
+        instances, servers = self._find_store_instances(store), self.world.stores[store]
         by_host, runbook = (
             {instance.host: instance for instance in instances},
             self.world.runbooks[store],
@@ -126,7 +126,7 @@ class ManualAddressMoves:
         for instance in [*self._stopped]:
             self._start(instance)
 
-    def _instances_of(self, store: str) -> list[VrrpInstance]:
+    def _find_store_instances(self, store: str) -> list[VrrpInstance]:
         """Return the instances that can hold an address by which clients reach a store directly."""
         uses = (pool.spec for pool in self.world.service.pools.get(store, ()))
         if not any(use.resolver == "keepalived" and use.haproxy is None for use in uses):

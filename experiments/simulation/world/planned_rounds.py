@@ -12,8 +12,8 @@ from typing import TYPE_CHECKING, Any, Final, Literal, NamedTuple
 
 from sengu.experiments.simulation.world.host_work import (
     downgrade_command,
+    find_package_processes,
     reboot_commands,
-    restarted_together,
     upgrade_commands,
 )
 from sengu.experiments.simulation.world.planned_moves import (
@@ -72,7 +72,7 @@ class RolloutPolicy(NamedTuple):
     own: tuple[tuple[str, SwitchoverMode], ...] = ()
     paused: bool = False
 
-    def mode_of(self, store: str) -> SwitchoverMode:
+    def switchover_mode(self, store: str) -> SwitchoverMode:
         """Return the switchover mode of a store."""
         return dict(self.own).get(store, self.hands_over)
 
@@ -88,7 +88,7 @@ if the program never stops.
 
 
 class Work(NamedTuple):
-    """The maintenance that is done on each target.
+    """The maintenance operation that is performed on each target.
 
     ``lasts`` is the downtime of a host (None for its boot time) or the time to unpack a new
     version. ``leader`` is the host of the Consul leader at the start, if that is needed.
@@ -126,10 +126,10 @@ class Round:
     """
 
     def __init__(
-        self, world: World, work: Work, manner: RolloutPolicy, cause: str = SCRIPT
+        self, world: World, work: Work, policy: RolloutPolicy, cause: str = SCRIPT
     ) -> None:
         """Prepare a round whose consequences are attributed to ``cause``."""
-        self.world, self.work, self.manner, self.cause = world, work, manner, cause
+        self.world, self.work, self.policy, self.cause = world, work, policy, cause
         self.steps: list[Step] = []
         self.over = self.given_up = False
         self.ended_ns = 0
@@ -144,29 +144,33 @@ class Round:
     # Step by step ------------------------------------------------------------------------------
 
     def _run(self) -> _Activity:
-        """Run the round. Everything that happens until its end is attributed to it."""
+        """Run the round, attributing all downtime to it until it ends."""
         board, no_effect = self.world.board, Effect(lambda: None, lambda: None)
         round_fault = board.begin(self.cause, "planned-work", self.work.kind, no_effect)
-        remaining = sorted(self.work.targets, key=lambda name: (not self.masters_on(name), name))
+        remaining = sorted(
+            self.work.targets, key=lambda name: (not self.find_affected_masters(name), name)
+        )
         yield from self._pause(True)
         while remaining and not self.given_up:
             target = (
-                remaining[0] if self.manner.masters_first else self._least_disruptive(remaining)
+                remaining[0]
+                if self.policy.masters_first
+                else self._pick_least_disruptive(remaining)
             )
             together = self._step_targets(target)
             remaining = [name for name in remaining if name not in together]
-            for name in self.masters_on(target):
+            for name in self.find_affected_masters(target):
                 yield from self._hand_over(name, target)
             if not self.given_up:
                 yield from self._maintain(target, remaining)
-            for name in self.addresses.waiting():
+            for name in self.addresses.waiting_stores():
                 yield from self._hand_over(name, target)
         self.addresses.start_all()
         yield from self._pause(False)
         board.end(round_fault)
         self.over, self.ended_ns = True, self.world.kernel.now
 
-    def _least_disruptive(self, remaining: Sequence[str]) -> str:
+    def _pick_least_disruptive(self, remaining: Sequence[str]) -> str:
         """Return the least disruptive target. Leaders go last, so that each moves only once.
 
         Agents that run on every host follow their servers, as in Consul's upgrade guide.
@@ -177,7 +181,7 @@ class Round:
             remaining,
             key=lambda name: (
                 name in agents,
-                len(self.masters_on(name)),
+                len(self.find_affected_masters(name)),
                 self._count_roles(name),
                 name,
             ),
@@ -197,20 +201,20 @@ class Round:
         )
 
     def _step_targets(self, target: str) -> tuple[str, ...]:
-        """Return the targets of one step: a host, or all processes of a package on it."""
+        """Return the targets of one step: a host, or all its processes from the same package."""
         if self.work.kind == "reboot":
             return (target,)
-        return restarted_together(self.world.service.design, target)
+        return find_package_processes(self.world.service.design, target)
 
     def _pause(self, paused: bool) -> _Activity:
         """Put the managers into maintenance mode, or take them out of it."""
-        for name, manager in sorted(self.world.managers.items() if self.manner.paused else ()):
+        for name, manager in sorted(self.world.managers.items() if self.policy.paused else ()):
             if typed := manager.pause(paused):
                 self._add_step("pause" if paused else "resume", name, (), typed)
                 yield from self._wait(name)
 
     def _hand_over(self, name: str, target: str) -> _Activity:
-        runbook, mode = self.world.runbooks[name], self.manner.mode_of(name)
+        runbook, mode = self.world.runbooks[name], self.policy.switchover_mode(name)
         candidate = runbook.candidate()
         if self.given_up or candidate is None or mode == "no" or len(runbook.store.accepting) != 1:
             return
@@ -242,14 +246,16 @@ class Round:
                 else upgrade_commands(design, target)
             )
         ]
-        if not self.manner.masters_first:
+        if not self.policy.masters_first:
             typed = [
                 *move_leader(self.world, target, remaining),
                 *typed,
                 *preemption_commands(self.world, target),
             ]
         together = self._step_targets(target)
-        self._add_step(kind, " and ".join(together), self.masters_on(target), tuple(typed))
+        self._add_step(
+            kind, " and ".join(together), self.find_affected_masters(target), tuple(typed)
+        )
         if kind != "reboot":
             self.steps[-1] = self.steps[-1]._replace(back=downgrade_command(design, target))
         effects = {name: effect_of(self.cause, kind, name, self.world.targets) for name in together}
@@ -277,7 +283,7 @@ class Round:
     # Between two steps -------------------------------------------------------------------------
 
     def _wait(self, target: str) -> _Activity:
-        """Wait until the next step may start, and add the commands typed meanwhile to the step."""
+        """Wait until the next step may start, and record any commands issued in the meantime."""
         yield from self._poll(target)
         typed = (runbook.take_commands() for _, runbook in sorted(self.world.runbooks.items()))
         step = self.steps[-1]
@@ -285,7 +291,7 @@ class Round:
 
     def _poll(self, target: str) -> _Activity:
         begun_s, has_repaired = self.env.now, False
-        if self.manner.waits == "answers":
+        if self.policy.waits == "answers":
             draw = self.world.kernel.stream(self.path, target, "looks").uniform()
             yield self.env.timeout(2 * _POLL_S * draw)
         while not self._may_continue(target):
@@ -293,7 +299,7 @@ class Round:
             if waited_s > PATIENCE_S:
                 self.given_up = True
                 return
-            if waited_s > _REPAIR_AFTER_S and not has_repaired and self.manner.waits != "answers":
+            if waited_s > _REPAIR_AFTER_S and not has_repaired and self.policy.waits != "answers":
                 has_repaired = True
                 self._repair_replicas()
             yield self.env.timeout(_POLL_S)
@@ -304,17 +310,19 @@ class Round:
                 runbook.reconfigure()
 
     def _may_continue(self, target: str) -> bool:
-        if self.manner.waits == "answers":
+        if self.policy.waits == "answers":
             return self._is_up(target)
-        if not (self._is_all_running() and self._is_all_in_sync() and self.addresses.settled):
+        if not (
+            self._is_everything_running() and self._are_stores_in_sync() and self.addresses.settled
+        ):
             return False
-        return self.manner.waits == "in-step" or self._is_all_served()
+        return self.policy.waits == "in-step" or self._are_clients_served()
 
     def _is_up(self, target: str) -> bool:
         process = self.world.processes.get(target)
         return process.alive if process is not None else self.world.hosts[target].running
 
-    def _is_all_running(self) -> bool:
+    def _is_everything_running(self) -> bool:
         """Return whether all enabled programs run and all clusters are healthy."""
         styles = {kind: styles for system in SYSTEMS for kind, styles in system.lanes.items()}
         is_healthy = all(
@@ -331,7 +339,7 @@ class Round:
             and all(_is_running_if_enabled(process) for process in self.world.processes.values())
         )
 
-    def _is_all_in_sync(self) -> bool:
+    def _are_stores_in_sync(self) -> bool:
         """Return whether each store has one master that all its other servers follow."""
         return all(self._is_in_sync(store) for store in self.world.stores.values())
 
@@ -343,7 +351,7 @@ class Round:
             return False
         return len({replica.address for replica in store.in_sync(master)}) == len(store.servers) - 1
 
-    def _is_all_served(self) -> bool:
+    def _are_clients_served(self) -> bool:
         """Return whether each client can write, and would reconnect to the same server."""
         for pools in self.world.service.pools.values():
             for pool in pools:
@@ -355,8 +363,8 @@ class Round:
 
     # Masters -----------------------------------------------------------------------------------
 
-    def masters_on(self, target: str) -> tuple[str, ...]:
-        """Return the stores whose master stops when the target does, by name."""
+    def find_affected_masters(self, target: str) -> tuple[str, ...]:
+        """Return the sorted names of the stores whose master would stop with the target."""
         together = self._step_targets(target)
         stores = sorted(self.world.stores)
         return tuple(

@@ -29,7 +29,7 @@ until the operator verifies the result.
 
 
 class Swaps(Entity):
-    """The swaps of one store.
+    """The planned master-replica swaps of one store.
 
     ``published`` returns whether the store's name resolves to the serving master. ``takes`` is the
     time for which writes are stopped while operators follow the runbook. ``old_master`` is the
@@ -132,7 +132,7 @@ class Swaps(Entity):
         self._hand_over(server)
 
     def _hand_over(self, server: Server) -> None:
-        """Promote a server, and verify the result after another ``takes``."""
+        """Promote a server, and verify the result after the delay ``takes``."""
         self.runbook.promote(server)
         self.waits_for_name = True
         self._schedule_verification()
@@ -209,13 +209,13 @@ class PlannedSwaps(Swaps):
 
 
 class Switchovers(Swaps):
-    """Switchovers of a store on request.
+    """On-demand switchovers of a store.
 
-    If ``handed_over``, the store's manager performs the switchover. Otherwise an operator does,
+    If ``is_delegated``, the store's manager performs the switchover. Otherwise an operator does,
     with a script that waits until the replica has caught up.
     """
 
-    handed_over: bool = state(False)
+    is_delegated: bool = state(False)
     begun_ns: int = hidden(0)
 
     def __init__(
@@ -232,8 +232,8 @@ class Switchovers(Swaps):
         Watch(self.kernel, f"{self.path}/new", self._new_master, self._demote_old_master, initial)
 
     def _new_master(self) -> Server | None:
-        """Return the server that has taken over from a master whose writes were stopped."""
-        if self.handed_over or not self.waits_for_name:
+        """Return the server that has replaced the fenced master."""
+        if self.is_delegated or not self.waits_for_name:
             return None
         others = (
             server for server in self.runbook.store.accepting if server is not self.old_master
@@ -254,8 +254,8 @@ class Switchovers(Swaps):
             return
         (self.old_master,) = runbook.store.accepting
         self.begun_ns = self.kernel.now
-        self.handed_over = not fenced and runbook.request_switchover(candidate)
-        if not self.handed_over:
+        self.is_delegated = not fenced and runbook.request_switchover(candidate)
+        if not self.is_delegated:
             self.begin()
             return
         self.number += 1
@@ -290,7 +290,7 @@ class Switchovers(Swaps):
         if old_master is None or not old_master.process.running:
             return
         if (
-            self.handed_over and not old_master.accepts_writes
+            self.is_delegated and not old_master.accepts_writes
         ):  # a Galera node keeps accepting writes
             return
         host = old_master.process.host.name

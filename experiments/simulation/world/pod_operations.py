@@ -38,14 +38,14 @@ def has_hook(world: World, pod: str) -> bool:
 
 
 def blocks_drain(world: World, pod: str) -> bool:
-    """Return whether a budget forbids every eviction, as for a single CloudNativePG instance."""
+    """Return whether a PodDisruptionBudget blocks the drain (a lone CloudNativePG instance)."""
     design = world.service.design
     is_alone = any(design.postgresql[name].hosts == (pod,) for name in design.cloudnative_pg)
     return is_alone and design.hosts[pod].hands_over is not None
 
 
 def _uses_hook(world: World, pod: str, runbook: Runbook) -> bool:
-    """Return whether a hook switches over (Redis), rather than an operator (PostgreSQL)."""
+    """Return True if a hook does the switchover (Redis), False for an operator (PostgreSQL)."""
     design = world.service.design
     mode = design.hosts[pod].hands_over
     is_shard = runbook.store.name in design.stores_in("redis_cluster")
@@ -89,7 +89,7 @@ def may_evict(world: World, pod: str, waited_ns: int) -> bool:
 
 
 def _is_last_spare_replica(world: World, pod: str, runbook: Runbook) -> bool:
-    """Return whether CloudNativePG's budget, which allows one unavailable replica, needs this pod.
+    """Return whether evicting this pod would exceed CloudNativePG's budget of one replica.
 
     Source: ``BuildReplicasPodDisruptionBudget`` in ``pkg/specs/poddisruptionbudget.go``.
     """

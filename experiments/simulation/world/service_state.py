@@ -65,9 +65,9 @@ class ServiceState(Entity):
         return tuple(server for store in self.stores.values() for server in store.accepting)
 
     @computed
-    def split_written(self) -> bool:
+    def has_split_writes(self) -> bool:
         """Whether clients are writing to two masters of one store."""
-        return any(len(_written_servers(pools)) >= 2 for pools in self.pools.values())
+        return any(len(_find_write_targets(pools)) >= 2 for pools in self.pools.values())
 
     @computed
     def shares(self) -> Mapping[str, float]:
@@ -75,7 +75,7 @@ class ServiceState(Entity):
 
         Instances count by their :attr:`Application.request_weight`.
         """
-        shares = {name: _share_of(group) for name, group in self.applications.items()}
+        shares = {name: _success_share(group) for name, group in self.applications.items()}
         return MappingProxyType(shares)
 
     def is_hung(self, instance: Application) -> bool:
@@ -91,9 +91,11 @@ class ServiceState(Entity):
 
     @computed
     def balanced_shares(self) -> Mapping[str, float]:
-        """The :attr:`shares` if the implicit load balancer removed hung instances."""
+        """Like :attr:`shares`, but as if the implicit load balancer removed hung instances."""
         shares = {
-            name: _share_of(tuple(instance for instance in group if not self.is_hung(instance)))
+            name: _success_share(
+                tuple(instance for instance in group if not self.is_hung(instance))
+            )
             for name, group in self.applications.items()
         }
         return MappingProxyType(shares)
@@ -118,7 +120,7 @@ class ServiceState(Entity):
         return self.failing_among(self.shares)
 
     def failing_among(self, shares: Mapping[str, float]) -> tuple[str, ...]:
-        """Return the applications that are down if these shares of their requests succeed."""
+        """Return the applications that count as down at these success rates."""
         specs = self.design.applications
         return tuple(name for name, share in shares.items() if share < specs[name].down_below)
 
@@ -149,19 +151,19 @@ class ServiceState(Entity):
         return frozenset(name.state for name in self.published)
 
 
-def _share_of(group: tuple[Application, ...]) -> float:
+def _success_share(group: tuple[Application, ...]) -> float:
     in_rotation = [instance for instance in group if instance.is_in_rotation]
     served = sum(instance.request_weight * instance.success_share for instance in in_rotation)
     return served / sum(instance.request_weight for instance in in_rotation) if served else 0.0
 
 
-def _written_servers(pools: tuple[Pool, ...]) -> set[Server]:
+def _find_write_targets(pools: tuple[Pool, ...]) -> set[Server]:
     """Return the servers that acknowledge writes from these pools."""
     return {server for pool in pools for server, _ in pool.write_shares if server.accepts_writes}
 
 
 def _has_spare(group: tuple[Application, ...]) -> bool:
-    """Return whether an application that others call could lose any one instance."""
+    """Return whether a backend application would survive the loss of any one instance."""
     if not any(instance.callers for instance in group):
         return True
     running = [instance for instance in group if instance.process.running]

@@ -23,7 +23,7 @@ _MAIN_NAMES: Final = ("compose.yaml", "compose.yml", "docker-compose.yml", "dock
 
 @dataclass
 class ComposeProjects:
-    """The Compose files among some files.
+    """The result of grouping Compose files into projects.
 
     Attributes:
         overrides: if several files were named, maps the first to the others, in order.

@@ -66,7 +66,7 @@ _CONFIGURATION: Final = re.compile(r"\.(?:conf|cnf|cfg|ya?ml|hcl|json|ini|servic
 
 @dataclass
 class FileSet:
-    """The contents of some files and directories.
+    """The classified contents of the files and directories given on the command line.
 
     Attributes:
         configs: the configurations of known programs.
@@ -108,7 +108,7 @@ class FileSet:
         )
 
     def require_readable(self) -> FileSet:
-        """Return this set; raise its first error, or a skipped file's if nothing else was read."""
+        """Raise the first read error, or an error if every file was skipped; else return self."""
         if self.errors:
             raise self.errors[0]
         gaps = [gap for gap in self.gaps if not gap.is_minor]
@@ -150,12 +150,12 @@ def read_files(words: Iterable[str | Path]) -> FileSet:
         file_set = FileSet()
         _read_listed(file_set, _list_files(file_set, arguments))
     file_set.errors[:0] = log.refusals
-    file_set.gaps = [*log.gaps, *_gaps_for_outside_files(file_set.configs, arguments)]
+    file_set.gaps = [*log.gaps, *_report_outside_files(file_set.configs, arguments)]
     return file_set
 
 
-def _gaps_for_outside_files(configs: Sequence[Config], arguments: Sequence[str]) -> Iterator[Gap]:
-    """Yield a gap for each file that was read although it lies outside the given paths."""
+def _report_outside_files(configs: Sequence[Config], arguments: Sequence[str]) -> Iterator[Gap]:
+    """Yield a `Gap` for each file that was read from outside the given paths."""
     paths = (Path() if is_stream(word) else Path(word) for word in arguments if "://" not in word)
     roots = tuple(os.path.realpath(path if path.is_dir() else path.parent) for path in paths)
     files = {line.mark.source for config in configs for line in config.root.everywhere()}

@@ -19,11 +19,15 @@ from numpy.typing import NDArray
 from sengu.experiments.results.metrics import ADJUSTED, Metric
 from sengu.experiments.results.parquet import batches, read_columns, read_row_ranges
 from sengu.experiments.results.statistics.control_variates import adjusted
-from sengu.experiments.results.statistics.differences import difference, difference_of_designs, gaps
+from sengu.experiments.results.statistics.differences import (
+    difference,
+    difference_of_designs,
+    subtract_paired,
+)
 from sengu.experiments.results.statistics.interval import Interval
 from sengu.experiments.results.statistics.means import mean
 from sengu.experiments.results.summary import DesignSummary, summarise_stored
-from sengu.experiments.study.analysis.paired_comparison import means_of
+from sengu.experiments.study.analysis.paired_comparison import collect_means
 from sengu.experiments.study.errors import StudyRefused
 from sengu.sim.clock import YEAR_S
 
@@ -132,7 +136,7 @@ def _read_years(
             column = controls.setdefault(str(name), np.zeros(replications.size))
             column[control_rows["place"]] = control_rows["value"]
     means = {
-        metric: means_of({summary.design: values[metric]}, summaries, metric)[summary.design]
+        metric: collect_means({summary.design: values[metric]}, summaries, metric)[summary.design]
         for metric in metrics
         for summary in summaries
         if summary.runs
@@ -153,7 +157,7 @@ def _adjust_differences(
     for metric, own_values in years.values.items():
         minuend, subtrahend = own_values[own_rows], others.values[metric][other_rows]
         mean_pair = years.means[metric], others.means[metric]
-        values[metric] = gaps(minuend, subtrahend)
+        values[metric] = subtract_paired(minuend, subtrahend)
         means[metric] = difference_of_designs(minuend, subtrahend, mean_pair)
     # Use both designs' variates: even a shared draw can affect them differently.
     controls = [column[own_rows] for column in years.controls.values()]

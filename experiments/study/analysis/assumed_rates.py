@@ -32,7 +32,7 @@ if TYPE_CHECKING:
 
 
 class Sites(NamedTuple):
-    """A kind of site: its description, and the profile that has its failure rates."""
+    """A kind of site, with its description and the matching shipped profile."""
 
     words: str
     profile: str
@@ -40,9 +40,9 @@ class Sites(NamedTuple):
 
 KINDS: Final[Mapping[str, Sites]] = {
     "zones": Sites("zones of one cloud region", "evidence-2026"),
-    "rooms": Sites("server rooms of your own", "own-rooms"),
-    "regions": Sites("regions with a WAN between them", "two-regions"),
-    "offices": Sites("offices on an ordinary line", "office-line"),
+    "rooms": Sites("on-premises server rooms", "own-rooms"),
+    "regions": Sites("regions connected by a WAN", "two-regions"),
+    "offices": Sites("offices with an ordinary internet connection", "office-line"),
 }
 """The kinds of site, by the value of a design's ``network.sites``."""
 
@@ -67,7 +67,7 @@ TARGET_LABELS: Final = {
     "busy-hosts": "each host with a busy disk",
     "sites": "each site",
     "site-paths": "each link between two sites",
-    "stores": "each server with data",
+    "stores": "each data store server",
     **{system.selector: f"each {system.singular}" for system in SYSTEMS},
     **{system.host_selector: f"each host with {system.singular}" for system in SYSTEMS},
 }
@@ -93,10 +93,10 @@ class SiteKindGuess(NamedTuple):
 
 
 def infer_site_kind(design: DesignSpec) -> SiteKindGuess:
-    """Return the kind of a design's sites: as stated, else from their names or latency."""
+    """Return the declared kind of a design's sites, or infer it from their names or latency."""
     network = design.network
     if network.sites is not None:
-        return SiteKindGuess(network.sites, "the design says so", is_stated=True)
+        return SiteKindGuess(network.sites, "the design specifies that", is_stated=True)
     with_data = {
         design.hosts[program.host].site
         for program in design.programs()
@@ -116,7 +116,7 @@ def infer_site_kind(design: DesignSpec) -> SiteKindGuess:
             if _are_zones(design.sites):
                 return SiteKindGuess("zones", f"a site is called {design.sites[0]}", is_stated=True)
             return SiteKindGuess(
-                kind, f"{delay_ms:g} ms are assumed between sites", is_assumed=True
+                kind, f"a latency of {delay_ms:g} ms between sites is assumed", is_assumed=True
             )
         return SiteKindGuess(kind, f"the sites are {delay_ms:g} ms apart")
     return SiteKindGuess("zones", "")
@@ -187,17 +187,17 @@ def profile_site_kind(name: str, profile: ProfileSpec) -> Sites | None:
 def describe_assumed_sites(design: DesignSpec, name: str, profile: ProfileSpec) -> str:
     """Describe the sites and links that a result assumes, without command-line hints."""
     profile_kind, guess = profile_site_kind(name, profile), infer_site_kind(design)
-    sentences = [f"Failures are assumed as in {profile_kind.words}."] if profile_kind else []
+    sentences = [f"The assumed failure rates are for {profile_kind.words}."] if profile_kind else []
     if profile_kind and guess.is_stated and KINDS[guess.kind] != profile_kind:
         sentences.append(f"The sites of this design are {KINDS[guess.kind].words}.")
     return " ".join([*sentences, _describe_links(design, profile)]).strip()
 
 
 def _describe_sites(guess: SiteKindGuess, name: str, profile: ProfileSpec) -> str:
-    """Name the sites that a shipped profile is for, and a better one if it does not fit."""
+    """Describe the sites that a shipped profile assumes, and suggest a better fit, if any."""
     if (profile_kind := profile_site_kind(name, profile)) is None:
         return ""
-    rates = f"The rates are those of {profile_kind.words} ({name})"
+    rates = f"The failure rates are for {profile_kind.words} ({name})"
     design_kind = KINDS[guess.kind]
     if design_kind == profile_kind and (guess.is_stated or guess.kind != "zones"):
         zones = KINDS["zones"]
@@ -211,7 +211,7 @@ def _describe_sites(guess: SiteKindGuess, name: str, profile: ProfileSpec) -> st
             f"{rates}, but {guess.why}. For {design_kind.words}: --profile {design_kind.profile}."
         )
     # A user who chose a non-cloud profile did so on purpose. Latency cannot distinguish server
-    # rooms from zones, so mention their profile.
+    # rooms from zones, so mention the profile for rooms.
     rooms = KINDS["rooms"]
     return f"{rates}." + f" For {rooms.words}: --profile {rooms.profile}." * (
         design_kind == profile_kind
@@ -233,15 +233,15 @@ def _describe_links(design: DesignSpec, profile: ProfileSpec) -> str:
     if not rates_per_s[worst]:
         return "No link between sites ever fails."
     subject = (
-        "The link between two sites" if len({*rates_per_s.values()}) == 1 else f"The link {worst}"
+        "Each link between sites" if len({*rates_per_s.values()}) == 1 else f"The link {worst}"
     )
     # Without this, the total would seem to contradict the rate of the main cause.
-    causes_note = f", from {causes[worst]} causes together" if causes[worst] > 1 else ""
+    causes_note = f", from {causes[worst]} causes combined" if causes[worst] > 1 else ""
     return f"{subject} fails {format_frequency(1 / rates_per_s[worst])}{causes_note}."
 
 
 def _describe_main_cause(cause: str, name: str, profile: ProfileSpec) -> str:
-    """Describe a cause's rate, and how to replace a shipped one; "" if it has no rate."""
+    """Describe a cause's rate, with a hint on overriding it; "" if the cause has no rate."""
     fault = profile.faults.get(cause)
     if fault is None or fault.every is None:
         return ""
@@ -257,7 +257,7 @@ def _describe_main_cause(cause: str, name: str, profile: ProfileSpec) -> str:
 
 
 def _is_shipped_rate(cause: str, name: str, profile: ProfileSpec) -> bool:
-    """Return whether a cause has the rate of a shipped profile, and not one that the user chose."""
+    """Return whether a cause's rate comes from a shipped profile rather than from the user."""
     base = name if name in shipped("profile") else profile.extends
     if base is None or base not in shipped("profile"):
         return False

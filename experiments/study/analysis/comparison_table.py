@@ -26,10 +26,14 @@ from sengu.experiments.results.statistics.interval import INCIDENT, UNKNOWN_RATE
 from sengu.experiments.results.summary_table import replace_infinities, small_sample_note
 from sengu.experiments.results.wording import format_probability, formatter_of, without_unit
 from sengu.experiments.study.analysis.metric_table import render_metrics
-from sengu.experiments.study.analysis.paired_comparison import Ranking, Standing, flips
+from sengu.experiments.study.analysis.paired_comparison import (
+    Ranking,
+    Standing,
+    describe_ranking_changes,
+)
 from sengu.experiments.study.analysis.pareto import pareto_front
 from sengu.experiments.study.analysis.recommendation import HEADLINE
-from sengu.experiments.study.analysis.verdict import Verdict, unsure, verdicts
+from sengu.experiments.study.analysis.verdict import Verdict, find_inconclusive, verdicts
 from sengu.experiments.study.decision import Decision
 
 if TYPE_CHECKING:
@@ -43,10 +47,10 @@ _MIN_PAIRING_FACTOR: Final = 2.0
 
 
 def describe_typical_years(rankings: Sequence[Ranking], profile: str) -> list[str]:
-    """Describe which design is better in most years, for means that do not differ significantly."""
+    """Describe which design is better in most years if the means are inconclusive."""
     open_means = [
         verdict
-        for verdict in unsure(
+        for verdict in find_inconclusive(
             ranking for ranking in rankings if ranking.profile == profile and ranking.metric in HARM
         )
         if verdict.more.p_any_high is None
@@ -92,7 +96,7 @@ def describe_decisions(rankings: Sequence[Ranking], stopping: Stopping) -> list[
         period = pairs[0][0].period
         seen = f"{look.years:,} {period}s{singles if look.incidents else ''}"
         sentences.append(
-            f"Stopped after {seen}: more years would not decide it."
+            f"Stopped after {seen}: more years would not settle the comparison."
             if any(_depends_on_rates(verdict) for verdict, _ in pairs)
             else f"Decided after {seen} (sequential test, error rate {100 * RISK:g} %)."
         )
@@ -106,7 +110,7 @@ def _depends_on_rates(verdict: Verdict) -> bool:
 
 
 def _describe_decided(verdict: Verdict, profile: str, worth: float) -> str:
-    """Describe the decision between a design and the best one."""
+    """Describe a conclusive comparison between a design and the best one."""
     metric, pair, under = verdict.metric, f"{verdict.best} and {verdict.other}", f" under {profile}"
     low, high = verdict.more.low or 0.0, verdict.more.high or 0.0
     if _depends_on_rates(verdict):
@@ -231,8 +235,9 @@ def _pairing_note(shown: Sequence[Ranking]) -> str:
         return ""
     times = format_range(min(factors), max(factors))
     return (
-        "\nAll designs have the same faults (common random numbers). Unpaired, the difference in\n"
-        f"{shown[0].metric.name} would need {times} times as many {shown[0].period}s."
+        "\nAll designs have the same faults (common random numbers). Without pairing, the\n"
+        f"difference in {shown[0].metric.name} would need {times} times as many "
+        f"{shown[0].period}s."
     )
 
 
@@ -257,7 +262,7 @@ def _rates_note(shown: Sequence[Ranking]) -> str:
 
 def describe_flips(rankings: Sequence[Ranking]) -> str:
     """Describe how the ranking changes with the profile; empty if it does not."""
-    sentences = flips(rankings)
+    sentences = describe_ranking_changes(rankings)
     if not sentences:
         return ""
     return "The best design changes significantly with the profile:\n" + "\n".join(

@@ -47,7 +47,7 @@ def describe_first_years(result: StudyResult) -> Iterator[str]:
 
 
 def _rank_score(years: pd.DataFrame) -> float:
-    """Return the z-score of the first years' ranks within their service lives.
+    """Return the z-score of a rank test of the first year against the rest of each life.
 
     This is a stratified rank test. Ranks keep one long outage from deciding it.
     """

@@ -1,4 +1,4 @@
-"""Global sensitivity: all values varied at once, by Morris's screening or Sobol's indices (SALib).
+"""Global sensitivity analysis with SALib: Morris screening and Sobol indices.
 
 Points come in blocks: a Morris trajectory, or a Sobol base sample with its variations. SALib cannot
 handle missing results, so a block is dropped, and counted, if any of its points has no successful
@@ -46,7 +46,7 @@ class NotInstalled(Exception):
 
 @dataclass(frozen=True)
 class Indices:
-    """The sensitivity indices of each value under one method.
+    """The sensitivity indices of all parameters, computed by one method.
 
     Attributes:
         table: one row per path, in the given order. Morris: mu_star (the mean absolute elementary
@@ -128,7 +128,9 @@ def analyse(
     values = results[is_used]
     variance = float(np.var(values))
     if variance == 0.0:
-        raise ValueError("all points gave equal results: no parameter matters, or too few years")
+        raise ValueError(
+            "all points gave equal results: no parameter matters, or there are too few years"
+        )
     noise = float(np.mean(errors[is_used] ** 2)) / variance
     table = _compute_indices(method, ranges, points[is_used], values, seed)
     return Indices(table, blocks, dropped, noise)

@@ -89,7 +89,7 @@ def _point_balances(summary: DesignSummary, rows: Any) -> Iterator[Balance]:
 
 
 def _mean_level(values: NDArray[np.float64], period: str, largest: float = math.inf) -> Interval:
-    """Estimate the mean of a quantity that every run has; it is never marked as rough."""
+    """Estimate the mean of a quantity measured in every run; it is never marked as rough."""
     interval = replace(mean(values, period=period), thin=False)
     if interval.low is None and len(values) > 1:
         return replace(interval, low=interval.estimate, high=interval.estimate)

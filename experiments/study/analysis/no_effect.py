@@ -9,7 +9,7 @@ from sengu.experiments.simulation.world.faults import targets_of
 from sengu.experiments.spec.catalogue import PROFILE_PREFIX
 from sengu.experiments.spec.json_schema import describe_key
 from sengu.experiments.spec.profile import ProfileSpec
-from sengu.experiments.study.analysis.sweep import lines_along, swept_values
+from sengu.experiments.study.analysis.sweep import group_into_lines, swept_values
 from sengu.models.assembly.design.design import DesignSpec
 
 if TYPE_CHECKING:
@@ -28,7 +28,10 @@ def describe_ineffective(
         f"{name} has no effect here: every run is identical for all values. "
         f"{_describe_reason(path, summaries, point)}".rstrip()
         for name, path in zip(swept_values(summaries[0].design), paths, strict=False)
-        if all(len(line) > 1 and _have_equal_results(line) for line in lines_along(summaries, name))
+        if all(
+            len(line) > 1 and _have_equal_results(line)
+            for line in group_into_lines(summaries, name)
+        )
     ]
 
 
@@ -55,6 +58,6 @@ def _describe_reason(path: str, summaries: Sequence[DesignSummary], point: Study
         for kind in ("true", "false", "missed")
     }
     if point.design.stores and not (seen["true"] or seen["false"]):
-        missed = ", though some were needed: sengu check may say why" * seen["missed"]
+        missed = ", although some were needed; `sengu check` may show why" * seen["missed"]
         reasons.append(f"There was no failover in these runs{missed}.")
     return " ".join(reasons)

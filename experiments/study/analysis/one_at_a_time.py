@@ -97,7 +97,7 @@ class Effect(NamedTuple):
 
     @property
     def width(self) -> float:
-        """The spread of the three means: the baseline and both ends."""
+        """The range spanned by the means at the baseline and at both ends."""
         means = [self.base.estimate, self.low.mean.estimate, self.high.mean.estimate]
         return max(means) - min(means)
 

@@ -20,7 +20,7 @@ from numpy.typing import NDArray
 
 from sengu.experiments.results.metrics import CLASS_DOWN, COMPARED, DOWNTIME, Metric
 from sengu.experiments.results.statistics.compound_poisson import rare_mean
-from sengu.experiments.results.statistics.differences import difference_of_designs, gaps
+from sengu.experiments.results.statistics.differences import difference_of_designs, subtract_paired
 from sengu.experiments.results.statistics.interval import INCIDENT, Interval
 from sengu.experiments.results.statistics.rates import proportion
 from sengu.experiments.results.statistics.unknown_rates import difference_with_unknown_rates
@@ -145,10 +145,10 @@ def paired_years(runs: pd.DataFrame, metric: Metric) -> dict[str, Floats] | None
     }
 
 
-def means_of(
+def collect_means(
     values: Mapping[str, Floats], summaries: Sequence[DesignSummary], metric: Metric
 ) -> dict[str, Interval]:
-    """Return each design's annual mean from its summary, whose interval uses individual outages.
+    """Return each design's annual mean, preferring the interval from its summary.
 
     ``values``, from `paired_years`, are the fallback for metrics that the ``summaries`` lack.
     """
@@ -166,7 +166,7 @@ def difference_between(
     second: str,
     confidence: float = 0.95,
 ) -> Interval | None:
-    """Return the yearly excess of ``first`` over ``second``, as in their ranking.
+    """Return the annual difference ``first`` minus ``second``, as a ranking reports it.
 
     ``runs`` and ``summaries`` must belong to one profile. Returns None if the two designs have no
     finished year in common.
@@ -174,7 +174,7 @@ def difference_between(
     values = paired_years(runs[runs["design"].isin([first, second])], metric)
     if values is None or len(values) < 2:
         return None
-    means = means_of(values, summaries, metric)
+    means = collect_means(values, summaries, metric)
     return _difference(values, means, summaries, metric, (first, second), confidence)
 
 
@@ -186,7 +186,7 @@ def _difference(
     pair: tuple[str, str],
     confidence: float,
 ) -> Interval:
-    """Return the excess of the first design of a pair over the second."""
+    """Return the difference between a pair of designs, first minus second."""
     first, second = pair
     mean_pair = means[first], means[second]
     difference = difference_of_designs(values[first], values[second], mean_pair, confidence)
@@ -197,7 +197,7 @@ def _difference(
     parts = first_summary.by_cause(metric.number), second_summary.by_cause(metric.number)
     if first_summary.unknown is None or second_summary.unknown is None or not any(parts):
         return difference
-    # Only the downtime has a bound for causes that the sample barely contains.
+    # Only the downtime interval allows for undersampled causes.
     first_unknown, second_unknown = (
         unknown if metric in (DOWNTIME, CLASS_DOWN) else replace(unknown, unmet=())
         for unknown in (first_summary.unknown, second_summary.unknown)
@@ -211,7 +211,7 @@ def _standings(
     metric: Metric,
     confidence: float,
 ) -> tuple[Standing, ...]:
-    means = means_of(values, summaries, metric)
+    means = collect_means(values, summaries, metric)
     reported = {summary.design: summary.estimate(metric.number) for summary in summaries}
     by_incidents = any(mean.period == INCIDENT for mean in means.values())
 
@@ -223,7 +223,7 @@ def _standings(
     standings = [Standing(first, 1, reported.get(first) or means[first], None, None)]
     for rank, design in enumerate(others, start=2):
         difference = _difference(values, means, summaries, metric, (design, first), confidence)
-        differences = gaps(values[design], best)
+        differences = subtract_paired(values[design], best)
         better, worse = (
             proportion(int(wins.sum()), len(best)) for wins in (differences > 0, differences < 0)
         )
@@ -242,7 +242,7 @@ def _pairing_factor(values: Floats, best: Floats) -> float | None:
     return unpaired / paired if paired > 0 else None
 
 
-def flips(results: Sequence[Ranking]) -> list[str]:
+def describe_ranking_changes(results: Sequence[Ranking]) -> list[str]:
     """Return a sentence for each metric whose best design changes significantly with the profile.
 
     This requires that under each of two profiles, its best design is significantly better than the
@@ -253,7 +253,11 @@ def flips(results: Sequence[Ranking]) -> list[str]:
         metric_rankings = [ranking for ranking in results if ranking.metric == metric]
         for first, second in combinations(metric_rankings, 2):
             best, others_best = first.standings[0].design, second.standings[0].design
-            if best != others_best and _beats(first, others_best) and _beats(second, best):
+            if (
+                best != others_best
+                and _is_significantly_better(first, others_best)
+                and _is_significantly_better(second, best)
+            ):
                 sentences.append(
                     f"{metric.title}: {best} under {first.profile}, "
                     f"{others_best} under {second.profile}"
@@ -261,6 +265,6 @@ def flips(results: Sequence[Ranking]) -> list[str]:
     return sentences
 
 
-def _beats(ranking: Ranking, worse: str) -> bool:
+def _is_significantly_better(ranking: Ranking, worse: str) -> bool:
     """Return whether the best design of a ranking is significantly better than ``worse``."""
     return any(standing.design == worse and standing.sure for standing in ranking.standings)

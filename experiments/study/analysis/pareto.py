@@ -1,4 +1,4 @@
-"""The Pareto front of designs, and which of its trade-offs are significant."""
+"""Find the Pareto front of the designs, and those that are significantly dominated."""
 
 from __future__ import annotations
 
@@ -29,7 +29,7 @@ def pareto_front(rankings: Sequence[Ranking], profile: str, hosts: Mapping[str, 
             for standing in ranking.standings:
                 losses.setdefault(standing.design, []).append(standing.value.estimate)
     points = {design: (*means, hosts[design]) for design, means in losses.items()}
-    return undominated(points)
+    return find_undominated(points)
 
 
 TRADED: Final = (DOWNTIME, SPLIT_BRAIN)
@@ -66,7 +66,7 @@ class _ProfileComparison:
             for summary in summaries
         }
         points = {design: (hosts[design], *means) for design, means in self.means.items()}
-        self.front = undominated(points)
+        self.front = find_undominated(points)
 
     def compare_metric(self, metric: Metric, design: str, other: str) -> int:
         """Return 1 if the design is significantly worse, 0 if both are equal, -1 if undecided."""
@@ -91,7 +91,7 @@ class _ProfileComparison:
 Name = TypeVar("Name", bound=Hashable)
 
 
-def undominated(points: Mapping[Name, Sequence[float]]) -> list[Name]:
+def find_undominated(points: Mapping[Name, Sequence[float]]) -> list[Name]:
     """Return the names of the non-dominated points, in their original order."""
     return [
         name
@@ -101,6 +101,6 @@ def undominated(points: Mapping[Name, Sequence[float]]) -> list[Name]:
 
 
 def _dominates(point: Sequence[float], other: Sequence[float]) -> bool:
-    """Return whether ``point`` is nowhere worse than ``other``, and better somewhere."""
+    """Return whether ``point`` is no worse than ``other`` in any metric, and better in one."""
     pairs = list(zip(point, other, strict=True))
     return all(a <= b for a, b in pairs) and any(a < b for a, b in pairs)

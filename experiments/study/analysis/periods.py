@@ -37,8 +37,8 @@ HARMS: Final = ("downtime_s", "split_brain_s", "writes_lost", "unserved_s")
 CHANCE_COLUMNS: Final = ("design", "profile", "chance", "low", "high", "seen", "periods")
 
 NOT_STORED: Final = (
-    "The study was stored by an earlier version: months do not count the time in which users are "
-    "not served during a split brain."
+    "This study was saved by an earlier version, so its monthly figures exclude downtime "
+    "during a split brain."
 )
 
 _PERIOD_TOLERANCE: Final = 0.03
@@ -50,7 +50,7 @@ def downtime_column(incidents: pd.DataFrame) -> str:
     return "downtime_s" if incidents["unserved_s"].isna().any() else "unserved_s"
 
 
-def periods_in(horizon_s: float, period: str) -> int:
+def count_periods(horizon_s: float, period: str) -> int:
     """Return the number of complete periods in a run."""
     return int(horizon_s / PERIODS[period] + _PERIOD_TOLERANCE)
 
@@ -65,7 +65,7 @@ def by_period(runs: pd.DataFrame, incidents: pd.DataFrame, period: str) -> pd.Da
     finished = runs[runs["status"] == "ok"]
     tables = []
     for (design, profile), point_runs in finished.groupby(["design", "profile"], sort=False):
-        period_count = periods_in(float(point_runs["horizon_s"].min()), period)
+        period_count = count_periods(float(point_runs["horizon_s"].min()), period)
         if not period_count:
             continue
         length_s = min(PERIODS[period], float(point_runs["horizon_s"].min()) / period_count)
@@ -119,7 +119,7 @@ class BadPeriodCounts(NamedTuple):
     each: int
 
 
-def bad_periods(
+def count_bad_periods(
     periods: pd.DataFrame, column: str, more_than: float, period: str
 ) -> Iterator[tuple[str, str, BadPeriodCounts]]:
     """Yield design, profile and the counts of periods in which a column exceeds a limit."""
@@ -138,7 +138,7 @@ def chances(periods: pd.DataFrame, column: str, more_than: float, period: str) -
     import pandas as pd
 
     rows = []
-    for design, profile, bad in bad_periods(periods, column, more_than, period):
+    for design, profile, bad in count_bad_periods(periods, column, more_than, period):
         share = share_of_periods(*bad, period=period)
         rows.append((design, profile, share.estimate, share.low, share.high, share.events, share.n))
     return pd.DataFrame(rows, columns=[*CHANCE_COLUMNS])

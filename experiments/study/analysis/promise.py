@@ -24,7 +24,7 @@ from typing import TYPE_CHECKING, Final, Literal, NamedTuple
 from sengu.experiments.results.formatting import format_elapsed, format_range, short_number
 from sengu.experiments.results.statistics.interval import Interval
 from sengu.experiments.results.statistics.rates import proportion
-from sengu.experiments.results.statistics.shares import runs_to_decide, share_of_periods
+from sengu.experiments.results.statistics.shares import estimate_runs_needed, share_of_periods
 from sengu.experiments.results.statistics.unknown_rates import (
     RateUncertainty,
     least_known,
@@ -37,8 +37,8 @@ from sengu.experiments.study.analysis.periods import (
     NOT_STORED,
     PERIODS,
     BadPeriodCounts,
-    bad_periods,
     by_period,
+    count_bad_periods,
     downtime_column,
 )
 from sengu.experiments.study.spec_json import study_from
@@ -74,7 +74,7 @@ _NEEDED: Final = {
 
 
 class Broken(NamedTuple):
-    """The periods that miss the SLO, all periods, and the 95 % CI of their ratio."""
+    """The counts of missed and total SLO periods, with the 95 % CI of their ratio."""
 
     seen: int
     periods: int
@@ -161,7 +161,7 @@ class Promise(NamedTuple):
             "not sure yet": f" whether the SLO is missed in at most {limit}; {needed}",
         }
         if not self.months.high:
-            frequency = f", as nothing fails under {self.profile}"
+            frequency = f", because nothing fails under {self.profile}"
         elif self.too_few and not self.months.seen:
             frequency = ""  # No bound is valid while rare causes are missing from the sample.
         else:
@@ -205,7 +205,7 @@ class Promise(NamedTuple):
         return ""
 
     def _describe_rate(self) -> str:
-        """Return a clause on how many months exceed the error budget, and why."""
+        """Describe how many months exceed the error budget, and the main cause."""
         about = f"about {self.rate}" if self.rate.startswith("1 ") else self.rate
         have = "have" if 2 * self.months.seen > self.months.periods else "has"
         allowed = format_elapsed(allowed_s("month", self.share))
@@ -234,7 +234,7 @@ def _format_years(number: float) -> str:
 
 
 def check_slo(result: StudyResult, share: float, at_most: float = AT_MOST) -> list[Promise]:
-    """Return the verdicts on an SLO for a finished study; see `promises`."""
+    """Return the verdicts on an SLO for a finished study; see `evaluate_slo`."""
     runs = result.only("runs", _NEEDED["runs"]).runs
     incidents = result.only("incidents", _NEEDED["incidents"]).incidents
     points = study_from(read_document(result.directory), result.directory).points
@@ -243,12 +243,12 @@ def check_slo(result: StudyResult, share: float, at_most: float = AT_MOST) -> li
         excluded = [cause for cause, work in profile.planned.items() if not work.counts]
         is_excluded = (incidents["profile"] == name) & incidents["cause"].isin(excluded)
         incidents = incidents[~is_excluded]
-    verdicts = promises(runs, incidents, result.summaries(), share, at_most)
+    verdicts = evaluate_slo(runs, incidents, result.summaries(), share, at_most)
     return [_apply_profile(profiles[verdict.profile], verdict) for verdict in verdicts]
 
 
 def _apply_profile(profile: ProfileSpec, verdict: Promise) -> Promise:
-    """Adjust a verdict for a profile without faults, and add its note on planned work."""
+    """Make the verdict exact if the profile has no faults, and add a note on planned work."""
     if not (verdict.months.seen or profile.faults or profile.planned):
         # Nothing ever fails, so the result is exact.
         never = verdict.months._replace(high=0.0)
@@ -264,7 +264,7 @@ def _describe_planned(profile: ProfileSpec) -> str:
     return "".join(f" Planned work ({cause}) {verb}." for cause, verb in verbs.items())
 
 
-def promises(
+def evaluate_slo(
     runs: pd.DataFrame,
     incidents: pd.DataFrame,
     summaries: Sequence[DesignSummary],
@@ -280,14 +280,14 @@ def promises(
     incidents = incidents.assign(unserved_s=incidents[column])
     months, years = (by_period(runs, incidents, period) for period in ("month", "year"))
     if months.empty:
-        raise ValueError("an SLO is checked month by month, but no run lasts a month")
+        raise ValueError("SLOs are checked per month, but every run is shorter than a month")
     bad_years = dict(_count_misses(years, "year", share))
     too_long = months["unserved_s"] > allowed_s("month", share)
     causes = _worst_causes(runs, incidents, months[too_long])
     too_few = {(summary.design, summary.profile): summary.too_few for summary in summaries}
     unknown = {(summary.design, summary.profile): summary.unknown for summary in summaries}
     return [
-        _with_unknown_rates(
+        _apply_rate_uncertainty(
             Promise(
                 *point,
                 share,
@@ -306,7 +306,7 @@ def promises(
     ]
 
 
-def _with_unknown_rates(
+def _apply_rate_uncertainty(
     verdict: Promise, bad: BadPeriodCounts, unknown: RateUncertainty | None
 ) -> Promise:
     """Revise a verdict for the uncertainty of the failure rates."""
@@ -345,7 +345,7 @@ def _count_misses(
     periods: pd.DataFrame, period: str, share: float
 ) -> Iterator[tuple[Point, BadPeriodCounts]]:
     """Yield each point's counts of the periods that miss the SLO."""
-    for design, profile, bad in bad_periods(
+    for design, profile, bad in count_bad_periods(
         periods, "unserved_s", allowed_s(period, share), period
     ):
         yield (design, profile), bad
@@ -363,7 +363,7 @@ def _decide(bad: BadPeriodCounts, at_most: float, *, is_known: bool) -> tuple[An
         return "no", None
     if interval.high <= at_most:
         return ("yes" if is_known else "not sure yet"), None
-    runs = runs_to_decide(*bad, at_most, VERDICT_CONFIDENCE)
+    runs = estimate_runs_needed(*bad, at_most, VERDICT_CONFIDENCE)
     if runs is None:
         return "not sure yet", None
     years = runs * bad.each / MONTHS

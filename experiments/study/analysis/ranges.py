@@ -1,4 +1,4 @@
-"""Parameter ranges. Their ends and interpolated values are strings, as in a design file."""
+"""Parameter ranges, with bounds and interpolated values as strings in design-file syntax."""
 
 from __future__ import annotations
 
@@ -11,7 +11,7 @@ from sengu.experiments.study.analysis.sweep import Variation
 from sengu.sim.clock import parse_duration
 
 DECADE: Final = 10.0
-"""The ratio of its ends from which a range is logarithmic, as for 1 s to 60 s."""
+"""The minimum ratio of high to low for a logarithmic range, such as 1 s to 60 s."""
 
 _NUMBER: Final = re.compile(r"[-+]?\d+(\.\d*)?([eE][-+]?\d+)?")
 

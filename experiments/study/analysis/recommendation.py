@@ -57,7 +57,7 @@ _Pair = tuple[str, str]
 
 @dataclass(frozen=True)
 class Recommendation:
-    """The result of the rule.
+    """The recommended design, or the reason why there is none.
 
     Attributes:
         design: the recommended design; empty if there is none.
@@ -82,7 +82,7 @@ class Recommendation:
         return f"{f'Take {self.design}' if self.design else head}: {self.reason}"
 
     def to_json(self) -> dict[str, object]:
-        """Return plain values; metrics are given by their words, such as ``split-brain``."""
+        """Convert to JSON data, with metrics by command-line name, such as ``split-brain``."""
 
         def plain(pairs: Mapping[_Pair, tuple[Metric, ...]]) -> list[dict[str, object]]:
             return [
@@ -102,7 +102,7 @@ class Recommendation:
 
 
 def is_material(metric: Metric, difference: float, level: float, share: float = MIN_SHARE) -> bool:
-    """Return whether a yearly difference is large enough to matter beside the larger mean."""
+    """Return whether an annual difference is large enough to matter, given the larger mean."""
     return abs(difference) > max(share * level, _MIN_DIFFERENCE.get(metric, 0.0))
 
 
@@ -112,7 +112,7 @@ def recommend(
     decided: Metric | None = None,
     mean_of: MeanOf = lambda metric, design: 0.0,
 ) -> Recommendation:
-    """Apply the rule to two or more designs.
+    """Recommend one of two or more designs, or explain the trade-off.
 
     ``decided`` is the metric of ``--decide``, in which every significant difference counts.
     Without ``mean_of``, differences are judged by their absolute size only.
@@ -129,11 +129,13 @@ def recommend(
         for design in designs
         if not any(evidence.beats(other, design, counted) for other in designs if other != design)
     ] or [*designs]
-    outcome, reason = _judge(evidence, designs, contenders, decided)
+    outcome, reason = _choose_outcome(evidence, designs, contenders, decided)
     if outcome == "take" and decided:
         costs = [*evidence.advantages(designs, contenders, metrics)]
         reason += f" But {'; '.join(costs)}." if costs else ""
-    if minor := [*evidence.minor_costs(contenders, designs if outcome == "take" else contenders)]:
+    if minor := [
+        *evidence.describe_minor_costs(contenders, designs if outcome == "take" else contenders)
+    ]:
         reason += f" Too small to matter: {'; '.join(minor)}."
     undecided = evidence.undecided(contenders if len(contenders) > 1 else designs)
     if undecided and outcome in ("take", "trade-off"):
@@ -143,7 +145,7 @@ def recommend(
     return Recommendation(design, outcome, reason, evidence.better, undecided, evidence.decisive)
 
 
-def _judge(
+def _choose_outcome(
     evidence: _Evidence, designs: Sequence[str], contenders: Sequence[str], decided: Metric | None
 ) -> tuple[str, str]:
     """Return the outcome and its reason; ``contenders`` are the designs that no other one beats."""
@@ -159,14 +161,14 @@ def _judge(
     others = (design for design in designs if design != first)
     unbeaten = [design for design in others if not evidence.beats(first, design, counted)]
     if not unbeaten:
-        is_plain = not decided and not any(evidence.minor_costs([first], designs))
+        is_plain = not decided and not any(evidence.describe_minor_costs([first], designs))
         worse = ", and no headline metric is significantly worse" * is_plain
         return "take", f"it{lead.removeprefix(first)}{worse}."
     if not tied:
         # Significance is not transitive: it may fail to beat a design that a third one beats.
-        return _judge(evidence, designs, [first, *unbeaten], decided)
+        return _choose_outcome(evidence, designs, [first, *unbeaten], decided)
     subject = f"{decided.name} does not differ" if decided else "no headline metric differs"
-    has_minor = not decided and any(evidence.minor_costs(contenders, contenders))
+    has_minor = not decided and any(evidence.describe_minor_costs(contenders, contenders))
     degree = "enough to matter" if has_minor else "significantly"
     beaten = [design for design in designs if design not in contenders]
     losers = f" Significantly worse: {join_words(beaten)}." if beaten else ""
@@ -175,7 +177,7 @@ def _judge(
 
 
 class _Evidence:
-    """For each (design, other) and metric: how much less the design has than the other."""
+    """The pairwise differences between designs in each metric, and which are decisive."""
 
     def __init__(
         self,
@@ -193,11 +195,11 @@ class _Evidence:
             for pair, by_metric in differences.items()
         }
         self.decisive = {
-            pair: tuple(metric for metric in wins if self._matters(pair, metric))
+            pair: tuple(metric for metric in wins if self._is_decisive(pair, metric))
             for pair, wins in self.better.items()
         }
 
-    def _matters(self, pair: _Pair, metric: Metric) -> bool:
+    def _is_decisive(self, pair: _Pair, metric: Metric) -> bool:
         """Return whether the first design's significant advantage in a metric is decisive."""
         less = self.differences[pair]
         if metric == self._decided:
@@ -209,10 +211,10 @@ class _Evidence:
         harms = {WRITES_LOST, SPLIT_BRAIN_RISK}.intersection(self.better[pair])
         extra_downtime_s = -60 * less[DOWNTIME].estimate if DOWNTIME in less else 0.0
         is_long = less[metric].estimate > max(LONG_SPLIT_BRAIN_S, extra_downtime_s)
-        return is_long or any(self._matters(pair, harm) for harm in harms)
+        return is_long or any(self._is_decisive(pair, harm) for harm in harms)
 
-    def minor_costs(self, designs: Sequence[str], others: Sequence[str]) -> Iterator[str]:
-        """Yield a clause for each significant disadvantage of a design that does not matter."""
+    def describe_minor_costs(self, designs: Sequence[str], others: Sequence[str]) -> Iterator[str]:
+        """Describe each disadvantage that is significant, but too small to matter."""
         for design, metric in product(designs, self.metrics):
             excesses = {
                 other: self.differences[other, design][metric].estimate
@@ -234,7 +236,7 @@ class _Evidence:
     def advantages(
         self, designs: Sequence[str], others: Sequence[str], counted: Sequence[Metric]
     ) -> Iterator[str]:
-        """Yield a clause for each design that is decisively better than some of the others."""
+        """Describe the advantages of each design that is decisively better than some others."""
         for design in designs:
             beaten: dict[str, list[str]] = {}
             for other in others:
@@ -247,7 +249,7 @@ class _Evidence:
                 yield f"{design} has significantly {', and '.join(clauses)}"
 
     def undecided(self, designs: Sequence[str]) -> tuple[Metric, ...]:
-        """Return the metrics in which some designs differ, but no two of them significantly."""
+        """Return the metrics in which the designs differ, but not significantly."""
         pairs = [*permutations(designs, 2)]
         return tuple(
             metric
@@ -257,7 +259,7 @@ class _Evidence:
         )
 
     def too_few(self, counted: Sequence[Metric]) -> str:
-        """Return a clause on the metric that needs the most additional years, or ""."""
+        """Describe the metric that needs the most additional years; empty if none does."""
         needs = {
             (less.needed, metric.name, less.period)
             for by_metric in self.differences.values()
@@ -306,7 +308,7 @@ def recommend_by_years(
     decided: Metric | None = None,
     name: str = "{}",
 ) -> Recommendation:
-    """Apply the rule to the paired years of a study, with the intervals of its tables.
+    """Recommend a design from the paired years of a study, using the reported intervals.
 
     Args:
         runs: with the columns of ``paired_comparison.NEEDED``; other profiles are ignored.

@@ -68,7 +68,7 @@ def _stage_rows(
 def stuck_clients(
     directory: Path, summaries: Sequence[DesignSummary], points: Sequence[StudyPoint]
 ) -> list[str]:
-    """Return a note on the point where stuck clients cause the most downtime, if it is much."""
+    """Return a note on the design most affected by stuck clients, if their share is large."""
     stuck_s = defaultdict[Point, float](float)
     for point, _, seconds in _stage_rows(directory, ("stuck",)):
         stuck_s[point] += seconds
@@ -86,7 +86,8 @@ def stuck_clients(
         return []
     worst = max(affected, key=lambda point: shares[point.design_name, point.profile_name])
     share = min(1.0, shares[worst.design_name, worst.profile_name])
-    stage = f"With {worst.design_name}, {100 * share:.0f} % of the downtime is {STAGES['stuck']}."
+    cause = STAGES["stuck"]
+    stage = f"With {worst.design_name}, {100 * share:.0f} % of the downtime is due to {cause}."
     return [f"{stage} {_describe_assumption(worst.design)}".rstrip()]
 
 
@@ -107,5 +108,5 @@ def _describe_assumption(design: DesignSpec) -> str:
     likewise = ", and likewise for each other store" if others else ""
     return (
         f"{basis}: a client that connects before the name has moved stays on the read-only server "
-        f"{until}. If yours reconnect: --set {path}.leaves-on-read-only=yes{likewise}."
+        f"{until}. If your clients reconnect: --set {path}.leaves-on-read-only=yes{likewise}."
     )

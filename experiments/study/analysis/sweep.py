@@ -122,7 +122,7 @@ def as_numbers(texts: Sequence[str]) -> Sequence[int] | Sequence[float] | None:
     return None
 
 
-def lines_along(summaries: Sequence[DesignSummary], name: str) -> list[list[DesignSummary]]:
+def group_into_lines(summaries: Sequence[DesignSummary], name: str) -> list[list[DesignSummary]]:
     """Group the points into lines that differ only in the parameter ``name``."""
     lines: dict[tuple[object, ...], list[DesignSummary]] = {}
     for point in summaries:

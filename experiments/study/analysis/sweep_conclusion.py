@@ -26,18 +26,18 @@ from sengu.experiments.results.metrics import (
     WRITES_LOST,
     Metric,
 )
-from sengu.experiments.results.statistics.differences import gaps
+from sengu.experiments.results.statistics.differences import subtract_paired
 from sengu.experiments.results.statistics.interval import Interval
 from sengu.experiments.spec.phrases import capital, join_words
 from sengu.experiments.study.analysis.paired_comparison import difference_between, paired_years
 from sengu.experiments.study.analysis.recommendation import is_material
-from sengu.experiments.study.analysis.sweep import lines_along, swept_values
+from sengu.experiments.study.analysis.sweep import group_into_lines, swept_values
 from sengu.experiments.study.analysis.sweep_metrics import (
     BUSIEST_SHARE,
     DETECTION_TIME,
     OVERLOAD,
     PEAK_LOAD,
-    shown_value,
+    display_value,
 )
 from sengu.experiments.study.analysis.verdict import YearsApart
 
@@ -89,7 +89,7 @@ class Effect(NamedTuple):
 
 
 class Step(NamedTuple):
-    """Two points that differ in the parameter ``name``, and the effects between them."""
+    """Two points that differ only in the parameter ``name``, and the resulting effects."""
 
     name: str
     start: DesignSummary
@@ -121,7 +121,7 @@ def finding_title(
     metrics: Sequence[Metric],
     names: Sequence[str] = (),
 ) -> str:
-    """Return the conclusion as a figure's title, which leads with the effect; see `conclude`."""
+    """Format the conclusion as a figure title that starts with the effect; see `conclude`."""
     step = _main_step(runs, summaries, metrics, names)
     if step is None:
         is_small = min(summary.runs for summary in summaries) < FEW_YEARS
@@ -141,7 +141,7 @@ def _main_step(
 ) -> Step | None:
     finished = [summary for summary in summaries if summary.runs]
     for name in names or swept_values(summaries[0].design):
-        steps = _candidate_steps(runs, name, lines_along(finished, name), metrics)
+        steps = _candidate_steps(runs, name, group_into_lines(finished, name), metrics)
         step = max(steps, key=lambda step: len(step.effects), default=None)
         if step is not None and step.effects:
             return step
@@ -156,7 +156,7 @@ def _candidate_steps(
 ) -> Iterator[Step]:
     for line in (line for line in lines if len(line) > 1):
         ends = 0, len(line) - 1
-        for pair in dict.fromkeys([ends, *_extremes(line, metrics)]):
+        for pair in dict.fromkeys([ends, *_find_extremes(line, metrics)]):
             tests = len(lines) * (1 if pair == ends else comb(len(line), 2))
             points = line[pair[0]], line[pair[1]]
             effects = (
@@ -165,7 +165,7 @@ def _candidate_steps(
             yield Step(name, *points, [effect for effect in effects if effect is not None])
 
 
-def _extremes(
+def _find_extremes(
     line: Sequence[DesignSummary], metrics: Sequence[Metric]
 ) -> Iterator[tuple[int, int]]:
     """Yield the indices of each metric's lowest and highest point, in ascending order."""
@@ -173,7 +173,7 @@ def _extremes(
         values = {
             index: value.estimate
             for index, point in enumerate(line)
-            if (value := shown_value(point, metric)) is not None
+            if (value := display_value(point, metric)) is not None
         }
         if len({*values.values()}) > 1:
             extremes = min(values, key=values.__getitem__), max(values, key=values.__getitem__)
@@ -188,7 +188,7 @@ def _significant_effect(
 ) -> Effect | None:
     """Return the change of a metric if it is significant and large enough to matter."""
     start, end = points
-    before, after = shown_value(start, metric), shown_value(end, metric)
+    before, after = display_value(start, metric), display_value(end, metric)
     if before is None or after is None:
         return None
     effect, level = Effect(metric, before, after), max(before.estimate, after.estimate)
@@ -203,7 +203,7 @@ def _significant_effect(
     values = paired_years(runs[runs["design"].isin([start.design, end.design])], metric)
     if values is None or len(values) < 2:
         return None
-    changes = gaps(values[end.design], values[start.design])
+    changes = subtract_paired(values[end.design], values[start.design])
     years = YearsApart(int((changes < 0).sum()), int((changes > 0).sum()), changes.size)
     is_consistent = years.is_significant(error_rate) and (years.more > years.less) == effect.rises
     return effect._replace(years=years) if is_consistent else None
@@ -215,14 +215,14 @@ def _is_entirely_below(lower: Interval, upper: Interval) -> bool:
 
 
 def _step_values(step: Step) -> tuple[str, str, str]:
-    """Return the parameter's two values, and a parenthesis with those of the other parameters."""
+    """Return the parameter's two values, and the other parameters' values in parentheses."""
     start, end = swept_values(step.start.design), swept_values(step.end.design)
     others = ", ".join(f"{key}={value}" for key, value in start.items() if key != step.name)
     return start[step.name], end[step.name], f" (with {others})" if others else ""
 
 
 def _join_effects(step: Step, describe: Callable[[Effect], str]) -> str:
-    """Join the metrics that fall and those that rise with "but"."""
+    """Describe the falling and the rising metrics, joined by "but"."""
     ways = (
         [describe(effect) for effect in step.effects if effect.rises == rises][:_MAX_EACH_WAY]
         for rises in (False, True)
@@ -244,7 +244,7 @@ def _format_year_count(effect: Effect) -> str:
 
 
 def _describe_change(effect: Effect) -> str:
-    """Describe an effect by its levels: ``split brain falls from 15 min to 11 s a year``."""
+    """Describe an absolute change: ``split brain falls from 15 min to 11 s a year``."""
     if not effect.has_levels:
         return f"{_describe_direction(effect)} {_format_year_count(effect)}"
     years = f" ({_format_year_count(effect)})" if effect.years else ""
@@ -268,7 +268,7 @@ def _describe_levels(effect: Effect) -> str:
 
 
 def _describe_ratio(effect: Effect) -> str:
-    """Describe an effect by its size: ``downtime rises 6-fold``, ``split brain falls by 40 %``."""
+    """Describe a relative change: ``downtime rises 6-fold``, ``split brain falls by 40 %``."""
     if not effect.has_levels:
         return _describe_change(effect)
     before, after = effect.before.estimate, effect.after.estimate

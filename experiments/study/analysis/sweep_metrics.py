@@ -76,8 +76,8 @@ def with_sweep_numbers(directory: Path, summaries: Sequence[DesignSummary]) -> l
     ]
 
 
-def shown_value(summary: DesignSummary, metric: Metric) -> Interval | None:
-    """Return a point's value in the unit of `shown_label`; the split-brain risk is in per cent."""
+def display_value(summary: DesignSummary, metric: Metric) -> Interval | None:
+    """Return a point's value in the unit of `display_label`; the split-brain risk is in %."""
     value = summary.estimate(metric.number)
     if value is None or metric != SPLIT_BRAIN_RISK:
         return value
@@ -85,7 +85,7 @@ def shown_value(summary: DesignSummary, metric: Metric) -> Interval | None:
     return replace(value, estimate=100 * value.estimate, low=low, high=high)
 
 
-def shown_label(summary: DesignSummary, metric: Metric) -> str:
+def display_label(summary: DesignSummary, metric: Metric) -> str:
     """Return the name and unit of a metric for an axis; a compound unit gets its own line."""
     if metric == SPLIT_BRAIN_RISK:
         risk = risk_label(summary.long_split_brain_s, summary.period)

@@ -24,7 +24,7 @@ _CLOSE: Final = 0.5
 
 
 class YearsApart(NamedTuple):
-    """The counts of paired years in which one design had less, and more, than another."""
+    """The numbers of paired years in which one design did better and worse than another."""
 
     less: int
     more: int
@@ -43,7 +43,7 @@ class YearsApart(NamedTuple):
 
 
 class Verdict(NamedTuple):
-    """The verdict on the design with the lower mean against another one.
+    """The result of comparing two designs, where ``best`` has the lower mean.
 
     Attributes:
         metric: the metric that is compared.
@@ -149,7 +149,7 @@ def verdicts(ranking: Ranking, name: str = "{}") -> list[Verdict]:
     return results
 
 
-def unsure(rankings: Iterable[Ranking], name: str = "{}") -> list[Verdict]:
+def find_inconclusive(rankings: Iterable[Ranking], name: str = "{}") -> list[Verdict]:
     """Return the verdicts whose difference in means is not significant."""
     return [
         verdict

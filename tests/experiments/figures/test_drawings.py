@@ -5,7 +5,7 @@ from itertools import combinations
 import pytest
 
 from sengu.experiments.api.designs import parse_design
-from sengu.experiments.figures.drawings.drawing import draw, drawn_arrows, scene_at_rest
+from sengu.experiments.figures.drawings.drawing import build_arrows, build_initial_scene, draw
 from sengu.experiments.figures.drawings.html import svg
 from sengu.experiments.figures.drawings.layout import Box
 from sengu.experiments.figures.drawings.scene import Scene, key_scenes, record_scenes
@@ -74,7 +74,7 @@ def test_boxes_of_a_drawing_do_not_overlap(name: str, small: bool) -> None:
 def test_every_remote_monitor_is_drawn() -> None:
     """If this fails, the drawing does not show which hosts decide on a failover."""
     drawing = draw(load_design("deck-full-third-site", [])[1])
-    titles = [arrow.title for arrow in drawn_arrows(drawing, scene_at_rest(drawing))]
+    titles = [arrow.title for arrow in build_arrows(drawing, build_initial_scene(drawing))]
     watched = {title.rpartition("@")[2] for title in titles if "@judge01 to" in title}
     assert watched == {"a01", "a02", "b01", "b02", "db01", "db02"}
 
@@ -112,20 +112,23 @@ def test_each_kind_of_fault_looks_different(
 
 
 @pytest.mark.parametrize("name", ["galera-haproxy", "innodb-cluster", "redis-cluster-3-hosts"])
-def test_the_drawing_at_rest_is_the_simulation_before_a_fault(name: str) -> None:
+def test_the_initial_drawing_matches_the_simulation(name: str) -> None:
     """Roles and arrows would jump when a fault starts to play."""
     _, design = load_design(name, [])
-    first, rest = play(f"down {next(iter(design.hosts))}", design)[0], scene_at_rest(draw(design))
+    first, rest = (
+        play(f"down {next(iter(design.hosts))}", design)[0],
+        build_initial_scene(draw(design)),
+    )
     assert first.replication == rest.replication
     assert first.requests == rest.requests
     assert rest.processes.items() <= first.processes.items()
 
 
 @pytest.mark.parametrize("small", [False, True])
-def test_the_request_path_leads_through_the_proxy(small: bool) -> None:
+def test_the_request_path_goes_through_the_proxy(small: bool) -> None:
     """If this fails, the only HAProxy is a single point of failure without any line to it."""
     drawing = draw(PROXIED, small=small)
-    arrows = drawn_arrows(drawing, scene_at_rest(drawing))
+    arrows = build_arrows(drawing, build_initial_scene(drawing))
     assert {arrow.title for arrow in arrows if arrow.kind == "requests"} == {
         "requests: shop1@web to haproxy@lb",
         "requests: haproxy@lb to postgresql@a",

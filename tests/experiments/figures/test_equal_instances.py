@@ -28,7 +28,7 @@ def test_instances_with_the_same_history_share_one_row() -> None:
     assert {"postgresql@db1", "postgresql@db2", "patroni@db2"} <= {*lanes}
 
 
-def test_equal_hosts_are_one_box() -> None:
+def test_identical_hosts_share_one_box() -> None:
     """The drawing on the review page would be a wall of application servers."""
     topology = build_topology(SHOP)
     assert topology.sites == {"fra": ["app[01-10]", "db1"], "ber": ["app11", "app12", "db2", "db3"]}

@@ -16,15 +16,19 @@ from matplotlib.text import Text
 
 from sengu.experiments.commands.faults.figure import plot_faults
 from sengu.experiments.figures.ccdf import plot_downtime_distribution
-from sengu.experiments.figures.convergence import convergence_table, plot_convergence, step_sizes
+from sengu.experiments.figures.convergence import (
+    choose_sample_sizes,
+    convergence_table,
+    plot_convergence,
+)
 from sengu.experiments.figures.dns_names import plot_name_states
 from sengu.experiments.figures.heat import plot_heat
 from sengu.experiments.figures.labels import TITLE_LINES, relabel, wrap_title
 from sengu.experiments.figures.load import plot_loads
 from sengu.experiments.figures.metrics_table import METRICS, metrics_table
 from sengu.experiments.figures.nines import plot_nines
-from sengu.experiments.figures.paired import paired_values, plot_paired
-from sengu.experiments.figures.pareto import design_points, plot_pareto
+from sengu.experiments.figures.paired import plot_paired, read_paired_values
+from sengu.experiments.figures.pareto import build_design_points, plot_pareto
 from sengu.experiments.figures.picture import NotDrawable, new_figure
 from sengu.experiments.figures.size import parse_size
 from sengu.experiments.figures.tornado import plot_tornado
@@ -57,7 +61,7 @@ def metrics(*rows: tuple[str, str, float, float, float, int]) -> list[DesignSumm
     ]
 
 
-def both_harms(design: str, downtime: float, split_brain: float) -> list[tuple]:  # type: ignore[type-arg]
+def make_harm_summaries(design: str, downtime: float, split_brain: float) -> list[tuple]:  # type: ignore[type-arg]
     """Return downtime and split brain with intervals from half to double; 0 is unseen."""
     return [
         (design, metric, value, value / 2, value * 2 or 9.0, 99 if value else 0)
@@ -68,7 +72,7 @@ def both_harms(design: str, downtime: float, split_brain: float) -> list[tuple]:
     ]
 
 
-def all_numbers(design: str, downtime: float) -> list[tuple]:  # type: ignore[type-arg]
+def make_nines_metrics(design: str, downtime: float) -> list[tuple]:  # type: ignore[type-arg]
     """Return the metrics of the nines table."""
     return [
         (design, "uptime", 0.99975, 0.9996, 0.9998, 50),
@@ -89,10 +93,10 @@ def stages(*, thin: bool = False) -> pd.DataFrame:
         ("hand", "cloud", "detect", 2.0),
         ("hand", "cloud", "repair", 38.0),
     ]
-    return minutes_of(rows, "stage", thin=thin)
+    return make_breakdown(rows, "stage", thin=thin)
 
 
-def minutes_of(
+def make_breakdown(
     rows: list[tuple[str, str, str, float]], by: str, *, thin: bool = False
 ) -> pd.DataFrame:
     """Return a downtime breakdown whose largest part leads significantly."""
@@ -125,7 +129,7 @@ def verdict(estimate: float, low: float, high: float, events: int = 40) -> Verdi
     return Verdict(DOWNTIME, "a", "b", more, YearsApart(2, 1, events))
 
 
-def runs_of(design: str, minutes: list[float], **columns: list[float]) -> pd.DataFrame:
+def make_runs(design: str, minutes: list[float], **columns: list[float]) -> pd.DataFrame:
     """Return finished years with the given minutes of downtime."""
     table = pd.DataFrame({"unserved_s": [60.0 * m for m in minutes], **columns})
     table["replication"] = range(len(minutes))
@@ -246,34 +250,41 @@ def drawn(draw: Callable[[Axes], Axes], size: str = "slide") -> Drawn:
 FIGURES: dict[str, Callable[[Axes], Axes]] = {
     "nines": lambda ax: plot_nines(
         metrics(
-            *all_numbers("sentinel-3-hosts", 60.0), *all_numbers("deck-redis-never-moved", 90.0)
+            *make_nines_metrics("sentinel-3-hosts", 60.0),
+            *make_nines_metrics("deck-redis-never-moved", 90.0),
         ),
         ax,
         seed=7,
     ),
     "ccdf": lambda ax: plot_downtime_distribution(
-        runs_of("deck", [float(m) for m in range(100)]), ax, seed=7
+        make_runs("deck", [float(m) for m in range(100)]), ax, seed=7
     ),
     "waterfall": lambda ax: plot_waterfall(stages(), ax, sample="100 years, seed 7"),
     "steps": lambda ax: plot_waterfall(stages().query("design == 'auto'"), ax, sample="seed 7"),
     "tornado": lambda ax: plot_tornado(sensitivity(), ax, sample="seed 7"),
     "heat": lambda ax: plot_heat(sweep(), ax, title="Downtime falls", seed=7),
     "pareto": lambda ax: plot_pareto(
-        metrics(*both_harms("a", 10, 100), *both_harms("b", 11, 90), *both_harms("c", 12, 0)),
+        metrics(
+            *make_harm_summaries("a", 10, 100),
+            *make_harm_summaries("b", 11, 90),
+            *make_harm_summaries("c", 12, 0),
+        ),
         {"a": 3, "b": 3, "c": 5},
         ax,
         dominated("a"),
         seed=7,
     ),
     "pareto of many": lambda ax: plot_pareto(
-        metrics(*(row for n in range(9) for row in both_harms(f"design-{n}", 10 + n / 9, 100))),
+        metrics(
+            *(row for n in range(9) for row in make_harm_summaries(f"design-{n}", 10 + n / 9, 100))
+        ),
         {f"design-{n}": 3 for n in range(9)},
         ax,
         dominated("design-8"),
         seed=7,
     ),
     "paired": lambda ax: plot_paired(
-        pd.concat([runs_of("a", [3.0, 0.5, 10.0, 0.0]), runs_of("b", [1.0, 0.5, 70.0, 4.0])]),
+        pd.concat([make_runs("a", [3.0, 0.5, 10.0, 0.0]), make_runs("b", [1.0, 0.5, 70.0, 4.0])]),
         ax,
         verdict(15.5, -9.0, 40.0, events=3),
         first="a",
@@ -295,17 +306,18 @@ def names(number: int) -> list[str]:
 
 LARGE: dict[str, Callable[[Axes, int], Axes]] = {
     "nines": lambda ax, number: plot_nines(
-        metrics(*(row for name in names(number) for row in all_numbers(name, 60.0))),
+        metrics(*(row for name in names(number) for row in make_nines_metrics(name, 60.0))),
         ax, seed=7, grow=True,
     ),
     "ccdf": lambda ax, number: plot_downtime_distribution(
-        pd.concat([runs_of(name, [float(m + 9 * index) for m in range(60)])
+        pd.concat([make_runs(name, [float(m + 9 * index) for m in range(60)])
                    for index, name in enumerate(names(number))]),
         ax, seed=7, grow=True,
     ),
     "waterfall": lambda ax, number: plot_waterfall(
-        minutes_of([(name, "cloud", stage, 9.0 + index) for index, name in enumerate(names(number))
-                    for stage in ("detect", "promote", "repair")], "stage"),
+        make_breakdown([(name, "cloud", stage, 9.0 + index)
+                        for index, name in enumerate(names(number))
+                        for stage in ("detect", "promote", "repair")], "stage"),
         ax, sample="seed 7", grow=True,
     ),
     "names": lambda ax, number: plot_name_states(
@@ -318,7 +330,7 @@ LARGE: dict[str, Callable[[Axes, int], Axes]] = {
     ),
     "pareto": lambda ax, number: plot_pareto(
         metrics(*(row for index, name in enumerate(names(number))
-                  for row in both_harms(name, 10.0 * 2**index, 100.0 / 2**index))),
+                  for row in make_harm_summaries(name, 10.0 * 2**index, 100.0 / 2**index))),
         dict.fromkeys(names(number), 3), ax, dominated(), seed=7,
     ),
 }  # fmt: skip
@@ -413,7 +425,9 @@ def test_a_part_seen_in_few_years_is_marked_rough() -> None:
 def test_small_causes_are_merged_and_the_total_is_preserved() -> None:
     """If this fails, the figure has twenty unreadable rows, or loses minutes."""
     rows = [("deck", "cloud", f"cause-{n:02}", float(20 - n)) for n in range(20)]
-    widths = drawn(lambda ax: plot_waterfall(minutes_of(rows, "cause"), ax, by="cause")).widths()
+    widths = drawn(
+        lambda ax: plot_waterfall(make_breakdown(rows, "cause"), ax, by="cause")
+    ).widths()
     assert widths["14 other causes/0"] == sum(range(1, 15))
     assert widths["total/0"] == sum(range(1, 21))
 
@@ -442,7 +456,7 @@ def test_heat_map_has_one_cell_for_each_point_and_unseen_is_not_zero() -> None:
     assert (plot.ax.get_xlabel(), plot.ax.get_ylabel()) == ("down-after", "quorum")
     assert "none seen" in plot.words and "at most 3.3 min" in plot.words
     with pytest.raises(NotDrawable, match="two parameters"):
-        drawn(lambda ax: plot_heat(metrics(*both_harms("deck", 1.0, 1.0)), ax, title=""))
+        drawn(lambda ax: plot_heat(metrics(*make_harm_summaries("deck", 1.0, 1.0)), ax, title=""))
 
 
 def test_parameters_are_parsed_from_a_point_name() -> None:
@@ -477,11 +491,13 @@ def test_a_parameter_matters_most_only_if_that_is_significant(
 
 def test_pareto_draws_intervals_and_marks_what_was_never_seen() -> None:
     """If this fails, "none seen" is drawn at a number, or a dominated design is not marked."""
-    table = metrics(*both_harms("good", 10, 100), *both_harms("calm", 40, 0))
+    table = metrics(*make_harm_summaries("good", 10, 100), *make_harm_summaries("calm", 40, 0))
     hosts = {"good": 3, "calm": 5}
     plot = drawn(lambda ax: plot_pareto(table, hosts, ax, dominated("calm")))
-    assert plot.title == "No design is significantly best in downtime or split brain"
-    assert [trade.is_dominated for trade in design_points(table, hosts, dominated("calm"))] == [
+    assert plot.title == "No design clearly has the least downtime or split brain"
+    assert [
+        trade.is_dominated for trade in build_design_points(table, hosts, dominated("calm"))
+    ] == [
         False,
         True,
     ]
@@ -491,22 +507,22 @@ def test_pareto_draws_intervals_and_marks_what_was_never_seen() -> None:
     assert not {"calm/split_brain", "clipped"} & {*crosses}
     ticks = {label.get_text(): label.get_position()[1] for label in plot.ax.get_yticklabels()}
     assert crosses["calm"][1] == [ticks["none"]] == [min(ticks.values())]
-    wide = metrics(*both_harms("good", 10, 100), *both_harms("calm", 40, 0)[:1],
+    wide = metrics(*make_harm_summaries("good", 10, 100), *make_harm_summaries("calm", 40, 0)[:1],
                    ("calm", SPLIT_BRAIN.number, 5.0, 1.0, 1e6, 3))  # fmt: skip
     assert "clipped" in drawn(lambda ax: plot_pareto(wide, hosts, ax, dominated())).lines()
     with pytest.raises(NotDrawable, match="calm"):
-        design_points(table, {"good": 3}, dominated())
+        build_design_points(table, {"good": 3}, dominated())
 
 
-def test_differences_are_of_the_same_year() -> None:
+def test_differences_are_paired_by_year() -> None:
     """If this fails, years are paired wrongly, and shared faults do not cancel."""
-    first = runs_of("a", [3.0, 0.5, 10.0, 0.0])
-    other = runs_of("b", [4.0, 70.0, 0.5, 1.0]).iloc[::-1].assign(replication=[0, 1, 2, 3])
+    first = make_runs("a", [3.0, 0.5, 10.0, 0.0])
+    other = make_runs("b", [4.0, 70.0, 0.5, 1.0]).iloc[::-1].assign(replication=[0, 1, 2, 3])
     unfinished = other.assign(status=["ok", "ok", "ok", "failed"])
-    a, b = paired_values(pd.concat([first, unfinished]), "a", "b", DOWNTIME)
+    a, b = read_paired_values(pd.concat([first, unfinished]), "a", "b", DOWNTIME)
     assert (a - b).tolist() == pytest.approx([2.0, 0.0, -60.0])
     with pytest.raises(NotDrawable, match="no finished year"):
-        paired_values(first, "a", "b", DOWNTIME)
+        read_paired_values(first, "a", "b", DOWNTIME)
 
 
 def test_each_year_is_a_point_on_the_side_of_the_worse_design() -> None:
@@ -548,8 +564,8 @@ def test_convergence_ends_at_the_estimate_of_all_years() -> None:
     table = convergence_table(
         table_from_rows("runs", rows), table_from_rows("incidents", incidents)
     )
-    assert list(table["years"]) == step_sizes(40)
-    assert step_sizes(40)[-1] == 40
+    assert list(table["years"]) == choose_sample_sizes(40)
+    assert choose_sample_sizes(40)[-1] == 40
     assert table["estimate"].iloc[-1] == pytest.approx(39 / 40)
     last = table.iloc[-1]
     assert last["low"] < last["estimate"] < last["high"]
@@ -634,7 +650,7 @@ def test_the_curve_is_the_share_of_years_with_more_downtime() -> None:
     """If this fails, the figure shows fewer bad years than were simulated."""
     _, ax = new_figure()
     minutes = [0.0] * 60 + [float(m) for m in range(1, 41)]
-    assert plot_downtime_distribution(runs_of("deck", minutes), ax) is ax
+    assert plot_downtime_distribution(make_runs("deck", minutes), ax) is ax
     curve = ax.get_lines()[0]
     x, y = np.asarray(curve.get_xdata()), np.asarray(curve.get_ydata())
     assert y[0] == pytest.approx(0.40)
@@ -643,10 +659,10 @@ def test_the_curve_is_the_share_of_years_with_more_downtime() -> None:
     assert y[-1] == 0
 
 
-def test_percentiles_are_marked_where_the_sample_reaches_them() -> None:
+def test_percentiles_are_marked_only_with_enough_years() -> None:
     """If this fails, a p99 is drawn from ten years, or a zero median on a log axis."""
     _, ax = new_figure()
-    plot_downtime_distribution(runs_of("deck", [0.0] * 600 + [5.0] * 400), ax)
+    plot_downtime_distribution(make_runs("deck", [0.0] * 600 + [5.0] * 400), ax)
     markers = {
         line.get_marker(): line.get_xydata()[0]
         for line in ax.get_lines()
@@ -655,7 +671,7 @@ def test_percentiles_are_marked_where_the_sample_reaches_them() -> None:
     assert set(markers) == {"s", "^"}
     assert markers["s"] == pytest.approx((5.0, 0.05))
     _, few = new_figure()
-    plot_downtime_distribution(runs_of("deck", [1.0] * 10), few)
+    plot_downtime_distribution(make_runs("deck", [1.0] * 10), few)
     assert [line.get_marker() for line in few.get_lines() if line.get_marker() in "os^"] == ["o"]
 
 
@@ -663,7 +679,7 @@ def test_years_without_downtime_are_stated_in_the_legend() -> None:
     """If this fails, the years that a log axis cannot show are silently dropped."""
     _, ax = new_figure()
     runs = pd.concat(
-        [runs_of("weak", [float(m) for m in range(100)]), runs_of("calm", [0.0] * 100)]
+        [make_runs("weak", [float(m) for m in range(100)]), make_runs("calm", [0.0] * 100)]
     )
     plot_downtime_distribution(runs, ax)
     legend = ax.get_legend()
@@ -676,10 +692,10 @@ def test_years_without_downtime_are_stated_in_the_legend() -> None:
 
 
 def test_failed_runs_are_not_years_without_downtime() -> None:
-    """A crash of the simulator would make the design look better."""
+    """If this fails, a crash of the simulator would make the design look better."""
     _, ax = new_figure()
-    failed = runs_of("deck", [0.0] * 50).assign(status="failed")
-    plot_downtime_distribution(pd.concat([runs_of("deck", [3.0] * 50), failed]), ax)
+    failed = make_runs("deck", [0.0] * 50).assign(status="failed")
+    plot_downtime_distribution(pd.concat([make_runs("deck", [3.0] * 50), failed]), ax)
     legend = ax.get_legend()
     assert legend is not None
     assert legend.get_texts()[0].get_text().startswith("deck: p95 3 min")
@@ -688,9 +704,9 @@ def test_failed_runs_are_not_years_without_downtime() -> None:
 
 
 def test_shares_are_written_in_per_cent() -> None:
-    """An axis of less than a decade would say 6 x 10^-1."""
+    """If this fails, an axis of less than a decade would show 6 x 10^-1."""
     figure, ax = new_figure()
-    plot_downtime_distribution(runs_of("deck", [1.0, 2.0, 3.0, 4.0]), ax)
+    plot_downtime_distribution(make_runs("deck", [1.0, 2.0, 3.0, 4.0]), ax)
     figure.draw_without_rendering()
     ticks = [*ax.yaxis.get_majorticklabels(), *ax.yaxis.get_minorticklabels()]
     written = [tick.get_text() for tick in ticks if tick.get_text()]

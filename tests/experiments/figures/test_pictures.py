@@ -23,7 +23,7 @@ from tests.support.parameters import one_in
 YEAR_S = 365.25 * 86_400
 
 
-def runs_of(design: str, minutes: list[float]) -> pd.DataFrame:
+def make_runs(design: str, minutes: list[float]) -> pd.DataFrame:
     """Return finished years with the given minutes of downtime."""
     rows = {"design": design, "profile": "cloud", "status": "ok", "horizon_s": YEAR_S}
     return pd.DataFrame({"unserved_s": [60.0 * m for m in minutes]}).assign(**rows)
@@ -33,7 +33,7 @@ def test_dollar_signs_in_a_name_are_not_parsed_as_tex(tmp_path: Path) -> None:
     """If this fails, `$_$` in a design's name causes a traceback or an empty label."""
     name = "price $_$ of $x^2$"
     figure, ax = new_figure()
-    plot_downtime_distribution(runs_of(name, [float(m) for m in range(100)]), ax)
+    plot_downtime_distribution(make_runs(name, [float(m) for m in range(100)]), ax)
     assert name in save(figure, tmp_path / "picture.svg").read_text()
 
 
@@ -42,8 +42,8 @@ def test_missing_glyphs_cause_one_warning(tmp_path: Path) -> None:
     figure, ax = new_figure()
     with warnings.catch_warnings():
         warnings.simplefilter("error")
-        # A letter of a private area: no font has it, whatever is installed.
-        plot_downtime_distribution(runs_of("a\U000f1234b", [1.0, 2.0]), ax)
+        # A private-use character, which no installed font has.
+        plot_downtime_distribution(make_runs("a\U000f1234b", [1.0, 2.0]), ax)
     with pytest.warns(UserWarning, match="no installed font has") as caught:
         save(figure, tmp_path / "picture.png")
     assert len(caught) == 1
@@ -64,7 +64,7 @@ def test_missing_glyphs_use_a_fallback_font(
 def test_no_two_states_of_a_lane_look_the_same_in_grey() -> None:
     """If this fails, down looks like frozen in greyscale or to a colour-blind reader."""
     for kind, looks in LOOKS.items():
-        # Two words for the same thing may share a look.
+        # Synonymous states may share a style.
         states = {(look.face, look.hatch): (state, look) for state, look in looks.items()}
         for state, look in states.values():
             for other, other_look in states.values():
@@ -78,7 +78,7 @@ def test_no_two_states_of_a_lane_look_the_same_in_grey() -> None:
 def test_a_thin_bar_keeps_its_colour_in_a_notebook() -> None:
     """If this fails, the reduced PNG palette shows "degraded" in the colour of "down"."""
     _, ax = new_figure()
-    plot_downtime_distribution(runs_of("deck", [1.0, 2.0]), ax)
+    plot_downtime_distribution(make_runs("deck", [1.0, 2.0]), ax)
     ax.axvline(1.5, color=palette.DEGRADED, linewidth=3, ymax=0.02)
     ax.axvspan(1.0, 1.2, color=palette.DOWN)
     pixels = imread(BytesIO(to_picture(ax, "bars").png()))[..., :3]
@@ -123,7 +123,7 @@ def test_other_suffixes_are_refused_and_the_style_does_not_leak(tmp_path: Path) 
     ("size_text", "width_mm", "height_mm"),
     [("document", 160, 105), ("slide", 338.7, 190.5), ("120x80mm", 120, 80), ((4, 3), 101.6, 76.2)],
 )
-def test_a_size_is_a_name_or_two_lengths(
+def test_a_size_is_parsed_from_a_name_or_two_lengths(
     size_text: str | tuple[float, float], width_mm: float, height_mm: float
 ) -> None:
     """If this fails, a figure for a text column comes out as a slide."""
@@ -134,7 +134,9 @@ def test_a_size_is_a_name_or_two_lengths(
 @pytest.mark.parametrize("size_text", ["wide", "120x80", (4,), None, "1x1mm", (400, 300), (4, "x")])
 def test_an_invalid_size_is_refused(size_text: object) -> None:
     """If this fails, matplotlib raises an obscure error, or exhausts the memory."""
-    with pytest.raises(ValueError, match=r"expected slide, document|a picture is 60 to 2000 mm"):
+    with pytest.raises(
+        ValueError, match=r"expected slide, document|must be between 60 and 2000 mm"
+    ):
         parse_size(size_text)  # type: ignore[arg-type]
 
 
@@ -144,7 +146,7 @@ def test_equal_figures_produce_identical_files(tmp_path: Path, suffix: str) -> N
     written = []
     for name in "ab":
         figure, ax = new_figure(DOCUMENT)
-        plot_downtime_distribution(runs_of("deck", [1.0, 2.0]), ax)
+        plot_downtime_distribution(make_runs("deck", [1.0, 2.0]), ax)
         written.append(save(figure, tmp_path / f"{name}.{suffix}").read_bytes())
     assert written[0] == written[1]
 
@@ -160,12 +162,12 @@ def test_a_figure_fits_into_the_callers_subplots() -> None:
         place = make_target(left, "slide")
         ax = place.axes()
         assert ax is left and not place.grows and not ax.get_lines()
-        plot_downtime_distribution(runs_of("deck-redis-never-moved", [5.0] * 30), ax)
+        plot_downtime_distribution(make_runs("deck-redis-never-moved", [5.0] * 30), ax)
         figure.draw_without_rendering()
         title = ax._left_title.get_window_extent()  # type: ignore[attr-defined]
         assert title.x1 <= right.get_tightbbox().x0
         assert 7 < ax.xaxis.label.get_fontsize() < 10
-        # pyplot shows its figures by itself.
+        # pyplot displays its own figures.
         assert to_picture(ax, "two")._repr_png_() is None
     finally:
         plt.close(figure)

@@ -95,7 +95,7 @@ def test_a_legend_that_is_too_wide_has_fewer_columns() -> None:
     assert legend.get_window_extent().x1 <= figure.bbox.x1
 
 
-def test_every_look_that_is_drawn_is_in_the_legend() -> None:
+def test_every_drawn_style_is_in_the_legend() -> None:
     """If this fails, a bar that is too narrow for its name has an unexplained colour."""
     _, ax = new_figure()
     split = incident().iloc[[2]].assign(lane="split brain", kind="split-brain", state="split-brain")
@@ -115,7 +115,7 @@ def test_every_look_that_is_drawn_is_in_the_legend() -> None:
     assert "split brain 1 min 58 s" in written and "sdown" not in written
 
 
-def labels_apart(figure: Figure, ax: Axes) -> int:
+def assert_labels_do_not_overlap(figure: Figure, ax: Axes) -> int:
     """Assert that no mark labels overlap or leave the figure, and return their number."""
     figure.draw_without_rendering()
     labels = (text for text in ax.texts if isinstance(text, Annotation) and not text.get_gid())
@@ -135,7 +135,7 @@ def test_labels_of_marks_do_not_collide(lanes: tuple[str, ...]) -> None:
     """The log of a failover, nine lines in four seconds, would be unreadable."""
     figure, ax = new_figure()
     plot_timeline(incident(), marks(*lanes), ax)
-    assert labels_apart(figure, ax) == len(FAILOVER) * len(lanes)
+    assert assert_labels_do_not_overlap(figure, ax) == len(FAILOVER) * len(lanes)
 
 
 @pytest.mark.slow
@@ -146,11 +146,11 @@ def test_many_labels_do_not_collide() -> None:
     rows = [(lanes[n % 3], time, f"lost-{n}") for n, time in enumerate([*times, 1179.9])]
     figure, ax = new_figure()
     plot_timeline(incident(), pd.DataFrame(rows, columns=["lane", "time_s", "label"]), ax)
-    assert 20 < labels_apart(figure, ax) < len(rows)
+    assert 20 < assert_labels_do_not_overlap(figure, ax) < len(rows)
 
 
 @pytest.mark.parametrize(("options", "rows"), [({}, 8), ({"rows": 40}, 23)])
-def test_eight_rows_unless_more_are_asked_for(options: dict[str, Any], rows: int) -> None:
+def test_eight_rows_are_shown_by_default(options: dict[str, Any], rows: int) -> None:
     """A large design would be 26 rows on a slide that is no longer 16:9."""
     hosts = [incident().iloc[[3, 4]].assign(lane=f"host {number}") for number in range(20)]
     figure, ax = new_figure()
@@ -169,7 +169,7 @@ def test_the_last_marks_of_a_burst_are_labelled() -> None:
     assert [label.text for label in placed] == ["e", "d"]
 
 
-def test_a_mark_needs_its_lane() -> None:
+def test_a_mark_on_an_unknown_lane_is_rejected() -> None:
     """A misspelt lane would drop the marks that explain the incident."""
     _, ax = new_figure()
     with pytest.raises(ValueError, match="nowhere"):

@@ -15,7 +15,7 @@ import sengu
 from sengu.experiments.commands.run.data_frames import with_numpy_types, with_varied
 from sengu.experiments.results.schema import TABLES
 from sengu.experiments.results.statistics.shares import share_of_periods
-from sengu.experiments.study.analysis.periods import HARMS, by_period, periods_in
+from sengu.experiments.study.analysis.periods import HARMS, by_period, count_periods
 from sengu.sim.clock import YEAR_S
 from tests.support.paths import RELEASES
 
@@ -108,10 +108,10 @@ def test_an_outage_is_divided_among_its_months() -> None:
 )
 def test_a_run_has_whole_periods(days: float, period: str, number: int) -> None:
     """If this fails, a study of 30 days would be refused as too short for a month."""
-    assert periods_in(days * 86_400, period) == number
+    assert count_periods(days * 86_400, period) == number
 
 
-@pytest.mark.filterwarnings("ignore:The study was stored by an earlier version")
+@pytest.mark.filterwarnings("ignore:This study was saved by an earlier version")
 def test_the_probability_of_a_bad_month_has_an_interval(results: sengu.Results) -> None:
     """If this fails, an SLO would be based on a bare share from six years."""
     probabilities = results.exceeds("30min", per="month")
@@ -133,7 +133,7 @@ def test_the_interval_covers_the_probability(alike: float) -> None:
     """If this fails, correlated months would give too narrow an interval."""
     random, truth, covered, samples = np.random.default_rng(20261222), 0.1, 0, 600
     for _ in range(samples):
-        # A share of the years has a chance of its own, the same on average.
+        # Some years have their own probability, with the same mean.
         chance = np.where(random.random(60) < alike, random.choice([0.0, 0.2], 60), truth)
         interval = share_of_periods(random.binomial(12, chance), 12)
         assert interval.low is not None and interval.high is not None

@@ -15,7 +15,7 @@ from tests.validation.coverage.differences import Scenario, measure
 from tests.validation.coverage.downtime import CONFIDENCE, MIN_COVERAGE
 
 SAMPLES = 400
-# A smaller one that is not 0 may be 0 in another unit: floating point ends at 5e-324.
+# Smaller values could underflow in another unit; the smallest float is 5e-324.
 DIFFERENCES = st.floats(-1e6, 1e6).filter(lambda value: value == 0 or abs(value) > 1e-300)
 YEARS = st.lists(DIFFERENCES, min_size=2, max_size=60).filter(any)
 
@@ -47,7 +47,7 @@ def test_a_design_without_its_rare_outage_is_not_significantly_better() -> None:
 
 
 @given(YEARS, st.floats(1e-3, 1e3))
-def test_neither_sign_nor_unit_matters(years: list[float], scale: float) -> None:
+def test_the_interval_is_independent_of_sign_and_unit(years: list[float], scale: float) -> None:
     """If this fails, the result would depend on the order of the designs, or on the unit."""
     interval, negated = difference(years), difference([-scale * value for value in years])
     assert interval.low is not None and interval.high is not None
@@ -65,5 +65,7 @@ def test_degenerate_samples() -> None:
     assert difference([0.0] * 20).p_any_high is not None
     assert difference([3.0]).low is None
     for invalid in ([], [math.nan, 1.0], [math.inf, 1.0]):
-        with pytest.raises(ValueError, match=r"need at least one value|must not be NaN"):
+        with pytest.raises(
+            ValueError, match=r"expected a non-empty one-dimensional array|must not be NaN"
+        ):
             difference(invalid)

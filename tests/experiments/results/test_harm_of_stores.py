@@ -35,7 +35,7 @@ def _stored_study(tmp_path_factory: pytest.TempPathFactory) -> Path:
     return stored_study
 
 
-def test_the_harm_of_the_stores_adds_up(stored_study: Path) -> None:
+def test_per_store_metrics_add_up_to_the_total(stored_study: Path) -> None:
     """If this fails, lost writes would be attributed to the wrong store, or to none."""
     results = sengu.open_study(stored_study)
     runs, stores = results.tables.runs, results.tables.stores

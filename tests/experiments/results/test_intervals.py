@@ -15,7 +15,7 @@ from tests.support.downtime_samples import downtime_samples, holds, uniforms
     ("count", "low", "high"),
     [(0, 0.0, 3.689), (1, 0.025, 5.572), (3, 0.619, 8.767), (10, 4.795, 18.39)],
 )
-def test_poisson_bounds_are_the_published_ones(count: int, low: float, high: float) -> None:
+def test_poisson_bounds_match_published_values(count: int, low: float, high: float) -> None:
     """If this fails, every rate per year in every report would carry a wrong interval."""
     interval = poisson_rate(count, 1.0)
     assert (interval.low, interval.high) == (
@@ -33,7 +33,7 @@ def test_an_interval_records_its_confidence_level() -> None:
         assert count_rate(counts, [1.0] * len(counts), 0.99).confidence == 0.99
 
 
-def test_proportion_bounds_are_the_published_ones() -> None:
+def test_proportion_bounds_match_published_values() -> None:
     """If this fails, P(any split brain in a year) would be reported with the wrong bounds."""
     exact = proportion(3, 1000)
     assert exact.low == pytest.approx(0.00062, abs=5e-6)
@@ -45,7 +45,7 @@ def test_proportion_bounds_are_the_published_ones() -> None:
     ("n", "p", "ranks"),
     [(1000, 0.95, (936, 964)), (1000, 0.99, (983, 997)), (10_000, 0.99, (9880, 9920))],
 )
-def test_quantile_ranks_are_the_published_ones(n: int, p: float, ranks: tuple[int, int]) -> None:
+def test_quantile_ranks_match_published_values(n: int, p: float, ranks: tuple[int, int]) -> None:
     """If this fails, a p95 or p99 of the year would be bounded by the wrong years."""
     assert quantile_ranks(n, p) == ranks
     interval = quantile(np.arange(1, n + 1), p)
@@ -96,10 +96,10 @@ def test_mean_of_symmetric_values_is_the_plain_t_interval() -> None:
 
 
 def test_mean_rejects_empty_and_nan_samples() -> None:
-    """If this fails, a failed run would poison the headline as a NaN."""
+    """If this fails, a failed run would turn the headline figure into NaN."""
     with pytest.raises(ValueError, match="failed runs"):
         mean([1.0, float("nan")])
-    with pytest.raises(ValueError, match="at least one"):
+    with pytest.raises(ValueError, match="non-empty one-dimensional"):
         mean([])
 
 

@@ -30,7 +30,7 @@ def part_row(design: str, table: str, part: str, down_s: float) -> dict[str, obj
 
 @pytest.fixture
 def study(tmp_path: Path) -> Path:
-    """Design `a` with two years and design `b` with four, the tables of both."""
+    """Return a stored study with two years of design `a` and four of design `b`."""
     rows: dict[str, list[dict[str, object]]] = {name: [] for name in TABLES}
     rows["runs"] = [run_row("a", k) for k in range(2)] + [run_row("b", k) for k in range(4)]
     rows["causes"] = [
@@ -60,7 +60,7 @@ def as_tuples(table: pd.DataFrame) -> list[tuple[object, ...]]:
 
 
 def test_causes_are_scaled_by_the_years_of_their_design(study: Path) -> None:
-    """If this fails, a design with more runs would look worse for it."""
+    """If this fails, a design would look worse just because it has more runs."""
     assert as_tuples(downtime_by_cause(study)) == [
         ("a", "cloud", "crash", pytest.approx(1.0), True),
         ("b", "cloud", "cut", pytest.approx(0.5), False),

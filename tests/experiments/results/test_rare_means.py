@@ -70,7 +70,7 @@ def test_hall_is_not_enough_for_rare_outages(log_sd: str) -> None:
     assert result.hall < 0.9 < MIN_COVERAGE <= result.coverage
 
 
-def test_the_grid_spans_many_outages_to_none() -> None:
+def test_the_grid_covers_frequent_and_rare_outages() -> None:
     """If this fails, the published coverage table would omit the hard cases."""
     cells = list(grid())
     assert {cell.unavailability for cell in cells} == {10.0**-k for k in range(2, 9)}
@@ -127,7 +127,7 @@ def test_more_confidence_never_shortens_the_interval(
 
 @given(parts=LENGTHS, n=st.integers(2, 50), scale=st.floats(1e-9, 1e9))
 def test_the_interval_is_scale_invariant(parts: list[float], n: int, scale: float) -> None:
-    """If this fails, the interval would depend on the unit that a metric happens to be in."""
+    """If this fails, the interval would depend on the unit of the metric."""
     plain = rare_mean(in_years(parts, n), parts)
     scaled = rare_mean(in_years(parts, n) * scale, np.array(parts) * scale)
     assert scaled.low == pytest.approx((plain.low or 0) * scale, rel=1e-6)
@@ -142,7 +142,7 @@ def test_equal_outages_have_the_exact_poisson_interval() -> None:
     interval = rare_mean(years, np.full(400, 3.0))
     exact = poisson_rate(400, 500.0)
     assert interval.low == pytest.approx(3 * (exact.low or 0))
-    # Above it only by the room for an unseen outage, longer than those seen.
+    # It is higher only by the allowance for an unseen, longer outage.
     assert 3 * (exact.high or 0) < (interval.high or 0) < 3 * (exact.high or 0) * 1.02
 
 
@@ -188,11 +188,11 @@ def test_few_outages_have_bounds_and_state_their_assumption() -> None:
 @pytest.mark.parametrize(
     ("values", "parts", "message"),
     [
-        ([], None, "at least one"),
+        ([], None, "non-empty one-dimensional"),
         ([1.0, float("nan")], None, "failed runs"),
-        ([1.0, -1.0], None, "below 0"),
+        ([1.0, -1.0], None, "must be non-negative"),
         ([1.0, 2.0], [1.0, 1.0], "the parts sum to"),
-        ([1.0, 0.0], [1.0, 0.0], "parts must be above 0"),
+        ([1.0, 0.0], [1.0, 0.0], "parts must be positive"),
     ],
 )
 def test_invalid_samples_are_rejected(

@@ -34,7 +34,7 @@ YEAR_S = 365.25 * 86_400
 def run_row(
     design: str, replication: int, down_s: float = 0.0, **more: object
 ) -> dict[str, object]:
-    """A finished run of a year with the given downtime."""
+    """Return a finished one-year run with the given downtime."""
     row: dict[str, object] = {c.name: 0 for c in TABLES["runs"] if c.kind != "text"}
     row |= {"design": design, "profile": "cloud", "replication": replication, "status": "ok"}
     row |= {"horizon_s": YEAR_S, "availability": 1 - down_s / YEAR_S, "downtime_s": down_s}
@@ -43,7 +43,7 @@ def run_row(
 
 
 def incident_row(design: str, replication: int, down_s: float) -> dict[str, object]:
-    """An incident with the given downtime."""
+    """Return an incident with the given downtime."""
     row: dict[str, object] = {c.name: 0 for c in TABLES["incidents"]}
     row |= {"design": design, "profile": "cloud", "replication": replication}
     row |= {"id": incident_id(design, "cloud", replication, 0), "downtime_s": down_s}
@@ -51,7 +51,7 @@ def incident_row(design: str, replication: int, down_s: float) -> dict[str, obje
 
 
 def cause_row(design: str, replication: int, cause: str, down_s: float) -> dict[str, object]:
-    """Downtime charged to a cause."""
+    """Return a row that attributes downtime to a cause."""
     place = {"design": design, "profile": "cloud", "replication": replication, "cause": cause}
     return place | {
         "downtime_s": down_s,
@@ -62,7 +62,7 @@ def cause_row(design: str, replication: int, cause: str, down_s: float) -> dict[
 
 
 def study() -> Tables:
-    """Design `calm` never fails in 40 years; `weak` is down every year, worst by `power`."""
+    """Design `calm` never fails in 40 years; `weak` is down every year, mostly due to `power`."""
     runs, incidents, causes = [], [], []
     for replication in range(40):
         down_s = 60.0 * (1 + replication)
@@ -95,7 +95,7 @@ def printed(width: int, *designs: str) -> str:
 
 
 def test_every_column_is_described() -> None:
-    """If this fails, the documentation of the tables would have holes."""
+    """If this fails, some columns would be undocumented."""
     for columns in TABLES.values():
         assert len({column.name for column in columns}) == len(columns)
         for column in columns:
@@ -133,7 +133,7 @@ def test_a_study_without_incidents_can_be_written(tmp_path: Path) -> None:
 
 
 def test_a_failed_run_is_a_row_without_measurements(tmp_path: Path) -> None:
-    """If this fails, one crash would lose the study, or enter it as a NaN or a zero."""
+    """If this fails, one crash would lose the study, or be counted as a NaN or a zero."""
     failed = {"design": "weak", "profile": "cloud", "replication": 40, "status": "failed"}
     failed |= {"error": "run: ZeroDivisionError"}
     tables = study()
@@ -167,7 +167,7 @@ def test_an_invalid_run_is_rejected(change: dict[str, object], message: str) -> 
 
 def test_a_directory_without_a_study_is_reported(tmp_path: Path) -> None:
     """If this fails, a mistyped path would end in a traceback of the Parquet library."""
-    with pytest.raises(ResultsError, match=r"no runs\.parquet, .*directory of a study"):
+    with pytest.raises(ResultsError, match=r"no runs\.parquet, .*a study directory"):
         read_tables(tmp_path)
 
 
@@ -269,7 +269,7 @@ def test_a_small_sample_allows_for_a_failover_that_fails() -> None:
     assert covered >= 38
 
 
-def outages_of(runs: pd.DataFrame, incidents: pd.DataFrame) -> Outages:
+def accumulate_outages(runs: pd.DataFrame, incidents: pd.DataFrame) -> Outages:
     """Accumulate the incidents of the runs."""
     outages = Outages(runs["replication"].to_numpy(dtype=np.int64))
     columns = {
@@ -279,19 +279,19 @@ def outages_of(runs: pd.DataFrame, incidents: pd.DataFrame) -> Outages:
     return outages
 
 
-def test_the_parts_of_a_mean_are_the_outages_of_the_runs() -> None:
+def test_a_mean_is_split_into_individual_outages() -> None:
     """If this fails, two outages in one year would count as one of their combined length."""
     tables = few_outages(0.0)
-    outages = outages_of(tables.runs, tables.incidents)
+    outages = accumulate_outages(tables.runs, tables.incidents)
     seconds = tables.runs["downtime_s"].to_numpy(dtype=float)
-    # Parts of 30, 30 and 60 s; their squares are told in units of the longest's.
+    # Parts of 30, 30 and 60 s; the squares are relative to that of the longest.
     assert outages.parts(seconds, "downtime_s") == pytest.approx((3, 120.0, 60.0, 1.5))
     assert outages.parts(seconds / 3, "downtime_s") == pytest.approx((3, 40.0, 20.0, 1.5))
-    # Without incidents, a year is the part.
+    # Without incidents, each year is a single part.
     assert outages.parts(seconds, "split_brain_s") == pytest.approx((2, 120.0, 90.0, 1 + 1 / 9))
     assert outages.parts(0 * seconds, "downtime_s") == (0, 0.0, 0.0, 0.0)
     assert outages.count == 3
-    assert outages_of(tables.runs.iloc[::-1].iloc[:46], tables.incidents).count == 1
+    assert accumulate_outages(tables.runs.iloc[::-1].iloc[:46], tables.incidents).count == 1
 
 
 @pytest.mark.parametrize("size", [1, 3, 7])
@@ -315,7 +315,7 @@ def test_a_summary_does_not_depend_on_the_batch_size(size: int) -> None:
         )
         for k in range(3)
     ]
-    assert summarise_sample("d", "cloud", Sample.joined(by_run)) == expected
+    assert summarise_sample("d", "cloud", Sample.concatenate(by_run)) == expected
 
 
 def test_a_mean_of_few_outages_is_marked_rough() -> None:
@@ -350,7 +350,7 @@ def test_rare_outages_are_bounded_by_the_repair_time() -> None:
     assert all(len(line) <= 100 for line in out.getvalue().splitlines())
 
 
-def test_a_part_is_not_bounded_above_its_whole() -> None:
+def test_the_bound_of_a_part_does_not_exceed_the_total() -> None:
     """If this fails, one long outage of a cause would be "at most" more than all
     downtime together.
     """
@@ -363,7 +363,7 @@ def test_a_part_is_not_bounded_above_its_whole() -> None:
 
 
 def test_the_table_fits_a_hundred_columns() -> None:
-    """If this fails, the headline would wrap into noise on a terminal, or hide designs."""
+    """If this fails, the table would wrap illegibly on a terminal, or hide designs."""
     two = printed(100)
     assert all(len(line) <= 100 for line in two.splitlines())
     for expected in ("weak", "calm", "99.996", "20 min (", "p95 year", "power", "split-brain"):
@@ -393,7 +393,7 @@ def test_an_uncertain_main_cause_is_qualified(thin: bool) -> None:
     assert ("perhaps" in out.getvalue()) == ("too few years" in out.getvalue()) == thin
 
 
-def test_the_headline_omits_rows_that_cannot_inform() -> None:
+def test_the_headline_omits_uninformative_rows() -> None:
     """If this fails, the only cause would repeat the downtime, and a stateless design would list
     split brain.
     """

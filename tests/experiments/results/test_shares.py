@@ -5,7 +5,7 @@ from __future__ import annotations
 import numpy as np
 import pytest
 
-from sengu.experiments.results.statistics.shares import runs_to_decide, share_of_periods
+from sengu.experiments.results.statistics.shares import estimate_runs_needed, share_of_periods
 
 
 def bad_months(random: np.random.Generator, share: float, years: int, span: int) -> np.ndarray:
@@ -33,7 +33,7 @@ def test_the_required_runs_grow_near_the_limit() -> None:
     verdict.
     """
     few, more, none = (
-        runs_to_decide([1] * bad + [0] * (500 - bad), 12, 0.01, 0.99) for bad in (45, 55, 60)
+        estimate_runs_needed([1] * bad + [0] * (500 - bad), 12, 0.01, 0.99) for bad in (45, 55, 60)
     )
     assert few is not None
     assert more is not None

@@ -1,4 +1,4 @@
-"""Table cells show the qualifications of their intervals."""
+"""Table cells flag rough estimates and events that were never observed."""
 
 from __future__ import annotations
 
@@ -31,5 +31,5 @@ from sengu.experiments.results.statistics.interval import KNOWN_LONGEST, Interva
     ],
 )
 def test_a_mean_of_few_events_is_marked(interval: Interval | None, shown: str) -> None:
-    """If this fails, a mean of few outages looks certain, or nothing seen is taken for never."""
+    """If this fails, a mean of few outages looks certain, or "none seen" is read as "never"."""
     assert number_cell(interval, number=format_minutes) == shown

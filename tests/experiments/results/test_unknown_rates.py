@@ -71,8 +71,8 @@ def test_designs_are_compared_under_the_same_rates() -> None:
     assert range_of_worse.low is not None and range_of_worse.low < better.estimate
 
 
-def summary_of(numbers: dict[str, Interval], parts: dict[str, Interval]) -> DesignSummary:
-    """100 years of a design whose users are served during every split brain."""
+def make_summary(numbers: dict[str, Interval], parts: dict[str, Interval]) -> DesignSummary:
+    """Return 100 years of a design whose users are served during every split brain."""
     numbers = {**numbers, "downtime_minutes_per_year": numbers["unserved_minutes_per_year"]}
     summary = DesignSummary("a", "p", 100, 0, 100.0, "year", 400, numbers, parts)
     return replace(summary, unserved_minutes_by_cause=parts)
@@ -89,7 +89,7 @@ def test_the_text_names_the_main_uncertainty(apart: float, narrowed: str) -> Non
     """If this fails, users would simulate for hours when only measuring a rate would help."""
     parts = {"cut": minutes(4, apart), "crash": minutes(0.1)}
     numbers = {"unserved_minutes_per_year": minutes(4.1, apart)}
-    summary = summary_of(numbers, parts)
+    summary = make_summary(numbers, parts)
     known = Counted.in_years(8, 8) if apart > 0.5 else FEW
     text = with_ranges(summary, RateUncertainty({"cut": known, "crash": FEW})).range_told
     assert text.startswith("With uncertain rates, the downtime of a is 4.1 min a year (")
@@ -97,14 +97,14 @@ def test_the_text_names_the_main_uncertainty(apart: float, narrowed: str) -> Non
 
 
 @pytest.mark.parametrize("harm", ["split_brain_s_per_year", "writes_lost_per_year"])
-def test_other_harms_include_rate_uncertainty(harm: str) -> None:
+def test_other_metrics_include_rate_uncertainty(harm: str) -> None:
     """If this fails, lost writes and split brain would look precise although their rate
     is unknown.
     """
     split = minutes(20)
     numbers = {"unserved_minutes_per_year": minutes(4), harm: split}
     summary = replace(
-        summary_of(numbers, {"cut": minutes(4)}), harm_by_cause={harm: {"cut": split}}
+        make_summary(numbers, {"cut": minutes(4)}), harm_by_cause={harm: {"cut": split}}
     )
     # An undersampled cause is assumed to cost downtime, but not to lose writes.
     ranged = with_ranges(
@@ -120,7 +120,7 @@ def test_the_table_is_consistent_about_the_downtime() -> None:
     """If this fails, the table would say "too few years" next to a mean of the same downtime."""
     few = replace(minutes(4), needed=300)
     numbers = {"nines": few, "unserved_minutes_per_year": few, "pages_per_year": minutes(2)}
-    plain = summary_of(numbers, {"cut": minutes(4)})
+    plain = make_summary(numbers, {"cut": minutes(4)})
     assert [plain.in_table(name) for name in numbers] == [*numbers.values()]
     ranged = with_ranges(
         plain, RateUncertainty({"cut": FEW}, (UndersampledCause("zone", 500.0, 1),))
@@ -149,7 +149,7 @@ def test_only_a_profile_with_counts_adds_json_keys(
 
 
 @pytest.mark.slow
-def test_the_same_range_is_in_python() -> None:
+def test_the_python_api_reports_the_same_range() -> None:
     """If this fails, a notebook would show less than the terminal."""
     results = sengu.run(["sentinel-2-hosts", "sentinel-3-hosts"], "evidence-2026", years=3)
     summary = results.summary().of("sentinel-2-hosts")

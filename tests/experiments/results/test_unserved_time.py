@@ -33,13 +33,13 @@ PROFILE = {
 
 @pytest.fixture(scope="module")
 def study(tmp_path_factory: pytest.TempPathFactory) -> Path:
-    """Years in which users are not served during split brains."""
+    """Return a study in which users are not served during split brains."""
     out = tmp_path_factory.mktemp("unserved") / "study"
     sengu.run("deck-full", PROFILE, years=YEARS, workers=1, out=out)
     return out
 
 
-def without_the_column(study: Path, copy: Path) -> Path:
+def copy_without_unserved_column(study: Path, copy: Path) -> Path:
     """Copy the study as a version without ``unserved_s`` would have stored it."""
     shutil.copytree(study, copy)
     complete = json.loads((copy / "complete.json").read_text())
@@ -71,11 +71,13 @@ def test_the_headline_counts_unserved_time_of_a_split_brain(study: Path) -> None
     assert released == pytest.approx(tables.runs["downtime_s"].sum() / 60 / YEARS)
 
 
-def test_an_old_study_has_the_headline_and_says_what_it_lacks(study: Path, tmp_path: Path) -> None:
+def test_an_old_study_has_the_headline_and_reports_missing_data(
+    study: Path, tmp_path: Path
+) -> None:
     """If this fails, older studies would not open, or would report class down as the headline
     downtime.
     """
-    directory = without_the_column(study, tmp_path / "old")
+    directory = copy_without_unserved_column(study, tmp_path / "old")
     old, new = sengu.open_study(directory), sengu.open_study(study)
     assert old.tables.runs["unserved_s"].equals(new.tables.runs["unserved_s"])
     incidents = old.tables.incidents

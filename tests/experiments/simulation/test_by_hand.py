@@ -44,7 +44,7 @@ def test_operators_promote_after_alert_and_page(store: str, old: str, new: str) 
     assert world.world.service.second in ("good", "unprotected")
 
 
-def test_a_master_that_has_come_back_is_left_alone() -> None:
+def test_a_recovered_master_is_not_replaced() -> None:
     """If this fails, operators fail over from a master that has recovered."""
     world = run_manual_design("down redis@a01 at 100s for 200s", until_s=900.0)
     assert [fields["job"] for _, fields in world.log("page")] == ["promote/foo"]
@@ -93,7 +93,7 @@ def test_with_automation_nobody_promotes_by_hand() -> None:
 
 
 def test_operators_keep_the_serving_master() -> None:
-    """If this fails, operators wipe it, and make it follow a promoted server that is broken."""
+    """If this fails, operators wipe the working master and make it follow a broken server."""
     world = PeopleWorld(
         "deck-mysql",
         RESTORE,
@@ -110,7 +110,7 @@ def test_operators_keep_the_serving_master() -> None:
     assert world.world.service.second in ("good", "unprotected")
 
 
-def test_the_old_mysql_master_becomes_a_named_replica() -> None:
+def test_the_old_mysql_master_is_restored_as_a_replica() -> None:
     """If this fails, a design permanently loses its redundancy at its first database failover."""
     world = PeopleWorld(
         "deck-mysql",
@@ -167,7 +167,7 @@ def test_without_restoring_the_second_failure_is_not_survived() -> None:
     assert masters(world, "foo-db") == []
 
 
-def test_a_monitor_that_is_gone_is_started_again() -> None:
+def test_a_dead_monitor_is_restarted() -> None:
     """If this fails, the loss of a monitor without a supervisor is never noticed."""
     world = PeopleWorld("deck-mysql", RESTORE, faults=("kill monitor@admin01 at 100s",))
     world.run_until(99.0 + RESTORE_S)
@@ -211,13 +211,13 @@ def test_a_returned_redis_master_without_sentinels_is_made_a_replica() -> None:
     """If this fails, a manually managed Redis pair keeps two masters forever."""
     world = run_manual_design("down redis@a01 at 100s for 900s", until_s=1000.0 + CALLED_S - 10.0)
     assert masters(world, "foo") == ["redis@a01", "redis@a02"]
-    # It returns at 1000 s; then come the alert, the page, and the time of a manual failover.
+    # It returns at 1000 s; the alert, the page and the manual failover follow.
     world.run_until(1000.0 + CALLED_S + 10.0)
     assert masters(world, "foo") == ["redis@a02"]
     assert world.world.managers["foo"].protected
 
 
-def test_two_mysql_masters_are_paged_and_the_one_with_the_clients_stays() -> None:
+def test_operators_keep_the_mysql_master_that_has_the_clients() -> None:
     """If this fails, operators wipe the server that clients write to, or are never paged."""
     world = PeopleWorld(
         "deck-mysql", RESTORE, NO_RECOVERY, faults=("cut admin01-db01 at 100s for 45s refuse",)
@@ -237,7 +237,7 @@ def test_two_mysql_masters_are_paged_and_the_one_with_the_clients_stays() -> Non
     assert world.world.service.second == "good"
 
 
-def test_the_only_master_left_is_never_made_a_replica_of_a_dead_one() -> None:
+def test_the_last_master_is_never_made_to_follow_a_dead_server() -> None:
     """If this fails, operators who restore redundancy take the last master out of service."""
     world = run_manual_design(
         "down redis@a01 at 100s for 900s",
@@ -294,7 +294,7 @@ def test_runbook_queries_draw_no_random_numbers() -> None:
 # ------------------------------------------------------------------ Sentinels
 
 
-def test_each_group_has_its_sentinels_moved() -> None:
+def test_sentinels_are_moved_per_group() -> None:
     """If this fails, the Sentinels of one group are moved for the failover of another."""
     world = PeopleWorld(
         "deck-full",
@@ -320,7 +320,7 @@ def test_each_group_has_its_sentinels_moved() -> None:
 
 
 def test_sentinels_that_are_down_count_for_their_host() -> None:
-    """If this fails, the operator moves every Sentinel to a host whose own are restarting."""
+    """If this fails, every Sentinel is moved to a host whose Sentinels are only restarting."""
     world = PeopleWorld(
         "deck-redis",
         "operator.move-sentinels.after=10min",
@@ -449,7 +449,7 @@ def test_operators_configure_the_new_master() -> None:
     assert world.world.service.second in ("good", "unprotected")
 
 
-def test_two_masters_without_their_patroni_are_settled() -> None:
+def test_operators_resolve_a_split_brain_without_patroni() -> None:
     """If this fails, a Patroni without a supervisor leaves a split brain for months."""
     world = PeopleWorld(
         "patroni-3-hosts", "patroni.pg.restart=null", faults=("kill patroni@a at 60s",)

@@ -51,7 +51,7 @@ def run_faults(design: str, *faults: str, lasts_s: float, options=(), seed=1) ->
         ),
     ],
 )
-def test_days_cost_as_much_as_an_hour(design, faults, options) -> None:
+def test_days_of_retries_cost_as_much_as_one_hour(design, faults, options) -> None:
     """If this fails, one lost program makes a year a thousand times slower to simulate."""
     hour, days = (
         run_faults(design, *faults, lasts_s=lasts_s, options=options).world.kernel.events
@@ -60,7 +60,7 @@ def test_days_cost_as_much_as_an_hour(design, faults, options) -> None:
     assert days < 3 * hour
 
 
-def test_service_is_back_as_soon_as_after_a_short_failure() -> None:
+def test_recovery_is_as_fast_after_a_long_failure() -> None:
     """If this fails, skipping attempts delays the one that would have succeeded."""
     short, long = (
         sorted(
@@ -74,8 +74,8 @@ def test_service_is_back_as_soon_as_after_a_short_failure() -> None:
     assert long[-1] < short[-1] + 15
 
 
-def test_a_failure_after_a_long_calm_ends_like_an_early_one() -> None:
-    """If this fails, months without a failure count as one long attempt."""
+def test_a_late_failure_ends_like_an_early_one() -> None:
+    """If this fails, months without a failure are treated as one long retry loop."""
     spec = design_of("patroni-3-hosts")
     script = parse_script(spec, ("down b at 100d for 400s", "down c at 100d for 400s"))
     trial = run_trial(TrialConfig(spec, script, from_seconds(101 * DAY_S)))

@@ -68,34 +68,34 @@ def test_without_a_replica_the_stage_is_no_spare() -> None:
     assert seconds["no-spare"] == pytest.approx(300.0 - 20.0 + 30.0, abs=25.0)
 
 
-def test_without_a_majority_an_operator_is_needed() -> None:
+def test_without_a_majority_an_operator_must_act() -> None:
     """If this fails, Sentinels without a majority appear to be about to elect a leader."""
     down = ("kill s2@b at 60s", "kill s3@c at 60s", "kill redis@a at 80s")
     assert stages(trial("sentinel-3-hosts", *down)) == {"repair": 520.0}
 
 
-def test_dead_instances_are_the_cause_themselves() -> None:
+def test_dead_instances_are_not_blamed_on_their_store() -> None:
     """If this fails, the loss of all instances is attributed to their store."""
     down = ("down a01 at 60s for 5min", "down a02 at 60s for 5min")
     # Both web hosts boot for 2 min.
     assert stages(trial("deck-redis", *down, until_s=500))["backend"] >= 420.0
 
 
-def test_a_short_cut_is_the_path_and_then_the_clients() -> None:
+def test_a_short_partition_has_the_stages_path_and_reconnect() -> None:
     """If this fails, a partition too short for a failover is reported as the start of one."""
     seconds = stages(trial("deck-redis", "isolate a01 at 60s for 2s"))
     assert seconds["path"] == pytest.approx(2.0)
     assert set(seconds) == {"path", "reconnect"}
 
 
-def test_a_monitor_that_retries_is_agreeing() -> None:
+def test_monitor_retries_count_as_the_agree_stage() -> None:
     """If this fails, the nine seconds of mysqlfailover's pings count as detection."""
     seconds = stages(trial("deck-mysql", "kill mysql@db01 at 60s"))
     assert seconds["agree"] == pytest.approx(9.0, abs=0.2)
     assert {"detect", "agree", "promote", "publish"} <= set(seconds)
 
 
-def test_a_planned_swap_is_planned() -> None:
+def test_a_planned_swap_has_its_own_stage() -> None:
     """If this fails, the cost of a planned swap is counted among the failures."""
     swaps = "operator.swaps={every: 10min, stores: [foo-db], takes: 30s}"
     _, design = load_design("deck-mysql", [swaps])

@@ -37,7 +37,7 @@ def no_master_s(world: PeopleWorld, store: str, until_s: int) -> float:
 
 
 @pytest.mark.parametrize(("design", "store", "sets", "low_s", "high_s", "lost"), HANDED_OVER)
-def test_a_switchover_hands_a_store_over(
+def test_a_switchover_moves_the_master(
     design: str, store: str, sets: tuple[str, ...], low_s: float, high_s: float, lost: int
 ) -> None:
     """If this fails, a planned switchover counts as a failure, does nothing, or seems free."""
@@ -95,7 +95,7 @@ def test_a_reboot_lasts_as_long_as_the_host_boots() -> None:
     assert world.world.board.active == 0
 
 
-def test_a_wrong_verb_suggests_the_right_one() -> None:
+def test_an_unknown_verb_gets_a_suggestion() -> None:
     """If this fails, the errors for `swap` and `stop` suggest nothing useful, or a crash."""
     design = design_of("patroni-3-hosts")
     for text, message in {
@@ -113,7 +113,7 @@ def profile(fault: str) -> ProfileSpec:
     return parse_spec(text, "patches.yaml", ProfileSpec)
 
 
-def test_a_profile_can_plan() -> None:
+def test_a_profile_accepts_reboots_and_switchovers() -> None:
     """If this fails, a profile cannot have reboots and switchovers, or accepts invalid ones."""
     for fault in (
         "fault: reboot, on: hosts",
@@ -156,7 +156,7 @@ def test_patch_days_are_reported_separately(tmp_path: Path) -> None:
     )
 
 
-def test_a_patch_day_is_shrunk_to_the_reboots_that_count(tmp_path: Path) -> None:
+def test_a_patch_day_is_shrunk_to_the_relevant_reboots(tmp_path: Path) -> None:
     """If this fails, an outage from planned work has no cause, or blames all earlier work."""
     text = PATCH_DAY % ("no", "yes") + "  kernel: {every: 31d, on: [web1], source: chosen}\n"
     profile = sengu.parse_profile(text, name="patches")

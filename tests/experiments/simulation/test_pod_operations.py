@@ -58,7 +58,7 @@ def test_a_switchover_without_the_lease_waits_for_the_old_primary() -> None:
     assert not trials.milestones["db_lost"].any()
 
 
-def test_the_operator_of_patroni_switches_over_in_an_update() -> None:
+def test_the_patroni_operator_switches_over_during_an_update() -> None:
     """If this fails, the primary's pod is deleted first, as by a plain StatefulSet."""
     assert 0 < down_s(ZALANDO, "rolling-update pg at 60s") < 8
 
@@ -118,14 +118,14 @@ def test_a_supervised_update_leaves_the_primary_alone() -> None:
 
 
 def test_the_budget_of_a_single_instance_blocks_its_drain() -> None:
-    """If this fails, it is evicted at once. For a reboot, the runbook lifts the budget."""
+    """If this fails, the only instance is evicted. For a reboot, the runbook lifts the budget."""
     alone = "postgresql.orders.replicas=[]"
     drained = sengu.inject("cloudnative-pg", "drain node-a at 60s", settings=[alone])
     assert drained.rows[0]["down_s"] == 0
     assert down_s("cloudnative-pg", "reboot node-a at 60s", alone) > 0
 
 
-def test_the_budget_lets_one_replica_go_at_a_time() -> None:
+def test_the_budget_allows_one_replica_eviction_at_a_time() -> None:
     """If this fails, two drains evict both replicas, and synchronous commits block for minutes."""
     drains = [f"drain node-{host} at 60s for 5min" for host in "bc"]
     synchronous = ["cloudnative-pg.orders.synchronous={number: 1}"]

@@ -44,7 +44,7 @@ def test_a_caller_is_never_simulated_without_its_backends() -> None:
 
 
 def test_a_cut_that_no_traffic_crosses_is_reported() -> None:
-    """If this fails, a cut between unrelated hosts passes for one that the design survives."""
+    """If this fails, a cut between unrelated hosts is reported as one that the design survives."""
     (remark,) = remarks_on(run_faults(BALANCED, "cut spare-lb1 at 10s for 10s", until_s=30))
     assert remark.endswith("no programs of the design communicate across it")
 
@@ -58,13 +58,13 @@ def test_a_hung_backend_costs_nothing_once_consul_has_removed_it() -> None:
 
 
 def test_a_hung_public_instance_still_gets_requests() -> None:
-    """If this fails, users who reach an application directly are taken for its callers."""
+    """If this fails, direct users of an application are treated like internal callers."""
     sets = ("applications.web.traffic=public",)
     trial = run_faults(DISCOVERED, "hang web1@web1 at 60s for 10min", until_s=700, sets=sets)
     assert downtime_s(trial) == 600
 
 
-def lost_to_the_old_master(lifetime: str, replication: int = 0) -> float:
+def count_lost_writes(lifetime: str, replication: int = 0) -> float:
     """Return the writes lost while HAProxy routes to a restarted master too (redis#1813)."""
     sets = (f"applications.app.stores.shop.max-lifetime={lifetime}",)
     fault = "down redis@a at 10s for 40s"
@@ -75,7 +75,7 @@ def lost_to_the_old_master(lifetime: str, replication: int = 0) -> float:
 def test_short_connections_lose_writes_to_a_returning_master() -> None:
     """If this fails, only clients that connect for each request ever reach a second master."""
     means = {
-        lifetime: sum(lost_to_the_old_master(lifetime, number) for number in range(8)) / 8
+        lifetime: sum(count_lost_writes(lifetime, number) for number in range(8)) / 8
         for lifetime in ("10ms", "1s", "2s", "1h")
     }
     # Half of 100 writes a second, from HAProxy's `rise` until Sentinel demotes it after about 10 s.

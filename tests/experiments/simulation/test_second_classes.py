@@ -36,7 +36,7 @@ def second(design: str, *faults: str, at_s: float = 100.0, sets: tuple[str, ...]
         ("deck-names", "down consul@consul01 at 10s", "good"),
     ],
 )
-def test_the_loss_of_one_part_has_its_class(design: str, fault: str, expected: str) -> None:
+def test_the_loss_of_one_component_is_classified(design: str, fault: str, expected: str) -> None:
     """If this fails, a lost component is not noticed, or counts as an outage."""
     assert second(design, at_s=9.0) == "good"
     assert second(design, fault) == expected
@@ -57,7 +57,7 @@ def test_two_mysql_masters_are_a_split_brain_and_harmful_only_if_written() -> No
     )  # fmt: skip
     world.run_until(800.0)
     assert world.world.service.second == "split-brain"
-    assert not world.world.service.split_written
+    assert not world.world.service.has_split_writes
     recorder = world.close()
     assert recorder.seconds("split-brain") == pytest.approx(99.0, abs=5.0)
     assert recorder.written.totals_ns.get(True, 0) == 0
@@ -85,17 +85,17 @@ def test_unserved_time_during_a_split_brain_is_counted_separately() -> None:
     assert row["split_brain_s"] > 90.0
 
 
-def test_a_false_mysql_failover_is_written_on_both_sides() -> None:
+def test_both_masters_get_writes_after_a_false_mysql_failover() -> None:
     """If this fails, pools that stay on an unfenced old master lose nothing."""
     world = PeopleWorld("deck-mysql", NO_PEOPLE, faults=("cut admin01-db01 at 100s refuse",))
     world.run_until(400.0)
     assert world.world.service.second == "split-brain"
     # Nothing has closed their connections: all write to the old master, and lose those writes.
-    assert not world.world.service.split_written
+    assert not world.world.service.has_split_writes
     assert world.world.stores["foo-db"].lost > 1000.0
 
 
-def test_one_of_several_names_counts() -> None:
+def test_any_of_several_names_can_set_the_state() -> None:
     """If this fails, only the name of one store is considered."""
     world = PeopleWorld("deck-full", faults=("hang mysql@db01 at 10s",))
     world.run_until(20.0)

@@ -37,7 +37,7 @@ def masters(world: PeopleWorld, store: str) -> list[str]:
 
 
 @pytest.mark.parametrize(("design", "store", "old", "new"), STORES)
-def test_a_clean_swap_costs_what_it_takes_and_loses_nothing(
+def test_a_clean_swap_costs_only_its_pause_and_loses_nothing(
     design: str, store: str, old: str, new: str
 ) -> None:
     """If this fails, a swap costs more than its pause, loses writes, or causes a split brain."""
@@ -185,7 +185,7 @@ def test_a_swap_reveals_a_broken_replica_and_rolls_back(
     assert masters(world, store) == [new]
 
 
-def test_sentinels_that_refuse_leave_no_fence_behind() -> None:
+def test_writes_resume_if_sentinels_refuse_the_failover() -> None:
     """If this fails, a SENTINEL FAILOVER that was never received stops writes forever."""
     hangs = (
         f"hang {name} at {EVERY_S + 30:g}s for 5min" for name in ("s1@a01", "s2@a02", "s3@a02")
@@ -240,7 +240,7 @@ def test_automation_still_works_after_a_swap() -> None:
     assert world.world.stores["foo-db"].group.acked_writes.lost < 50.0
 
 
-def test_the_sentinels_counts_are_moved_after_a_swap() -> None:
+def test_sentinels_are_rebalanced_after_a_swap() -> None:
     """If this fails, a swap leaves two Sentinels on the master's host (slide 39)."""
     world = PeopleWorld(
         "deck-redis", swaps("foo"), "operator.move-sentinels={after: 5min, reset: yes}"

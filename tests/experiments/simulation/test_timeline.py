@@ -66,7 +66,7 @@ def test_an_event_has_the_same_label_in_every_system() -> None:
     assert {"expels a", "elects b", "leads to b"} <= set(marks["label"])
 
 
-def test_every_state_has_a_look(cut: Timeline) -> None:
+def test_every_state_has_a_style(cut: Timeline) -> None:
     """If this fails, a state is drawn white because the palette does not know it."""
     for _, row in cut.intervals.iterrows():
         assert row["state"] in LOOKS[row["kind"]], row["lane"]
@@ -102,7 +102,7 @@ def test_marks_are_on_the_lane_of_the_entity_that_logged_them(cut: Timeline) -> 
 def test_operator_actions_are_marked() -> None:
     """If this fails, an outage seems to end by itself although an operator was paged."""
     (_, design), (_, profile) = load_design("deck-redis"), load_profile("cloud-2015")
-    places = LaneMap.in_world(build_world(design, profile, Kernel(), traced=False))
+    places = LaneMap.from_world(build_world(design, profile, Kernel(), traced=False))
     records = [
         Record(1, "on-call", "page", (("job", "stuck/foo"),)),
         Record(2, "on-call", "fixed", (("job", "stuck/foo"),)),
@@ -133,7 +133,7 @@ def test_a_hang_freezes_the_process_but_not_its_host() -> None:
     assert states(shown, "host a") == ["up"]
 
 
-def timeline_of(order: RunOrder, start_s: float, end_s: float) -> Timeline:
+def record_window(order: RunOrder, start_s: float, end_s: float) -> Timeline:
     start_ns, end_ns = round(start_s * NS_PER_S), round(end_s * NS_PER_S)
     run = build_run(order, traced=True)
     collector = Collector(run.world)
@@ -146,7 +146,7 @@ def test_a_window_of_a_year_is_clipped_to_its_bounds() -> None:
     """If this fails, an incident's timeline starts or ends at the wrong time."""
     design, profile = load_design("deck-redis"), load_profile("cloud-2015")
     run = RunOrder(*design, *profile, horizon_ns=int(9 * DAY_S) * NS_PER_S)
-    shown = timeline_of(run, 8 * DAY_S, 8.5 * DAY_S)
+    shown = record_window(run, 8 * DAY_S, 8.5 * DAY_S)
     assert_gapless(shown.intervals)
     assert shown.intervals["start_s"].min() == 8 * DAY_S
     assert shown.intervals["end_s"].max() == 8.5 * DAY_S
@@ -164,7 +164,7 @@ def test_pictures_are_written(tmp_path) -> None:
         lanes.save(tmp_path / "c.gif")
 
 
-def of_lane(timeline: Timeline, lane: str) -> set[str]:
+def select_lane(timeline: Timeline, lane: str) -> set[str]:
     return set(timeline.marks[timeline.marks["lane"] == lane]["label"])
 
 
@@ -180,19 +180,19 @@ def test_a_database_failover_shows_server_monitor_name_and_hosts_file(
     assert states(database, "mysql@db01") == ["master", "down"]
     assert states(database, "mysql@db02") == ["slave", "master"]
     assert states(database, "monitor@admin01") == ["calm", "suspects", "failing-over", "calm"]
-    assert {"exec-before", "exec-after", "failover-complete"} <= of_lane(
+    assert {"exec-before", "exec-after", "failover-complete"} <= select_lane(
         database, "monitor@admin01"
     )
-    assert of_lane(database, "name foo-db-master") == {"deregistered", "registered"}
+    assert select_lane(database, "name foo-db-master") == {"deregistered", "registered"}
     assert states(database, "names on b01").count("stale") >= 1
-    assert of_lane(database, "names on b01") == {"rewritten"}
+    assert select_lane(database, "names on b01") == {"rewritten"}
     for _, row in database.intervals.iterrows():
         assert row["state"] in LOOKS[row["kind"]], row["lane"]
     assert_gapless(database.intervals)
 
 
 def test_stores_in_which_nothing_happens_are_left_out(database: Timeline) -> None:
-    """If this fails, a failure of MySQL is drawn among the calm lanes of two Redis groups."""
+    """If this fails, a failure of MySQL is drawn among the idle lanes of two Redis groups."""
     lanes = set(database.intervals["lane"])
     assert not any(lane.startswith(("redis@", "a-s", "b-s", "load on")) for lane in lanes)
 
@@ -210,13 +210,13 @@ def test_the_load_moves_from_backend_to_backend() -> None:
     assert states(shown, "load on foo1@foo-app01")[:2] == ["all", "none"]
     assert states(shown, "load on foo2@foo-app02")[-1] == "all"
     assert states(shown, "load on foo3@foo-app03") == ["none"]
-    assert of_lane(shown, "load on foo1@foo-app01") == {"critical"}
+    assert select_lane(shown, "load on foo1@foo-app01") == {"critical"}
 
 
 def test_consul_without_a_leader_and_without_members_are_two_states() -> None:
     """If this fails, a lost member looks like a lost quorum."""
     hung = picture("deck-redis", "hang a02 at 60s for 20s", until_s=150)
-    assert {"a02 failed", "a02 joined"} <= of_lane(hung, "consul")
+    assert {"a02 failed", "a02 joined"} <= select_lane(hung, "consul")
     assert "members failed" in states(hung, "consul")
     servers = ("down consul@admin01 at 60s", "down consul@consul01 at 60s")
     assert states(picture("deck-redis", *servers, until_s=90), "consul")[-1] == "no leader"
@@ -236,8 +236,8 @@ def test_a_planned_switchover_is_marked_on_its_server() -> None:
     sets = ("operator.swaps={every: 1h, stores: [foo], takes: 5s, p-goes-wrong: 0}",)
     _, spec = load_design("deck-redis", sets)
     run = RunOrder("swapped", spec, "cloud-2015", profile, horizon_ns=2 * 3600 * NS_PER_S)
-    shown = timeline_of(run, 3500.0, 3700.0)
-    assert {"swap-begins", "swap-done"} <= of_lane(shown, "redis@a01")
+    shown = record_window(run, 3500.0, 3700.0)
+    assert {"swap-begins", "swap-done"} <= select_lane(shown, "redis@a01")
 
 
 ENDS: list[tuple[str, str, str, str, str]] = [

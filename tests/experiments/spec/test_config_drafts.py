@@ -56,7 +56,7 @@ def deployment(files: dict[str, str], sites: dict[str, str] | None = None) -> De
     return Deployment(read, sites or {})
 
 
-def test_each_value_has_its_line() -> None:
+def test_each_value_cites_its_source_line() -> None:
     """Users could not distinguish values that were read from assumed or omitted ones."""
     text = draft(sentinel=SENTINEL, redis=REDIS)
     assert text.endswith(DESIGN)
@@ -105,7 +105,7 @@ def test_without_sentinels_an_operator_promotes() -> None:
     assert operator is not None and operator.promote_by_hand == ("redis",)
 
 
-def test_redis_cluster_is_not_taken_for_replicas() -> None:
+def test_redis_cluster_is_not_mistaken_for_replication() -> None:
     """The design would describe a different system."""
     with pytest.raises(SpecError, match=r"redis\.conf:2:1: .* CLUSTER NODES"):
         draft(redis="appendonly yes\ncluster-enabled yes")
@@ -140,7 +140,7 @@ OPTIONS = "[mysqld]\nserver-id = 1\ngtid_mode = ON\nrpl_semi_sync_source_timeout
 
 
 def test_mysql_is_read_from_its_options_and_its_monitors() -> None:
-    """The names of MySQL 8, or a command line with passwords, would be lost or shown."""
+    """MySQL 8 option names would be ignored, or passwords on a command line would be shown."""
     text = draft(server=OPTIONS, monitor=MONITOR)
     spec = sengu.parse_design(text).spec
     group, monitor = spec.mysql["mysql"], spec.mysqlfailover["monitor"]
@@ -312,7 +312,7 @@ def test_vip_manager_follows_patroni(scope: str) -> None:
     assert ("vip.yml:5 watches" in text) == (scope != "pg")
 
 
-def test_vip_manager_that_asks_patroni_counts_in_milliseconds() -> None:
+def test_vip_manager_interval_for_patroni_is_in_milliseconds() -> None:
     """It would poll every 2000 s, and a failover would take half an hour."""
     files = {
         "patroni.yml": "scope: pg\netcd3: {hosts: 'e1:2379,e2:2379,e3:2379'}\n",
@@ -354,7 +354,7 @@ service {
         "vrrp_instance a {\n  authentication {\n    auth_pass hunter2\n  }\n}",
     ],
 )
-def test_no_password_is_in_a_design(text: str) -> None:
+def test_a_draft_contains_no_passwords(text: str) -> None:
     """A design is shared with people who must not have the passwords of the servers."""
     assert "hunter2" not in draft(file=text, redis=REDIS.replace("hunter2", ""))
 
@@ -413,7 +413,7 @@ def test_templates_are_valid(name: str, capsys: pytest.CaptureFixture[str]) -> N
         ),
     ],
 )
-def test_the_version_that_runs_is_simulated(
+def test_the_deployed_version_is_simulated(
     program: str, text: str, version: str, blocks: list[str], tmp_path: Path
 ) -> None:
     """The design would have the behaviour of another release."""
@@ -442,7 +442,7 @@ listen readers
     assert block["listen"]["readers"]["uri"] == "/replica?lag=1MB"
 
 
-def test_a_server_is_one_however_many_sections_it_reads() -> None:
+def test_a_server_with_several_sections_is_counted_once() -> None:
     """Three servers with Debian's option files would become two, with invented names."""
     files = {
         f"db{number}": f"[mysqld]\nserver-id={number}\nreport-host=192.0.2.1{number}\n[mariadb]\n"
@@ -452,7 +452,7 @@ def test_a_server_is_one_however_many_sections_it_reads() -> None:
     assert (group.master, *group.slaves) == ("192.0.2.11", "192.0.2.12", "192.0.2.13")
 
 
-def test_each_server_of_mysqld_multi_counts() -> None:
+def test_each_mysqld_multi_server_is_included() -> None:
     """A replica on its master's host would be missing from the design."""
     text = "[mysqld]\ngtid_mode=ON\n[mysqld1]\nserver-id=1\nport=3306\n[mysqld2]\nserver-id=2\n"
     text += "port=3307\n[mysqld3]\nserver-id=3\nport=3308\n"
@@ -477,10 +477,10 @@ def vrrp(priority: int, extra: str = "state BACKUP") -> str:
         ((150, "nopreempt\n state master"), (100,), (150, 100), True),
     ],
 )
-def test_the_address_is_where_keepalived_has_it(
+def test_the_virtual_ip_follows_the_keepalived_configuration(
     first: tuple, second: tuple, priorities: tuple[int, int], *, stays: bool
 ) -> None:
-    """The virtual IP would start at the replica, or stay where the real one moves."""
+    """The virtual IP would start on the replica, or fail to move when the real one does."""
     text = draft(sentinel=SENTINEL, one=vrrp(*first), two=vrrp(*second))
     (address,) = sengu.parse_design(text).spec.keepalived.values()
     assert (tuple(address.priority.values()), address.nopreempt) == (priorities, stays)
@@ -506,7 +506,7 @@ def test_the_version_supports_the_options_in_the_file() -> None:
         {"a": "[mysqld]\nserver-id=1", "b": "[mysqld]\nserver-id=2\nreport-host=db1"},
     ],
 )
-def test_an_assumed_host_has_a_name_of_its_own(files: dict[str, str]) -> None:
+def test_an_assumed_host_gets_a_unique_name(files: dict[str, str]) -> None:
     """The file of a host called db2 would give a design with db2 twice, which cannot run."""
     text = draft(**files)
     assert sengu.parse_design(text)

@@ -1,4 +1,4 @@
-"""The machines of a drafted design are those that the files name, each once."""
+"""A drafted design contains each machine named in the files exactly once."""
 
 from __future__ import annotations
 
@@ -169,7 +169,7 @@ def machines(spec: Any) -> dict[str, list[str]]:
         ),
     ],
 )
-def test_the_machines_are_those_of_the_files(texts: list[str], wanted: dict[str, str]) -> None:
+def test_the_machines_match_the_files(texts: list[str], wanted: dict[str, str]) -> None:
     """A real outage would be missed, or an impossible one reported."""
     expected = machines(sengu.parse_design(draft(*texts)).spec)
     assert {name: " ".join(expected[name]) for name in wanted} == wanted
@@ -183,7 +183,7 @@ def test_the_file_of_another_cluster_is_left_out() -> None:
 
 
 def test_tags_stay_with_their_host() -> None:
-    """The only replica would take over, which its file forbids."""
+    """The only replica would be promoted although its configuration forbids that."""
     spec = sengu.parse_design(draft(FIRST, f"{SECOND}tags: {{nofailover: true}}\n")).spec
     assert spec.patroni["shop"].tags["db2"].nofailover
 
@@ -227,7 +227,7 @@ def test_a_url_may_point_to_a_proxy() -> None:
     assert sengu.parse_design(text).spec.applications["app"].stores["shop"].resolver == "hosts"
 
 
-def test_an_address_moves_between_two_mysql() -> None:
+def test_a_virtual_ip_moves_between_two_mysql_servers() -> None:
     """A virtual IP in front of MySQL would be omitted, and an operator would move the clients."""
     servers = [SERVERS.format(1), SERVERS.format(2)]
     spec = sengu.parse_design(draft(*servers, ADDRESS.format(150), ADDRESS.format(100))).spec
@@ -262,7 +262,7 @@ def test_a_placeholder_is_not_a_value(text: str, line: str) -> None:
     assert re.search(line, expected)
 
 
-def test_a_host_is_one_in_two_domains() -> None:
+def test_a_host_named_in_two_domains_is_counted_once() -> None:
     """Members on PostgreSQL's hosts would get separate hosts, which fail independently."""
     patroni = "scope: a\nname: pg1\netcd3: {hosts: 'pg1.int:2379,pg2.int:2379,pg3.int:2379'}\n"
     patroni += "postgresql: {connect_address: 'pg1.int:5432'}\n"

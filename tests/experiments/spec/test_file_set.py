@@ -35,7 +35,9 @@ def _repository(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
 
 
 @pytest.mark.parametrize("name", [*OTHERS, "dump.sql"])
-def test_an_unknown_file_stops_no_command(name: str, capsys: pytest.CaptureFixture[str]) -> None:
+def test_an_unknown_file_does_not_fail_a_command(
+    name: str, capsys: pytest.CaptureFixture[str]
+) -> None:
     """A playbook, chart or dump beside the configuration would make the command fail."""
     Path(name).parent.mkdir(parents=True, exist_ok=True)
     with Path(name).open("wb") as file:
@@ -58,7 +60,7 @@ def test_a_broken_file_of_a_known_kind_is_an_error(name: str, text: str) -> None
 
 
 def test_many_skipped_files_take_one_line() -> None:
-    """The answer would come after a line for each source file of the repository."""
+    """The result would be buried under one line for each source file of the repository."""
     for number in range(40):
         Path(f"module{number:02}.c").write_text("int main;\n")
     (line,) = read_files(["."]).deployment().unread

@@ -35,7 +35,7 @@ PAGE = (ROOT / "docs/reference/limits.md").read_text()
         f"for YAML, {yaml_document.MAX_CHARACTERS / 1e6:.0f} MB "
         f"and {mappings._MAX_VALUES:,} values",
         f"| {MAX_HOSTS} hosts |",
-        f"| {mapping._MAX_TRACE_BYTES / 1e6:.0f} MB: a million",
+        f"| {mapping._MAX_TRACE_BYTES / 1e6:.0f} MB (a million",
         f"| {LONGEST_NS // YEAR_NS} years |",
         f"| {MAX_POINTS:,} |",
         f"| {MAX_SAMPLES:,} |",

@@ -26,7 +26,7 @@ def test_random_designs_keep_the_invariants(first: int) -> None:
 
 @pytest.mark.filterwarnings("ignore::UserWarning")
 def test_most_designs_are_accepted() -> None:
-    """If this fails, the test above would cover little if most designs were rejected."""
+    """The test above would cover little if most designs were rejected."""
     refused, total = 0, 50
     for seed in range(total):
         try:

@@ -92,7 +92,7 @@ SEEDS: Final = pytest.mark.parametrize(
 """Seeds of random designs: a few for the quick suite, and many for the slow one."""
 
 
-def spec_of(text: str, *overrides: str) -> DesignSpec:
+def parse_short_design(text: str, *overrides: str) -> DesignSpec:
     return parse_spec(text, "d.yaml", DesignSpec, overrides)
 
 
@@ -115,7 +115,7 @@ def test_short_design_of_each_system_is_available(text: str) -> None:
 
 def test_short_design_equals_its_long_form() -> None:
     """If this fails, a short design would mean something other than its expansion."""
-    assert spec_of(TEN_LINES) == spec_of(LONG_FORM)
+    assert parse_short_design(TEN_LINES) == parse_short_design(LONG_FORM)
     assert assumed(LONG_FORM) == {}
 
 
@@ -144,7 +144,7 @@ def test_short_and_long_forms_mix(short: str, long: str) -> None:
         "stores: shop: {resolver: sentinel}", "stores: {shop: {resolver: sentinel}}"
     )
     assert short in TEN_LINES
-    assert spec_of(TEN_LINES.replace(short, text)) == spec_of(TEN_LINES)
+    assert parse_short_design(TEN_LINES.replace(short, text)) == parse_short_design(TEN_LINES)
 
 
 @pytest.mark.parametrize("name", shipped("design"))
@@ -163,7 +163,10 @@ def test_nothing_is_assumed_for_complete_designs(seeds: range) -> None:
     valid = 0
     for seed in seeds:
         design = random_design(Random(seed))
-        for block in design.keys() & {"consul", "etcd"}:  # if only placed, they are restarted
+        for block in design.keys() & {
+            "consul",
+            "etcd",
+        }:  # blocks that list only hosts get `restart`
             design[block].setdefault("restart", None)
         text = as_text(design)
         try:
@@ -172,7 +175,7 @@ def test_nothing_is_assumed_for_complete_designs(seeds: range) -> None:
             continue
         valid += 1
         assert assumed(text) == {}, text
-        assert spec_of(text) == expected
+        assert parse_short_design(text) == expected
     assert valid > len(seeds) / 3
 
 
@@ -188,12 +191,12 @@ def test_any_part_may_be_left_out(seeds: range) -> None:
         design = random_design(random)
         _drop_keys(random, design)
         try:
-            spec = spec_of(as_text(design))
+            spec = parse_short_design(as_text(design))
         except SpecError as error:
             assert "d.yaml" in str(error)
             continue
         loaded += 1
-        assert spec_of(resolved_yaml(spec)) == spec
+        assert parse_short_design(resolved_yaml(spec)) == spec
     assert loaded > len(seeds) / 8
 
 
@@ -209,16 +212,14 @@ def _drop_keys(random: Random, block: dict[str, Any]) -> None:
 @pytest.mark.filterwarnings("ignore::UserWarning")
 @SEEDS
 def test_any_value_is_accepted_or_rejected_cleanly(seeds: range) -> None:
-    """If this fails, defaults are derived before validation, so an invalid value could
-    crash them.
-    """
+    """Defaults are derived before validation, so an invalid value could crash that step."""
     for seed in seeds:
         random = Random(seed)
         design = random_design(random)
         _drop_keys(random, design)
         _corrupt(random, design)
         with contextlib.suppress(SpecError):
-            spec_of(as_text(design))
+            parse_short_design(as_text(design))
 
 
 def _corrupt(random: Random, block: dict[str, Any]) -> None:
@@ -230,17 +231,19 @@ def _corrupt(random: Random, block: dict[str, Any]) -> None:
             _corrupt(random, value)
 
 
-def test_a_block_without_a_name_is_one_block() -> None:
+def test_an_unnamed_block_is_not_read_as_a_table() -> None:
     """If this fails, the options of a store would be taken for the names of several."""
     text = "{hosts: [a, b], redis: {master: a, replicas: [b]}, applications: {web: a}}"
-    assert spec_of(text).redis["redis"].replicas == ("b",)
-    assert spec_of(text.replace("{master: a, replicas: [b]}", "[a, b]")) == spec_of(text)
+    assert parse_short_design(text).redis["redis"].replicas == ("b",)
+    assert parse_short_design(
+        text.replace("{master: a, replicas: [b]}", "[a, b]")
+    ) == parse_short_design(text)
 
 
 def test_key_order_does_not_matter() -> None:
     """If this fails, two descriptions of the same system would give different results."""
     reordered = "\n".join(reversed(TEN_LINES.splitlines())).replace("[a, b, c]", "[b, c, a]")
-    first, second = spec_of(TEN_LINES), spec_of(reordered)
+    first, second = parse_short_design(TEN_LINES), parse_short_design(reordered)
     assert first == second
 
 
@@ -264,7 +267,7 @@ def test_key_order_does_not_matter() -> None:
 def test_values_of_a_short_design_can_be_set(override: str, path: str, value: object) -> None:
     """If this fails, values that `sengu show` prints could not be overridden."""
     for text in (TEN_LINES, TEN_LINES.replace("{instances: [a, b], stores: [shop]}", "[a, b]")):
-        node = spec_of(text, override).model_dump(mode="json", by_alias=True)
+        node = parse_short_design(text, override).model_dump(mode="json", by_alias=True)
         for key in path.split("."):
             node = node[key]
         assert json.loads(json.dumps(node)) == value
@@ -275,17 +278,20 @@ def test_a_changed_value_changes_no_other_assumption() -> None:
     systems.
     """
     complete = LONG_FORM.replace(", restart: 100ms", "").replace("    restart: 100ms\n", "")
-    assert spec_of(complete).redis["shop"].restart is None
-    assert spec_of(complete, "hosts.d=east").redis["shop"].restart is None
+    assert parse_short_design(complete).redis["shop"].restart is None
+    assert parse_short_design(complete, "hosts.d=east").redis["shop"].restart is None
     lacking = complete.replace(", between-sites: 5ms", "")
-    assert spec_of(lacking).redis["shop"].restart is not None
-    assert spec_of(lacking, "network.between-sites=5ms") == spec_of(lacking)
+    assert parse_short_design(lacking).redis["shop"].restart is not None
+    assert parse_short_design(lacking, "network.between-sites=5ms") == parse_short_design(lacking)
 
 
 @pytest.mark.parametrize("text", SHORT_DESIGNS.values(), ids=SHORT_DESIGNS)
 def test_stating_an_assumed_value_changes_nothing(text: str) -> None:
     """If this fails, copying an assumed value into the file would change the design."""
-    spec, completed = spec_of(text), complete_document(parse_document(text, "d.yaml"), DesignSpec)
+    spec, completed = (
+        parse_short_design(text),
+        complete_document(parse_document(text, "d.yaml"), DesignSpec),
+    )
     # A short design gives hosts and instances as lists of names.
     whole = plain(completed.document)
     short = {**plain(parse_document(text, "d.yaml")), "title": whole["title"]}
@@ -293,12 +299,12 @@ def test_stating_an_assumed_value_changes_nothing(text: str) -> None:
         if key in whole:
             short[key] = whole[key]
     short["hosts"] = whole["hosts"]
-    assert spec_of(as_text(short)) == spec
+    assert parse_short_design(as_text(short)) == spec
     for application, block in whole["applications"].items():
         shortened = dict(block, instances=[*block["instances"].values()])
         shortened.pop("restart", None)
         short["applications"] = {**whole["applications"], application: shortened}
-        assert spec_of(as_text(short)) == spec
+        assert parse_short_design(as_text(short)) == spec
 
 
 def test_completing_a_design_keeps_the_assumed_restart() -> None:
@@ -318,13 +324,13 @@ applications:
 """
     complete = f"{text}network: {{within-site: {NETWORK['within-site']}}}\n"
     assert not complete_document(parse_document(complete, "d.yaml"), DesignSpec).short
-    assert spec_of(complete) == spec_of(text)
+    assert parse_short_design(complete) == parse_short_design(text)
 
 
 def test_override_keeps_the_rest_of_an_assumed_block() -> None:
     """If this fails, overriding the alert delay would remove the assumed manual failover."""
     text = "{hosts: [a, b], redis: {shop: [a, b]}, applications: {web: a}}"
-    operator = spec_of(text, "operator.alert-after=5min").operator
+    operator = parse_short_design(text, "operator.alert-after=5min").operator
     assert operator is not None
     assert operator.promote_by_hand == ("shop",)
 
@@ -355,14 +361,14 @@ def test_override_keeps_the_rest_of_an_assumed_block() -> None:
         ),
     ],
 )
-def test_errors_point_at_what_was_written(text: str, message: str) -> None:
+def test_errors_point_at_the_original_text(text: str, message: str) -> None:
     """If this fails, the error would point at a position that is not in the file."""
     with pytest.raises(SpecError) as caught:
-        spec_of(text)
+        parse_short_design(text)
     assert str(caught.value) == message
 
 
-def test_a_dict_is_a_design() -> None:
+def test_a_design_can_be_loaded_from_a_dict() -> None:
     """If this fails, an analyst would have to write a file first, or would get line numbers for a
     dict.
     """
@@ -374,7 +380,7 @@ def test_a_dict_is_a_design() -> None:
         "applications": {"web": {"instances": ["a", "b"], "stores": ["shop"]}},
     }
     design = sengu.design(whiteboard, name="whiteboard")
-    assert design.spec == spec_of(TEN_LINES)
+    assert design.spec == parse_short_design(TEN_LINES)
     assert design.name == "whiteboard"
     assert "Assumed: boot 2min" in design._repr_html_()
     assert sengu.design(TEN_LINES).spec == design.spec

@@ -46,21 +46,21 @@ def test_the_kind_of_sites_is_inferred(design: DesignSpec, kind: str) -> None:
     profile = load_profile(guess.profile)[1]
     (sentence, *_) = describe_rates(design, guess.profile, profile, [])
     assert f"{KINDS[kind].words} ({guess.profile})" in sentence
-    assert ("The link between two sites fails" in sentence) == (len(design.sites) > 1)
+    assert ("Each link between sites fails" in sentence) == (len(design.sites) > 1)
 
 
 def test_a_profile_that_does_not_fit_is_reported() -> None:
     """If this fails, two regions would get six nines without a warning about their link."""
     design, (name, profile) = two_databases("fra ber"), load_profile("evidence-2026")
     (sentence,) = describe_rates(design, name, profile, [])
-    assert "sites. For regions with a WAN between them: --profile two-regions" in sentence
+    assert "is assumed. For regions connected by a WAN: --profile two-regions" in sentence
     assert "fails once in 230 years" in sentence
     (sentence,) = describe_rates(design, *load_profile("two-regions"), [])
-    assert "5 ms are assumed between sites. For zones of one cloud region: --profile" in sentence
+    assert "5 ms between sites is assumed. For zones of one cloud region: --profile" in sentence
     near = two_databases("east west", "{between-sites: 0.5ms}")
     (sentence,) = describe_rates(near, *load_profile("own-rooms"), [])
     assert sentence.startswith(
-        "The rates are those of server rooms of your own (own-rooms). The link"
+        "The failure rates are for on-premises server rooms (own-rooms). Each link"
     )
 
 
@@ -96,4 +96,4 @@ def test_the_rate_of_a_link_is_marked_as_a_sum_of_causes() -> None:
     line.
     """
     (sentence,) = describe_rates(two_databases("fra ber"), *load_profile("cloud-2015"), [])
-    assert sentence.endswith(" causes together.")
+    assert sentence.endswith(" causes combined.")

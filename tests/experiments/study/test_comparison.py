@@ -8,7 +8,11 @@ import pytest
 
 import sengu
 from sengu.experiments.cli import main
-from sengu.experiments.study.analysis.paired_comparison import Ranking, flips, rankings
+from sengu.experiments.study.analysis.paired_comparison import (
+    Ranking,
+    describe_ranking_changes,
+    rankings,
+)
 from sengu.experiments.study.analysis.pareto import pareto_front
 from tests.support.run_rows import run_row, tables
 
@@ -39,7 +43,7 @@ def test_shared_variation_cancels() -> None:
     assert other.difference is not None and other.p_better is not None
     assert other.difference.estimate == pytest.approx(1.075)
     assert other.p_better.estimate == 1.0
-    # Side by side the two would not be told apart: each varies by hours.
+    # Without pairing the two are indistinguishable: each varies by hours.
     assert best.value.high is not None and best.value.high > other.value.estimate
 
 
@@ -73,9 +77,9 @@ def test_a_replication_that_one_design_did_not_finish_is_left_out() -> None:
 def test_a_ranking_that_changes_with_the_profile_is_reported() -> None:
     """If this fails, a review misses that the best design depends on the network."""
     rows = two_designs("lab", "a", "b", 5) + two_designs("cloud", "b", "a", 5)
-    (sentence,) = flips(rankings(tables(*rows)))
+    (sentence,) = describe_ranking_changes(rankings(tables(*rows)))
     assert sentence == "downtime, min/year: a under lab, b under cloud"
-    assert flips(rankings(tables(*two_designs("lab", "a", "b")))) == []
+    assert describe_ranking_changes(rankings(tables(*two_designs("lab", "a", "b")))) == []
 
 
 def test_pairing_reduces_the_variance() -> None:
@@ -108,7 +112,7 @@ def test_similar_designs_share_most_of_their_variance() -> None:
 def test_compare_prints_tables_and_json(
     capsys: pytest.CaptureFixture[str], monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    """If this fails, the command does not say who is better by how much."""
+    """If this fails, the command does not report which design is better, and by how much."""
     monkeypatch.setenv("COLUMNS", "100")
     words = ["compare", "deck-redis", "deck-redis-never-moved", "--profile", "cloud-2015"]
     words += ["--years", "3", "--horizon", "20d", "--workers", "1"]
@@ -116,7 +120,7 @@ def test_compare_prints_tables_and_json(
     shown = capsys.readouterr().out
     assert "under cloud-2015, 3 paired runs" in shown
     assert "more than the best" not in shown
-    # What single faults say comes first, then the recommendation, then the table.
+    # The results of single faults come first, then the recommendation, then the table.
     assert shown.partition("\n")[2].startswith("When a01 hangs, half of the users of")
     assert shown.index("No recommendation: ") < shown.index("paired runs")
     assert main([*words, "--all"]) == 0

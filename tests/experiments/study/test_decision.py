@@ -58,8 +58,8 @@ def test_the_error_rate_is_within_the_risk() -> None:
         assert rates.wrong <= RISK and rates.right >= 0.9
 
 
-def test_the_answer_is_a_sentence() -> None:
-    """If this fails, a reader would have to find it in a table of differences."""
+def test_the_decision_is_stated_in_a_sentence() -> None:
+    """If this fails, a reader would have to find the answer in a table of differences."""
     down = [("worse", 600.0 + 60 * (k % 3)) for k in range(40)]
     rows = [run_row(name, "lab", k, s) for k, (name, s) in enumerate(down)]
     rows += [run_row("better", "lab", k, 60.0 * (k % 3)) for k in range(40)]
@@ -107,7 +107,7 @@ def test_the_command_ends_when_it_is_decided(
 
 
 @pytest.mark.slow
-def test_what_never_happens_is_not_decided(capsys: pytest.CaptureFixture[str]) -> None:
+def test_an_unobserved_metric_is_not_decided(capsys: pytest.CaptureFixture[str]) -> None:
     """If this fails, a script would treat designs as equal although neither had a chance to
     fail.
     """

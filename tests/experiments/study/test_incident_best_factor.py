@@ -7,7 +7,7 @@ import math
 import numpy as np
 import pytest
 
-from sengu.experiments.study.estimators.importance_sampling.adaptation import first_mixture
+from sengu.experiments.study.estimators.importance_sampling.adaptation import build_initial_mixture
 from sengu.experiments.study.estimators.importance_sampling.cycles import Cycle
 from sengu.experiments.study.estimators.importance_sampling.failure_biasing import (
     BaseProposals,
@@ -45,7 +45,7 @@ def make_sample(brings: dict[int, float], hit: int = HIT) -> WeightedSample:
             start = Start(first, 1.0, 0.0, NO_FAULT, 60.0)
             incidents.append(Cycle("rest", "rest", start, 60.0, value, 0.0, 50))
         streams.append(IncidentStream(incidents, 0))
-    return WeightedSample(streams, BASE, [first_mixture(BASE)])
+    return WeightedSample(streams, BASE, [build_initial_mixture(BASE)])
 
 
 @pytest.mark.parametrize(

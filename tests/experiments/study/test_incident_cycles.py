@@ -107,7 +107,7 @@ def test_the_excess_is_additive_and_has_mean_zero() -> None:
     assert AwaitedDuration(frozenset({"repair"}), distribution, 5, 5).excess_s(0, 10) == 0
 
 
-def test_an_outage_counts_with_the_mean_of_what_it_waited_for() -> None:
+def test_an_outage_counts_with_the_mean_repair_time() -> None:
     """If this fails, one host that uses the wrong name server for days would dominate a study."""
     design, profile = design_of("deck-full"), profile_of("cloud-2015")
     overwritten = profile.faults["resolv-conf-at-boot"].model_copy(update={"at_boot": 1.0})
@@ -143,7 +143,7 @@ def test_consecutive_starts_are_independent() -> None:
     # The first incidents of 32 streams are spread evenly, as are the second ones ...
     bins = np.floor(points[:32, 0, 1] * 8).astype(int)
     assert (np.bincount(bins, minlength=8) == 4).all()
-    # ... and neighbours are as often alike as independent ones: an eighth of the pairs.
+    # ... and neighbours match as often as independent draws would: one pair in eight.
     parts = np.floor(points[:, :, 1] * 8)
     share_equal = float((parts[:, 1:] == parts[:, :-1]).mean())
     assert share_equal == pytest.approx(1 / 8, abs=4 * (7 / 64 / parts[:, 1:].size) ** 0.5)

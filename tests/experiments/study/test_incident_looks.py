@@ -70,14 +70,14 @@ def test_incidents_decide_between_the_designs_of_an_undecided_profile() -> None:
     names = [("a", LAB), ("b", LAB), ("a", "cloud"), ("b", "cloud")]
     assert goal.wanted([open_, closed], names) == [A, B]
     reaches = list(
-        goal.reaches_with_incident_means(
+        goal.measure_with_incident_means(
             [open_, closed], {A: estimate(9, 0.1), B: estimate(3, 0.1)}
         )
     )
     assert [reach.design for reach in reaches] == ["a", "b"] and reaches[0].share < 1
     assert reaches[1] == closed
     vague = {A: estimate(9, 0.1, gathered=0.7), B: estimate(3, 0.1)}
-    assert next(goal.reaches_with_incident_means([open_], vague)).share == math.inf
+    assert next(goal.measure_with_incident_means([open_], vague)).share == math.inf
 
 
 def test_a_higher_confidence_widens_the_interval() -> None:
@@ -103,7 +103,7 @@ def test_years_continue_if_they_are_cheaper() -> None:
     )
 
 
-def test_incidents_over_budget_wait_for_the_years() -> None:
+def test_incident_mode_pauses_when_over_budget() -> None:
     """With long double faults, incidents would take minutes where years take seconds."""
     goal = Precision(0.3, incidents=True)
     study = Study((POINT,), 10_000, precision=goal)
@@ -137,13 +137,11 @@ def test_a_study_can_end_in_incident_mode_and_stores_its_means(tmp_path: Path) -
 
 @pytest.mark.slow
 def test_incidents_can_rank_designs() -> None:
-    """If this fails, rare long repairs dominate this downtime, which would take over a thousand
-    years.
-    """
+    """Rare long repairs dominate this downtime, so ranking by years would take over a thousand."""
     designs = ["deck-redis", "deck-redis-never-moved"]
     comparison = sengu.run(designs, "cloud-2015", years=20, decide="downtime").compare()
     assert comparison.decisions[0].startswith("deck-redis has less downtime")
-    # How many incidents that takes is chance: 1,024 to 4,096.
+    # The number of incidents needed is random: 1,024 to 4,096.
     match = re.match(
         r"Decided after (\d+) years and [\d,]+ single incidents", comparison.decisions[-1]
     )

@@ -14,9 +14,9 @@ from sengu.experiments.spec.profile import ProfileSpec
 from sengu.experiments.study.estimators.importance_sampling import study
 from sengu.experiments.study.estimators.importance_sampling.adaptation import (
     Observations,
-    adapted_mixture,
-    adapted_proposal,
-    first_mixture,
+    build_initial_mixture,
+    fit_mixture,
+    fit_proposal,
 )
 from sengu.experiments.study.estimators.importance_sampling.control_variates import (
     subtract_expected,
@@ -91,7 +91,7 @@ def test_the_repair_control_reduces_variance_without_bias() -> None:
     assert all(estimate.interval.method.endswith("control variates") for estimate in estimates)
     means = np.array([estimate.interval.estimate for estimate in estimates])
     error = float(means.std(ddof=1))
-    # The scatter of 1,024 repairs alone, all of which matter alike.
+    # The sampling error of 1,024 equally important repairs alone.
     repairs_error = incidents_a_year() * per_s * FIX_S / math.sqrt(32 * STREAM_SIZE)
     assert error < repairs_error / 2
     assert abs(float(means.mean()) - truth) < 3.5 * error / math.sqrt(trials)
@@ -105,7 +105,7 @@ def test_the_repair_control_reduces_variance_without_bias() -> None:
 
 def test_the_start_control_removes_the_variance_of_weights() -> None:
     """If this fails, identical incidents would add variance because their weights differ."""
-    mixture, values = first_mixture(TOY), np.array([3.0, 5.0, 400.0])
+    mixture, values = build_initial_mixture(TOY), np.array([3.0, 5.0, 400.0])
     truth = incidents_a_year() * float(RATES_PER_S / RATE_PER_S @ values)
     errors = []
     for trial in range(10):
@@ -124,7 +124,7 @@ def test_the_start_control_removes_the_variance_of_weights() -> None:
 
 def test_too_few_incidents_per_state_give_a_rough_mean() -> None:
     """If this fails, a state that was sampled twice would get a mean that looks reliable."""
-    mixture = first_mixture(TOY)
+    mixture = build_initial_mixture(TOY)
     streams = [IncidentStream(toy_stream(number, mixture, 2), 0) for number in range(3)]
     estimate = yearly_mean(WeightedSample(streams, TOY, [mixture]))
     assert estimate.gathered_share > 0.5 and estimate.interval.thin
@@ -143,13 +143,13 @@ def test_proposals_are_normalised_and_adapt_to_observations() -> None:
     """If this fails, a possible start would never be sampled, or would be counted twice."""
     seen = Starts.of([Start(2, 1.0, 0.0, 1, 60.0)])
     observations = Observations(["whole"], seen, np.array([0.1]), np.array([5.0]), np.ones(1))
-    learned = adapted_proposal(TOY, observations)
+    learned = fit_proposal(TOY, observations)
     for proposal in (TOY.natural, TOY.biased, learned):
         assert proposal.first_fault.sum() == pytest.approx(1)
         assert np.allclose(proposal.second_fault.sum(axis=1), 1)
     assert learned.density(seen) > 3 * TOY.biased.density(seen)
     alone = Starts.of([Start(0, 0.5, 60.0, NO_FAULT, 60.0)])
-    harmless = adapted_proposal(
+    harmless = fit_proposal(
         TOY, Observations(["whole"], alone, np.ones(1), np.zeros(1), np.ones(1))
     )
     assert np.array_equal(harmless.second_fault, TOY.biased.second_fault)
@@ -160,9 +160,7 @@ def test_a_rarely_sampled_fault_is_pooled_with_its_kind() -> None:
     there.
     """
     alone = Starts.of([Start(0, 0.5, 60.0, NO_FAULT, 60.0)])
-    learned = adapted_proposal(
-        TOY, Observations(["whole"], alone, np.ones(1), np.ones(1), np.ones(1))
-    )
+    learned = fit_proposal(TOY, Observations(["whole"], alone, np.ones(1), np.ones(1), np.ones(1)))
     likely = learned.first_fault / TOY.natural.first_fault
     assert likely[1] == pytest.approx(likely[0], rel=0.1) and likely[1] > 5 * likely[2]
 
@@ -171,12 +169,12 @@ def test_harmful_durations_are_favoured() -> None:
     """If this fails, few partitions would be long enough to cause a split brain."""
     alone = Starts.of([Start(0, longer, 60.0, NO_FAULT, 60.0) for longer in (0.9, 0.1) * 50])
     harm = np.where(alone.p_longer < 0.5, 1.0, 0.0)
-    learned = adapted_proposal(
+    learned = fit_proposal(
         TOY, Observations(["whole"] * 100, alone, np.ones(100), harm, np.ones(100))
     )
     likely = learned.duration / np.maximum(TOY.natural.duration, 1e-9)
     assert likely[0, 3] > 3 * likely[0, 0] and np.array_equal(likely[0], likely[1])
-    # One that always lasts the same has one length.
+    # A fault of fixed duration has a single stratum.
     assert learned.duration[2, 0] == pytest.approx(1)
 
 
@@ -184,7 +182,7 @@ def test_a_rarely_seen_state_is_not_absorbing() -> None:
     """If this fails, after two incidents without a transition, all years would end in that
     state.
     """
-    mixture = first_mixture(TOY)
+    mixture = build_initial_mixture(TOY)
     streams = [toy_stream(number, mixture) for number in range(32)]
     baseline = WeightedSample(
         [IncidentStream(stream, 0) for stream in streams], TOY, [mixture]
@@ -200,7 +198,7 @@ def test_weights_restore_the_natural_frequencies() -> None:
     """If this fails, forced second faults and long repairs would count as often as they were
     sampled.
     """
-    mixture, size = adapted_mixture(TOY, SEEN), 50_000
+    mixture, size = fit_mixture(TOY, SEEN), 50_000
     random = np.random.default_rng(4)
     chosen = Starts.of([mixture.sample(random.random(DIMENSIONS).tolist()) for _ in range(size)])
     in_time = chosen.second_after_s < chosen.duration_s
@@ -249,12 +247,12 @@ def run_deck_redis(word: str, incidents: int, workers: int = 1) -> IncidentStudy
 
 @pytest.fixture(scope="module")
 def split_brain() -> IncidentStudy:
-    """A study that ran in this process."""
+    """Return a study that ran in this process."""
     return run_deck_redis("split-brain", 1000)
 
 
 @pytest.mark.slow
-def test_it_agrees_with_whole_years_and_needs_far_fewer_of_them(split_brain: IncidentStudy) -> None:
+def test_incident_mode_matches_whole_years_at_a_lower_cost(split_brain: IncidentStudy) -> None:
     """If this fails, overlapping faults, state changes or the gaps between faults would be
     simulated wrongly.
     """
@@ -286,13 +284,13 @@ def test_a_study_uses_its_seed(monkeypatch: pytest.MonkeyPatch) -> None:
     """If this fails, a second seed would repeat the first result."""
     design, profile = design_of("deck-redis"), profile_of("clean-lab")
     orders = [
-        StreamOrder(design, profile, seed, 0, "split_brain_s", first_mixture(TOY))
+        StreamOrder(design, profile, seed, 0, "split_brain_s", build_initial_mixture(TOY))
         for seed in (7, 8)
     ]
     assert simulate_stream(orders[0]) != simulate_stream(orders[1])
 
     class Enough(Exception):
-        """The first stream has been asked for."""
+        """Raised to stop the study when its first stream is requested."""
 
     def asked(order: StreamOrder) -> list[Cycle]:
         raise Enough(order.seed)
@@ -319,7 +317,7 @@ def test_unsupported_profiles_are_refused_with_a_reason() -> None:
 
 
 @pytest.mark.slow
-def test_a_design_that_does_not_come_to_rest_is_refused() -> None:
+def test_a_design_that_is_never_quiescent_is_refused() -> None:
     """If this fails, the study would never end."""
     alone = profile_of("cloud-2015").model_copy(update={"people": None})
-    assert "does not come to rest" in refusal_message("sentinel-2-hosts", alone, AS_MEASURED)
+    assert "did not end within a month" in refusal_message("sentinel-2-hosts", alone, AS_MEASURED)

@@ -18,8 +18,8 @@ import pytest
 
 from sengu.experiments.study.interruption import (
     Terminated,
+    defer_interruptions,
     interruptible,
-    interruptions_deferred,
     terminations_raised,
 )
 from sengu.experiments.study.workers import map_in_order
@@ -45,7 +45,7 @@ def default_handlers() -> Iterator[None]:
 def test_a_signal_is_deferred_to_a_safe_point() -> None:
     """If this fails, a pool's lock would stay acquired."""
     passed = []
-    with terminations_raised(), pytest.raises(Terminated), interruptions_deferred():
+    with terminations_raised(), pytest.raises(Terminated), defer_interruptions():
         signal.raise_signal(signal.SIGTERM)
         passed.append("held")
         interruptible(passed.append, "never")
@@ -65,7 +65,7 @@ def test_a_signal_in_an_interruptible_call_is_raised_at_once(
         signal.raise_signal(number)
         passed.append("never")
 
-    with terminations_raised(), pytest.raises(raised), interruptions_deferred():
+    with terminations_raised(), pytest.raises(raised), defer_interruptions():
         interruptible(long_work)
     assert passed == []
 
@@ -74,8 +74,8 @@ def test_a_deferred_signal_is_raised_at_the_end_of_the_block() -> None:
     """If this fails, the signal would be lost, and the study would continue."""
     passed = []
     with terminations_raised(), pytest.raises(Terminated):
-        with interruptions_deferred():
-            with interruptions_deferred():
+        with defer_interruptions():
+            with defer_interruptions():
                 signal.raise_signal(signal.SIGTERM)
             passed.append("the outer block")
         passed.append("never")
@@ -85,16 +85,16 @@ def test_a_deferred_signal_is_raised_at_the_end_of_the_block() -> None:
 def test_the_handlers_are_restored() -> None:
     """If this fails, programs that call sengu would lose their own handlers."""
     before = [signal.getsignal(number) for number in (signal.SIGINT, signal.SIGTERM)]
-    with interruptions_deferred():
+    with defer_interruptions():
         assert signal.getsignal(signal.SIGINT) != before[0]
-        # It ends the process, and is left to do so.
+        # The default handler ends the process, and is not replaced.
         assert signal.getsignal(signal.SIGTERM) is signal.SIG_DFL
     assert [signal.getsignal(number) for number in (signal.SIGINT, signal.SIGTERM)] == before
 
 
 def test_several_deferred_signals_count_as_one() -> None:
     """If this fails, the second signal would be treated as a request to stop without saving."""
-    with terminations_raised(), interruptions_deferred():
+    with terminations_raised(), defer_interruptions():
         for number in (signal.SIGINT, signal.SIGTERM, signal.SIGINT):
             signal.raise_signal(number)
         with pytest.raises(Terminated):
@@ -105,8 +105,8 @@ def test_several_deferred_signals_count_as_one() -> None:
 def test_a_signal_during_restoration_still_restores_the_handlers() -> None:
     """If this fails, in a notebook, Ctrl-C would stop working."""
 
-    class PressedAtFirst(dict[int, Any]):
-        """Ctrl-C comes when they are gone through for the first time."""
+    class InterruptingDict(dict[int, Any]):
+        """A mapping that receives Ctrl-C the first time it is iterated."""
 
         pressed = False
 
@@ -116,9 +116,9 @@ def test_a_signal_during_restoration_still_restores_the_handlers() -> None:
                 signal.raise_signal(signal.SIGINT)
             return super().items()
 
-    with pytest.raises(KeyboardInterrupt), terminations_raised(), interruptions_deferred():
+    with pytest.raises(KeyboardInterrupt), terminations_raised(), defer_interruptions():
         deferral: Any = signal.getsignal(signal.SIGINT)
-        deferral._handlers = PressedAtFirst(deferral._handlers)
+        deferral._handlers = InterruptingDict(deferral._handlers)
     assert signal.getsignal(signal.SIGINT) is signal.default_int_handler
     assert signal.getsignal(signal.SIGTERM) is signal.SIG_DFL
 
@@ -139,7 +139,7 @@ def survives_termination(
             signal.raise_signal(signal.SIGTERM)
         return at_line
 
-    # As at a pool of processes, results are set by another thread, and meanwhile awaited.
+    # As in a process pool, another thread sets the results while this one waits.
     with ThreadPoolExecutor(1) as pool, terminations_raised():
         before = sys.gettrace()
         sys.settrace(at_line)
@@ -165,7 +165,7 @@ def test_a_pool_can_be_interrupted_at_every_line() -> None:
     """If this fails, a lock would stay acquired, and the study would wait for its workers
     forever.
     """
-    # Nothing else ends a process one thread of which waits for a lock that nobody will give back.
+    # This is the only way to end a process in which a thread is deadlocked.
     faulthandler.dump_traceback_later(100.0, exit=True)
     try:
         for line in itertools.count():

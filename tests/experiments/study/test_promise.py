@@ -9,7 +9,7 @@ import pytest
 import sengu
 from sengu.experiments.cli import main
 from sengu.experiments.commands.run.promises import slo_exit_code
-from sengu.experiments.study.analysis.promise import Promise, promises
+from sengu.experiments.study.analysis.promise import Promise, evaluate_slo
 from sengu.sim.clock import YEAR_S
 
 CAUSES = ("zone-outage", "host-crash")
@@ -34,7 +34,7 @@ def study(
 
 def promise(per_year: float, years: int, at_most: float = 0.01, seed: int = 1) -> Promise:
     """Check 99.95 % against one-hour outages at this annual rate."""
-    (verdict,) = promises(
+    (verdict,) = evaluate_slo(
         *study(np.random.default_rng(seed), years, per_year, (3600.0,)), [], 0.9995, at_most
     )
     return verdict
@@ -45,7 +45,7 @@ def test_months_years_and_causes_match_the_incidents() -> None:
     draw, years = np.random.default_rng(3), 20
     for _ in range(6):
         runs, incidents = study(draw, years, 0.5, (5.0, 60.0, 1_500.0, 9_000.0, 20_000.0))
-        (verdict,) = promises(runs, incidents, [], share := float(draw.choice([0.999, 0.9995])))
+        (verdict,) = evaluate_slo(runs, incidents, [], share := float(draw.choice([0.999, 0.9995])))
         month_s = YEAR_S / 12
         lost = np.zeros((years, 12))
         for incident in incidents.itertuples():
@@ -73,9 +73,7 @@ def test_months_years_and_causes_match_the_incidents() -> None:
 def test_the_verdict_states_the_frequency_of_misses(
     often: float, years: int, at_most: float, answer: str, said: str
 ) -> None:
-    """If this fails, one bad month in centuries would be a no, or a no would not give the
-    frequency.
-    """
+    """If this fails, one bad month in centuries would give "no", or the rate would be omitted."""
     verdict = promise(often, years, at_most)
     assert verdict.answer == answer
     assert said in verdict.text
@@ -84,14 +82,14 @@ def test_the_verdict_states_the_frequency_of_misses(
 
 @pytest.mark.slow
 def test_more_years_never_reverse_a_verdict() -> None:
-    """If this fails, a yes after 100 years would become a no after 800."""
+    """If this fails, a "yes" after 100 years would become a "no" after 800."""
     for per_year in (0.01, 0.06, 0.12, 0.2, 0.6):
         for seed in range(2):
             runs, incidents = study(np.random.default_rng(seed), 1600, per_year, (3600.0,))
             answers = []
             for years in (100, 400, 1600):
                 first = incidents[incidents["replication"] < years]
-                (verdict,) = promises(runs[:years], first, [], 0.9995)
+                (verdict,) = evaluate_slo(runs[:years], first, [], 0.9995)
                 answers.append(verdict.answer)
             decided = [answer for answer in answers if answer != "not sure yet"]
             assert len(set(decided)) < 2, (per_year, answers)
@@ -108,7 +106,7 @@ def test_the_estimated_years_suffice() -> None:
 
 
 @pytest.mark.slow
-def test_no_yes_without_the_rare_causes() -> None:
+def test_an_slo_is_not_confirmed_without_the_rare_causes() -> None:
     """If this fails, two years without a zone outage would confirm 99.9 %."""
     results = sengu.run("patroni-2-sites", "cloud-2026", years=2)
     (verdict,) = results.promise(0.999)
@@ -122,7 +120,7 @@ def test_without_faults_any_slo_is_met() -> None:
     """If this fails, a profile without faults would ask for more years."""
     (verdict,) = sengu.run("sentinel-2-hosts", "no-faults", years=1).promise(0.9999)
     assert (verdict.answer, verdict.credit) == ("yes", "never")
-    assert "as nothing fails under no-faults" in verdict.text
+    assert "because nothing fails under no-faults" in verdict.text
 
 
 @pytest.mark.parametrize("share", [0.0, 1.0, 99.95])

@@ -23,7 +23,7 @@ def coverage(years: int) -> float:
     rare = OUTAGE_MIN * downtime_samples("rare", SAMPLES, years, 1 / EVERY_YEARS, 0.7)
     short = FAILOVER_MIN * downtime_samples("short", SAMPLES, years, FAILOVERS, 0.9)
     truth = OUTAGE_MIN / EVERY_YEARS + FAILOVERS * FAILOVER_MIN
-    # The sum of a year's failovers stands for each of them: parts must add up to the years.
+    # Treat a year's failovers as one part, because the parts must add up to the years.
     intervals = [
         rare_mean(item + failovers, np.concatenate([item[item > 0], failovers[failovers > 0]]))
         for item, failovers in zip(rare, short, strict=True)
@@ -37,7 +37,7 @@ def test_the_required_years_give_nominal_coverage() -> None:
     assert coverage(int(MIN_FAULTS_PER_TARGET * EVERY_YEARS)) > 0.94
 
 
-def test_a_study_that_may_have_missed_a_cause_says_so() -> None:
+def test_a_study_warns_about_a_cause_it_may_have_missed() -> None:
     """If this fails, ten years without a zone outage would report 3 minutes a year instead of
     11.
     """

@@ -1,4 +1,4 @@
-"""The one rule that recommends a design."""
+"""The rule that all commands use to recommend a design."""
 
 from __future__ import annotations
 
@@ -59,7 +59,7 @@ def apply_rule(
         ),
     ],
 )
-def test_the_text_says_no_more_than_is_significant(
+def test_the_text_claims_only_significant_differences(
     means: Mapping[str, tuple[float, ...]], text: str
 ) -> None:
     """If this fails, readers choose a design because of noise."""
@@ -86,7 +86,7 @@ def test_a_recommended_design_is_never_significantly_worse() -> None:
     assert taken
 
 
-def test_an_idle_second_master_is_no_trade_off() -> None:
+def test_an_idle_second_master_is_not_a_trade_off() -> None:
     """If this fails, seconds of an old master without clients veto hours of saved downtime."""
     advice = apply_rule({"stuck": (145, 0, 5300), "third-site": (0.15, 132, 0.3)})
     assert advice.text == (
@@ -112,7 +112,7 @@ def test_a_tiny_relative_difference_decides_nothing() -> None:
 
 
 def test_a_title_names_the_largest_decisive_lead() -> None:
-    """If this fails, a figure's title misses its news, or calls a design best by chance."""
+    """If this fails, a figure's title omits the main result, or calls a design best by chance."""
     means = {"a": (10.0, 1200.0, 0.0), "b": (11.0, 100.0, 0.0)}
     summaries = [
         DesignSummary(design, "p", 40, 0, 40.0, "year", 9, {

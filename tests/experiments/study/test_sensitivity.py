@@ -89,7 +89,7 @@ def test_sobol_finds_the_known_indices() -> None:
 @pytest.mark.filterwarnings("ignore::DeprecationWarning")
 @pytest.mark.parametrize("method", ["morris", "sobol"])
 def test_the_default_seed_is_reproducible(method: Method) -> None:
-    """If this fails, SALib treats 0 as no seed, so the same command would print different
+    """SALib treats 0 as no seed, so the same command would print different
     intervals.
     """
     points = [sample(method, RANGES, 16, 0) for _ in range(2)]
@@ -118,7 +118,7 @@ def test_a_block_with_a_failed_point_is_dropped() -> None:
         analyse("morris", RANGES, points, np.ones(len(points)), np.zeros(len(points)), 2)
 
 
-def test_without_salib_it_says_how_to_get_it(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_missing_salib_gives_an_installation_hint(monkeypatch: pytest.MonkeyPatch) -> None:
     """If this fails, a missing optional package would end in an ImportError."""
     monkeypatch.setitem(__import__("sys").modules, "SALib", None)
     with pytest.raises(NotInstalled, match=r"sengu\[sensitivity\]"):
@@ -130,7 +130,7 @@ def test_a_tornado_is_saved_and_drawn(tmp_path: Path, capsys: pytest.CaptureFixt
     """If this fails, the table would be inconsistent, or `sengu plot` would not find it."""
     out = tmp_path / "study"
     vary = ["--vary", f"{DOWN_AFTER}=1s,60s", "--vary", f"{FLAPS}=10d,300d"]
-    # One end is the value as it is: nothing differs.
+    # One end equals the baseline, so its difference is 0.
     vary += ["--vary", "profile.people.crew=1,2"]
     assert (
         main(["sensitivity", "deck-redis", *vary, *SHORT, "--years", "3", "--out", str(out)]) == 0

@@ -78,7 +78,7 @@ def test_an_outage_at_new_year_counts_in_both_years() -> None:
     assert continued["downtime_s"] == tables.runs["horizon_s"][1]
 
 
-def test_chunks_that_cut_a_life_give_the_same_years() -> None:
+def test_chunks_that_split_a_service_life_give_the_same_years() -> None:
     """If this fails, results would depend on the number of workers, or on an interruption."""
     token = ADVANCED_OPTIONS.set(AdvancedOptions(chunk_runs=3))
     try:
@@ -102,7 +102,7 @@ def test_an_incident_of_a_later_year_is_replayed_and_shrunk() -> None:
     assert fatal["start_s"] == pytest.approx(incident["start_s"])
 
 
-def test_a_study_with_fresh_starts_grows_with_fresh_starts(tmp_path: Path) -> None:
+def test_a_study_with_fresh_starts_is_extended_with_fresh_starts(tmp_path: Path) -> None:
     """If this fails, a study of an earlier version would be refused, or get years of another
     kind.
     """

@@ -121,7 +121,7 @@ def test_deterministic_lifetimes_are_unaffected_by_branching(law: Distribution) 
         wear(kernel, board, unit.path, unit.effect(), law, lasts=Fixed(60.0))
         struck: list[int] = []
         board.listen(lambda fault, began, to=struck: to.append(fault.start_ns) if began else None)
-        # The first life began before the run, nobody knows when: one may be drawn again.
+        # The first life began at an unknown time before the run, so it may be redrawn.
         kernel.run_until(hours(1.5))
         if number:
             kernel.branch(number)

@@ -94,14 +94,16 @@ def test_a_foreign_file_of_the_same_name_is_not_overwritten(tmp_path: Path) -> N
 
 
 @pytest.mark.parametrize("ending", [resume_study, end_study])
-def test_an_edited_spec_loses_no_years(ending: object, whole: Path, tmp_path: Path) -> None:
+def test_editing_the_spec_does_not_discard_saved_years(
+    ending: object, whole: Path, tmp_path: Path
+) -> None:
     """If this fails, editing the seed would discard a night of simulation."""
     interrupted(tmp_path, 5)
     spec, chunks = tmp_path / "spec.json", sorted((tmp_path / "chunks").iterdir())
     original = spec.read_text()
     spec.write_text(original.replace('"seed": 3', '"seed": 4'))
     arguments = [tmp_path, Execution()] if ending is resume_study else [tmp_path]
-    with pytest.raises(StudyRefused, match=r"was changed after the 5 saved runs were made"):
+    with pytest.raises(StudyRefused, match=r"was changed after 5 runs had been saved"):
         ending(*arguments)  # type: ignore[operator]
     assert sorted((tmp_path / "chunks").iterdir()) == chunks
     spec.write_text(original)
@@ -120,7 +122,7 @@ def test_each_flipped_bit_is_noticed(stored: Path) -> None:
         for _ in range(4):
             damaged = bytearray(intact)
             damaged[draw.randrange(len(intact))] ^= 1 << draw.randrange(8)
-            # Of a new inode, as a disk leaves no trace of when it lost the bit.
+            # Use a new inode, because bit rot does not update a file's timestamps.
             path.unlink()
             path.write_bytes(damaged)
             with pytest.raises((ResultsError, StudyRefused), match=path.name):
@@ -134,7 +136,7 @@ def test_a_study_without_checksums_opens(stored: Path) -> None:
     """If this fails, studies from before checksums would be reported as damaged."""
     complete = stored / "complete.json"
     document = json.loads(complete.read_text())
-    # What 0.1.0 reads of the file, which it still has.
+    # The keys that 0.1.0 reads from this file are still present.
     assert {"runs", "failed", "spec", "years"} < document.keys()
     del document["tables"], document["checksum"]
     complete.write_text(json.dumps(document))
@@ -178,8 +180,8 @@ def test_a_non_utf_8_name_is_refused_before_the_simulation(
     assert main(["run", design, *SHORT[1:]]) == 2
     assert main(["run", *SHORT, "--out", os.fsdecode(b"caf\xe9")]) == 2
     first, second = capsys.readouterr().err.splitlines()
-    assert "is not UTF-8; rename the file" in first
-    assert "is not UTF-8; choose another directory" in second
+    assert "is not valid UTF-8; rename the file" in first
+    assert "is not valid UTF-8; choose another directory" in second
 
 
 def test_a_permission_error_is_not_reported_as_damage(

@@ -9,7 +9,7 @@ import pytest
 
 import sengu
 from sengu.experiments.results.checksums import COMPLETE, digest
-from sengu.experiments.study.spec_json import SPEC, as_bytes
+from sengu.experiments.study.spec_json import SPEC, encode_document
 
 FELT_FROM = "profile.faults.live-migration.felt-from"
 
@@ -32,8 +32,8 @@ def stored(tmp_path: Path) -> Path:
     _run(1, tmp_path, f"{FELT_FROM}=null")
     document = json.loads((tmp_path / SPEC).read_text()) | {"source": "0" * 12}
     del document["profiles"]["evidence-2026"]["faults"]["live-migration"]["felt-from"]
-    (tmp_path / SPEC).write_bytes(as_bytes(document))
-    marker = {"runs": 1, "failed": 0, "spec": digest(as_bytes(document)), "years": 1}
+    (tmp_path / SPEC).write_bytes(encode_document(document))
+    marker = {"runs": 1, "failed": 0, "spec": digest(encode_document(document)), "years": 1}
     (tmp_path / COMPLETE).write_text(json.dumps(marker))
     return tmp_path
 

@@ -30,7 +30,7 @@ def study() -> Study:
     return Study((point,), 8, 3, 20 * DAY_NS)
 
 
-def bytes_of(directory: Path) -> list[bytes]:
+def read_table_bytes(directory: Path) -> list[bytes]:
     return [(directory / f"{name}.parquet").read_bytes() for name in TABLES]
 
 
@@ -40,7 +40,7 @@ def test_a_cluster_writes_identical_tables(tmp_path: Path) -> None:
     alone, cluster = tmp_path / "alone", tmp_path / "cluster"
     run_study(study(), Execution(), directory=alone)
     run_study(study(), Execution(2, 2, dask="local"), directory=cluster)
-    assert bytes_of(cluster) == bytes_of(alone)
+    assert read_table_bytes(cluster) == read_table_bytes(alone)
 
 
 @pytest.mark.slow

@@ -30,7 +30,7 @@ from sengu.experiments.study.errors import StudyRefused
 from sengu.experiments.study.execution import Execution, resume_study, run_study
 from sengu.experiments.study.plan import Study, StudyPoint
 from sengu.experiments.study.precision import Precision, Reach
-from sengu.experiments.study.spec_json import as_bytes, document_of, study_from
+from sengu.experiments.study.spec_json import encode_document, study_from, study_to_document
 from sengu.experiments.study.stopping import Look, Stopping
 from sengu.experiments.study.storage import begin, read_stopping, reopen
 from sengu.models.assembly.design.design import DesignSpec
@@ -69,7 +69,7 @@ def study(max_runs: int = 400, *, hours: int = 2, **options: object) -> Study:
     return Study((point,), max_runs, 1, hours * HOUR_NS, precision=target)
 
 
-def bytes_of(directory: Path) -> list[bytes]:
+def read_table_bytes(directory: Path) -> list[bytes]:
     """Return the bytes of the tables and of ``complete.json``."""
     names = [f"{name}.parquet" for name in FILES]
     return [(directory / name).read_bytes() for name in (*names, "complete.json")]
@@ -82,7 +82,7 @@ def precise_from_142(sample: Sample) -> Interval:
 
 
 @pytest.fixture
-def enough_at(monkeypatch: pytest.MonkeyPatch) -> None:
+def use_fake_precision(monkeypatch: pytest.MonkeyPatch) -> None:
     """Make studies stop by `precise_from_142`."""
     monkeypatch.setitem(precision.STOPPABLE, "downtime", precise_from_142)  # type: ignore[arg-type]
 
@@ -137,7 +137,7 @@ def test_the_years_needed_grow_with_the_square() -> None:
     assert unknown.needed(Precision(0.25)) is None
 
 
-@pytest.mark.usefixtures("enough_at")
+@pytest.mark.usefixtures("use_fake_precision")
 def test_a_study_stops_at_the_first_sufficient_check(tmp_path: Path) -> None:
     """If this fails, the study would run to its limit, or include years that no check has seen."""
     expected: list[int] = []
@@ -152,7 +152,7 @@ def test_a_study_stops_at_the_first_sufficient_check(tmp_path: Path) -> None:
     assert not (tmp_path / "chunks").exists()
 
 
-@pytest.mark.usefixtures("enough_at")
+@pytest.mark.usefixtures("use_fake_precision")
 @pytest.mark.parametrize(
     ("workers", "chunk_runs"), [pytest.param(1, 33, marks=pytest.mark.slow), (2, 50)]
 )
@@ -163,14 +163,14 @@ def test_workers_and_chunks_do_not_change_the_stopping_point(
     machine.
     """
     run_study(study(), Execution(workers=workers, chunk_runs=chunk_runs), directory=tmp_path)
-    assert bytes_of(tmp_path) == bytes_of(whole)
+    assert read_table_bytes(tmp_path) == read_table_bytes(whole)
 
 
 class Enough(KeyboardInterrupt):
     """A simulated Ctrl-C."""
 
 
-@pytest.mark.usefixtures("enough_at")
+@pytest.mark.usefixtures("use_fake_precision")
 @pytest.mark.parametrize("after_runs", [*slow_unless(lambda runs: runs == 120, (30, 100, 120))])
 def test_an_interruption_does_not_change_the_stopping_point(
     after_runs: int, whole: Path, tmp_path: Path
@@ -187,7 +187,7 @@ def test_an_interruption_does_not_change_the_stopping_point(
     with pytest.raises(Enough):
         run_study(study(), Execution(chunk_runs=10, finished=count), directory=tmp_path)
     resume_study(tmp_path, Execution(chunk_runs=7))
-    assert bytes_of(tmp_path) == bytes_of(whole)
+    assert read_table_bytes(tmp_path) == read_table_bytes(whole)
     assert (tmp_path / "spec.json").read_bytes() == (whole / "spec.json").read_bytes()
 
 
@@ -199,7 +199,7 @@ def test_reaching_the_year_limit_is_recorded(tmp_path: Path) -> None:
     assert (stopping.limit, [look.years for look in stopping.looks]) == ("years", [100, 120])
     assert [reach.metric for reach in stopping.looks[0].reaches] == ["downtime", "split-brain"]
     assert len(result.tables.runs) == 120
-    # JSON has no infinity; it comes back as one.
+    # JSON cannot store infinity, but it is restored on reading.
     assert "Infinity" not in (tmp_path / "complete.json").read_text()
     assert Stopping.from_json(json.loads(json.dumps(stopping.to_json()))) == stopping
 
@@ -238,13 +238,13 @@ def test_all_points_stop_together(monkeypatch: pytest.MonkeyPatch, tmp_path: Pat
     )
     calls: list[Sample] = []
 
-    def in_turn(sample: Sample) -> Interval:
-        """Known in the first point at once, in the second at the second look."""
+    def staggered_estimate(sample: Sample) -> Interval:
+        """Return a mean that is precise at the first check for point 1, later for point 2."""
         calls.append(sample)
         reach = 0.9 if len(calls) == 2 else 0.1
         return Interval(1.0, 1 - reach, 1 + reach, "known", 100, 100)
 
-    monkeypatch.setitem(precision.STOPPABLE, "downtime", in_turn)  # type: ignore[arg-type]
+    monkeypatch.setitem(precision.STOPPABLE, "downtime", staggered_estimate)  # type: ignore[arg-type]
     result = run_study(both, directory=tmp_path)
     assert result.tables.runs.groupby("design").size().to_dict() == {
         POINT[0]: 142,
@@ -255,12 +255,12 @@ def test_all_points_stop_together(monkeypatch: pytest.MonkeyPatch, tmp_path: Pat
 def test_the_precision_is_stored_with_the_study(tmp_path: Path) -> None:
     """If this fails, a resumed study would stop by a different rule."""
     requested = study(metrics=("split-brain", "downtime"), first_look=150)
-    document = json.loads(as_bytes(document_of(requested)))
+    document = json.loads(encode_document(study_to_document(requested)))
     assert study_from(document, tmp_path) == requested
     begin(tmp_path, requested)
     assert reopen(tmp_path)[0] == requested
     plain = Study(requested.points, 400)
-    assert "precision" not in document_of(plain)
+    assert "precision" not in study_to_document(plain)
     document["precision"]["error"] = 5
     with pytest.raises(StudyRefused, match="cannot be read back: must lie between"):
         study_from(document, tmp_path)

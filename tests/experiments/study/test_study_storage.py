@@ -27,10 +27,10 @@ from sengu.experiments.study.claiming import claim_directory
 from sengu.experiments.study.errors import RunFailed, StudyError, StudyRefused
 from sengu.experiments.study.execution import Execution, resume_study, run_study
 from sengu.experiments.study.plan import Chunk, ChunkQueue, Study, StudyPoint
-from sengu.experiments.study.rare_causes import with_rare_causes
+from sengu.experiments.study.rare_causes import account_for_rare_causes
 from sengu.experiments.study.serialization import from_json, to_json
-from sengu.experiments.study.spec_json import as_bytes, document_of, study_from
-from sengu.experiments.study.storage import begin, locked, read_document, reopen
+from sengu.experiments.study.spec_json import encode_document, study_from, study_to_document
+from sengu.experiments.study.storage import begin, lock_directory, read_document, reopen
 from sengu.models.assembly.design.design import DesignSpec
 from sengu.models.base.spec.base import StrictModel
 from sengu.sim.distributions import (
@@ -48,7 +48,7 @@ from tests.support.stored_tables import summarise, write_tables
 
 @pytest.fixture(scope="module")
 def whole(tmp_path_factory: pytest.TempPathFactory) -> Path:
-    """The study, never interrupted."""
+    """Return the study, run without interruption."""
     directory = tmp_path_factory.mktemp("whole")
     run_study(study(), directory=directory)
     return directory
@@ -98,7 +98,7 @@ def test_ctrl_c_waits_for_a_chunk_to_be_written(
     monkeypatch.setattr(ChunkFiles, "add", interrupted_add)
     with pytest.raises(KeyboardInterrupt):
         run_study(study(), Execution(chunk_runs=1), directory=tmp_path)
-    with locked(tmp_path):
+    with lock_directory(tmp_path):
         _, files = reopen(tmp_path)
         assert [chunk.runs for chunk in files.scan()[0]] == [1]
 
@@ -132,7 +132,7 @@ def test_damaged_chunks_are_run_again(damage: object, whole: Path, tmp_path: Pat
 
 
 def test_chunks_of_another_study_do_not_count(whole: Path, tmp_path: Path) -> None:
-    """If this fails, a file copied from another directory would bring another seed's years."""
+    """If this fails, a file copied from another directory would add another seed's years."""
     other = tmp_path / "other"
     begin(other, study(seed=4))
     interrupted(tmp_path / "this", 2)
@@ -144,7 +144,7 @@ def test_chunks_of_another_study_do_not_count(whole: Path, tmp_path: Path) -> No
     assert tables_of(tmp_path / "this") == tables_of(whole)
 
 
-def test_a_full_disk_is_one_line_and_loses_nothing(
+def test_a_full_disk_gives_a_one_line_error_and_loses_nothing(
     whole: Path, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     """If this fails, a full disk would end in a traceback and lose the finished runs."""
@@ -208,7 +208,10 @@ def test_the_first_failed_run_can_end_a_study(
 def test_two_processes_never_share_a_study(tmp_path: Path) -> None:
     """If this fails, two processes would overwrite and remove each other's chunks."""
     interrupted(tmp_path, 2)
-    with locked(tmp_path), pytest.raises(StudyRefused, match="is in use by another sengu process"):
+    with (
+        lock_directory(tmp_path),
+        pytest.raises(StudyRefused, match="is in use by another sengu process"),
+    ):
         resume_study(tmp_path, Execution())
 
 
@@ -300,10 +303,10 @@ def test_different_specs_of_one_name_are_stored_separately(tmp_path: Path) -> No
     changed = first.profile.model_copy(update={"title": "changed"})
     other = StudyPoint("x=2", first.design, first.profile_name, changed)
     swept = Study((first, other), 2, 0, DAY_NS)
-    document = json.loads(as_bytes(document_of(swept)))
+    document = json.loads(encode_document(study_to_document(swept)))
     assert study_from(document, tmp_path) == swept
     with pytest.raises(StudyRefused, match="two points are called deck-redis under cloud-2015"):
-        document_of(Study((first, first), 2))
+        study_to_document(Study((first, first), 2))
 
 
 @pytest.mark.parametrize("fixed_runs", [None, 1, 3, 1000])
@@ -333,7 +336,7 @@ def test_summaries_from_files_match_those_from_tables(whole: Path) -> None:
     """If this fails, streaming would omit a column that a summary needs."""
     result = run_study(study())
     document = read_document(result.directory)
-    assert result.summaries() == with_rare_causes(summarise(read_tables(whole)), document)
+    assert result.summaries() == account_for_rare_causes(summarise(read_tables(whole)), document)
     assert result.directory.exists()
     directory = result.directory
     del result

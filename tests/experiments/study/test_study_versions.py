@@ -27,9 +27,14 @@ from sengu.experiments.study.errors import StudyRefused
 from sengu.experiments.study.execution import Execution, end_study, resume_study, run_study
 from sengu.experiments.study.plan import Chunk, Study, StudyPoint
 from sengu.experiments.study.result import load_if_complete
-from sengu.experiments.study.spec_json import as_bytes, document_of, migrate, study_from
+from sengu.experiments.study.spec_json import (
+    encode_document,
+    migrate,
+    study_from,
+    study_to_document,
+)
 from sengu.experiments.study.storage import read_document, reopen
-from sengu.experiments.study.version_check import choose_runs, first_difference
+from sengu.experiments.study.version_check import choose_runs, describe_first_difference
 from sengu.sim.clock import NS_PER_S
 from tests.support.paths import RELEASES, ROOT
 
@@ -138,7 +143,7 @@ def test_the_digest_fails_on_a_missing_package(monkeypatch: pytest.MonkeyPatch) 
         version.source_digest.__wrapped__()
 
 
-def test_the_version_is_that_of_the_source(capsys: pytest.CaptureFixture[str]) -> None:
+def test_the_version_comes_from_the_checkout(capsys: pytest.CaptureFixture[str]) -> None:
     """If this fails, a checkout would report the version that was installed earlier."""
     pyproject = (ROOT / "pyproject.toml").read_text("utf-8")
     assert main(["--version"]) == 0
@@ -161,7 +166,7 @@ def test_a_study_is_refused_under_a_version_with_different_results(
     """If this fails, some of a study's years would come from different models."""
     run_as_other_version(tmp_path, monkeypatch, 4, pages=1)
     pattern = (
-        r"4 of 12 runs were saved by sengu 0\.0\.9, and this version gives different results: "
+        r"4 of 12 runs were saved by sengu 0\.0\.9, but this version gives different results: "
         r"pages of deck-redis/cloud-2015/0 was \d+, now \d+; `sengu resume .* --as-is` finishes"
     )
     with pytest.raises(StudyRefused, match=pattern):
@@ -182,7 +187,7 @@ def test_a_complete_study_is_reused_only_if_its_results_match(
     assert load_if_complete(same, study()) is not None
     assert load_if_complete(same, replace(study(), seed=4)) is None
     with pytest.raises(
-        StudyRefused, match=r"already contains this study, saved by sengu 0\.0\.9, and this"
+        StudyRefused, match=r"already contains this study, saved by sengu 0\.0\.9, but this"
     ):
         load_if_complete(other, study())
 
@@ -195,7 +200,9 @@ def test_a_new_column_is_not_a_difference(tmp_path: Path, monkeypatch: pytest.Mo
     (tmp_path / "complete.json").unlink()
     columns = {name: [column.name for column in table] for name, table in TABLES.items()}
     stored = partial(parquet.batches, tmp_path)
-    assert not first_difference(study(), [(0, 0)], lambda name: stored(name, columns[name]))
+    assert not describe_first_difference(
+        study(), [(0, 0)], lambda name: stored(name, columns[name])
+    )
 
 
 def test_the_event_count_is_not_a_difference(
@@ -232,7 +239,7 @@ def test_a_fault_that_affects_nothing_is_not_a_difference(tmp_path: Path) -> Non
         points = (replace(p, profile=p.profile.model_copy(update=now)) for p in study().points)
         return replace(study(), points=tuple(points))
 
-    before = document_of(study())
+    before = study_to_document(study())
     assert spec_json.describe_changes(before, asked("vip-manager", "etcd"), tmp_path) == ""
     assert "new-redis" in spec_json.describe_changes(
         before, asked("vip-manager", "redis"), tmp_path
@@ -246,10 +253,10 @@ def test_descriptive_text_is_not_a_difference(tmp_path: Path) -> None:
         replace(point, profile=point.profile.model_copy(update=now)) for point in study().points
     )
     requested = replace(study(), points=tuple(points))
-    assert spec_json.describe_changes(document_of(study()), requested, tmp_path) == ""
+    assert spec_json.describe_changes(study_to_document(study()), requested, tmp_path) == ""
 
 
-def test_the_runs_that_are_compared_are_few_and_spread() -> None:
+def test_a_small_evenly_spaced_sample_of_runs_is_compared() -> None:
     """If this fails, resuming would take as long as starting over, or a design would go
     unchecked.
     """
@@ -263,7 +270,7 @@ def test_the_runs_that_are_compared_are_few_and_spread() -> None:
 
 def stored(**changed: object) -> dict[str, Any]:
     """Return the document that another version wrote for the study."""
-    document: dict[str, Any] = json.loads(as_bytes(document_of(study())))
+    document: dict[str, Any] = json.loads(encode_document(study_to_document(study())))
     return {**document, "source": "0" * 12, **changed}
 
 
@@ -300,7 +307,7 @@ def test_format_3_has_no_provenance(tmp_path: Path) -> None:
     assert study_from(migrate(document, tmp_path), tmp_path) == study()
 
 
-def test_a_later_format_says_which_version_is_needed(tmp_path: Path) -> None:
+def test_a_newer_format_names_the_required_version(tmp_path: Path) -> None:
     """If this fails, users would be told that the study is damaged."""
     document = stored(format=spec_json.FORMAT + 1, version="9.1.0")
     (tmp_path / "spec.json").write_text(json.dumps(document))

@@ -37,8 +37,8 @@ def test_every_combination_is_a_point_and_has_its_own_name() -> None:
         combinations([Variation(f"a.{n}", tuple("0123456789")) for n in range(4)])
 
 
-def test_a_point_is_the_run_of_its_own_settings(capsys: pytest.CaptureFixture[str]) -> None:
-    """If this fails, a sweep does not run what it says: its point differs from the same --set."""
+def test_a_point_equals_a_run_with_the_same_settings(capsys: pytest.CaptureFixture[str]) -> None:
+    """If this fails, a point of a sweep differs from a run with the same --set."""
     profile = ["--profile", "cloud-2015", *SHORT, "--json"]
     assert main(["sweep", "deck-redis", "--vary", "sentinel.foo.quorum=1,2", *profile]) == 0
     swept = json.loads(capsys.readouterr().out)
@@ -55,7 +55,7 @@ def test_a_value_of_the_profile_can_be_varied(capsys: pytest.CaptureFixture[str]
     assert re.search(r"vpn-flap\.every\.mean .* 50d ", capsys.readouterr().out, re.DOTALL)
 
 
-def test_a_wrong_variation_is_one_line(capsys: pytest.CaptureFixture[str]) -> None:
+def test_an_invalid_variation_gives_a_one_line_error(capsys: pytest.CaptureFixture[str]) -> None:
     """If this fails, an invalid sweep ends in a traceback."""
     words = ["sweep", "deck-redis", "--profile", "cloud-2015", *SHORT, "--vary"]
     assert main([*words, "sentinel.foo.quorom=1,2"]) == 2
@@ -81,7 +81,9 @@ def test_a_profile_without_operators_is_named(tmp_path, capsys: pytest.CaptureFi
     assert "unattended has no `people`, so no operator is on call" in capsys.readouterr().err
 
 
-def test_few_years_are_no_evidence_of_no_difference(capsys: pytest.CaptureFixture[str]) -> None:
+def test_too_few_years_are_not_reported_as_no_difference(
+    capsys: pytest.CaptureFixture[str],
+) -> None:
     """If this fails, two runs would be quoted as showing that a value does not matter."""
     words = ["--profile", "cloud-2015", "--years", "3", "--workers", "1"]
     vary = "hosts.a.boot=2min,3min"

@@ -64,19 +64,19 @@ def test_a_minimum_in_the_middle_is_found() -> None:
     assert conclusion([30, 10, 30], [5, 5, 5]).startswith("From x=1 to 2, downtime falls")
 
 
-def test_noise_is_no_conclusion() -> None:
+def test_noise_gives_no_conclusion() -> None:
     """If this fails, the lowest of several equal points would be quoted as a finding."""
     assert conclusion([30, 30.3, 29.8], [5, 5.05, 5]) == ""
 
 
-def test_a_trivial_change_is_no_conclusion() -> None:
+def test_a_trivial_change_gives_no_conclusion() -> None:
     """If this fails, paired years make 5 %, or half a second a year, significant; nobody would act
     on it.
     """
     assert conclusion([30, 30, 30, 30, 30, 31.5], [0.1, 0.1, 0.1, 0.1, 0.1, 0.6]) == ""
 
 
-def test_a_paired_effect_is_reported_without_levels_that_are_unknown() -> None:
+def test_a_paired_effect_is_reported_without_unreliable_means() -> None:
     """If this fails, an effect in every year is denied, or "too few years" is quoted as a mean."""
     assert conclusion([10, 20, 30], [5, 5, 5], needed=200) == (
         "From x=1 to 3, downtime rises in 40 of 40 paired years."
@@ -112,7 +112,7 @@ def wide_interval(estimate: float) -> Interval:
 
 @pytest.fixture(scope="module")
 def pings() -> sengu.Results:
-    """A mysqld that crashes daily and stays down for long; the replica is restored soon."""
+    """A mysqld that crashes daily and stays down a long time; the replica is restored soon."""
     settings = ["mysql.foo-db.restart=5min", "operator.restore-redundancy.after=10min"]
     vary = {PINGS: [1, 3, 10], "mysqlfailover.monitor.ping-wait": ["1s", "3s"]}
     crashes = profile(fault="kill", on="mysql", mtbf="1d")
@@ -125,14 +125,14 @@ def test_detection_time_follows_the_retries(pings: sengu.Results) -> None:
     times = frame[frame["metric"] == "detection_time_s"]
     assert len(times) == 6
     for row in times.to_dict("records"):
-        # One round of retries at least; at most the sleep, two rounds, and twice 3 s.
+        # At least one round of retries; at most the sleep, two rounds, and twice 3 s.
         round_s = row["pings"] * row["ping-wait"]
         assert round_s < row["estimate"] < 15 + 2 * round_s + 6
     assert "detection time rises" in words(pings)
     assert words(pings).count("Conclusion:") == 1
 
 
-def test_a_curve_has_a_line_for_each_second_value(pings: sengu.Results) -> None:
+def test_a_curve_has_one_line_per_value_of_the_second_parameter(pings: sengu.Results) -> None:
     """If this fails, the curve would mix the points of two lines, or draw other numbers than the
     table has.
     """
@@ -168,7 +168,7 @@ def test_title_and_axis_labels_can_be_replaced(pings: sengu.Results) -> None:
         ({"by": "quorum"}, "pings"),
     ],
 )
-def test_a_curve_that_cannot_be_drawn_says_why(
+def test_an_undrawable_curve_reports_the_reason(
     pings: sengu.Results, choice: dict[str, Any], message: str
 ) -> None:
     """If this fails, a typo ends in a traceback or an empty figure."""
@@ -184,7 +184,7 @@ def test_a_curve_that_cannot_be_drawn_says_why(
         ("deck-names", "profile.faults.fault.mtbf=1d,2d", "affects redis, and the design has none"),
     ],
 )
-def test_no_effect_has_the_reason_of_the_model(design: str, vary: str, reason: str) -> None:
+def test_a_parameter_without_effect_is_explained(design: str, vary: str, reason: str) -> None:
     """If this fails, equal rows would read as "simulate more years"."""
     crashes = profile(fault="kill", on="redis", mtbf="1d")
     printed = words(sengu.sweep(design, crashes, [vary], years=1, **SHORT))

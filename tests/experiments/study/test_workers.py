@@ -71,7 +71,7 @@ def sleep_forever(item: int) -> None:
 def test_workers_stop_when_the_study_is_interrupted() -> None:
     """If this fails, Ctrl-C would do nothing until the running years have finished."""
     with pytest.raises(KeyboardInterrupt), process_pool(2) as pool:
-        # More than there are workers: some have not begun.
+        # Submit more tasks than there are workers, so that some have not started.
         work = [submit(pool, sleep_forever, item) for item in range(5)]
         while not work[0].running():
             time.sleep(0.01)
@@ -84,7 +84,7 @@ def test_workers_stop_when_the_study_is_interrupted() -> None:
     assert {type(future.exception()) for future in stopped} == {WorkStopped}
 
 
-def blocks_in_a_finaliser(marker: Path) -> None:
+def block_in_finaliser(marker: Path) -> None:
     """Create the marker and wait in a finaliser; then work for 10 s."""
 
     def finalise() -> None:
@@ -97,12 +97,12 @@ def blocks_in_a_finaliser(marker: Path) -> None:
 
 
 def test_a_stop_that_a_finaliser_swallows_is_retried(tmp_path: Path) -> None:
-    """If this fails, Python ignores an exception in a finaliser, so the work would run to its
+    """Python ignores an exception in a finaliser, so the work would run to its
     end.
     """
     marker = tmp_path / "finalising"
     with process_pool(1) as pool:
-        future = submit(pool, blocks_in_a_finaliser, marker)
+        future = submit(pool, block_in_finaliser, marker)
         while not (marker.exists() or future.done()):
             time.sleep(0.01)
         pool.stop_work()

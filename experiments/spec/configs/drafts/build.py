@@ -7,7 +7,7 @@ from functools import lru_cache
 from pathlib import Path
 from typing import Final
 
-from sengu.experiments.spec.configs.drafts.sites import sites_of
+from sengu.experiments.spec.configs.drafts.sites import assign_sites
 from sengu.experiments.spec.configs.drafts.writing import format_draft
 from sengu.models.application.config import connections
 from sengu.models.assembly.configs.deployment import Deployment
@@ -25,7 +25,7 @@ _TEMPLATES: Final = Path(__file__).parents[1] / "templates"
 
 
 def draft_yaml(deployment: Deployment) -> str:
-    """Return the YAML of the design for a deployment; raises SpecError if there can be none."""
+    """Return the YAML of the design for a deployment; raises SpecError on failure."""
     return _format(Draft(deployment))
 
 
@@ -44,7 +44,7 @@ def require_places(deployment: Deployment) -> None:
 
 def describe_site_source(deployment: Deployment) -> str:
     """Return a note on how the design's sites were inferred; empty if the user specified them."""
-    sites_of(draft := _build(deployment, outline=True))
+    assign_sites(draft := _build(deployment, outline=True))
     return draft.sites_note
 
 
@@ -56,7 +56,7 @@ def list_not_simulated(deployment: Deployment) -> list[str]:
 
 def summarise(deployment: Deployment) -> Summary:
     """Return a summary of how the files were read, even if no design can be drafted from them."""
-    # Only the options' specs show whether the design uses an uncertain line.
+    # The option specs are needed to know whether the design uses an uncertain line.
     return Summary(_build(deployment, outline=not deployment.has_uncertain_lines))
 
 
@@ -96,7 +96,7 @@ def _format(draft: Draft) -> str:
             0,
             f"{subject} cannot be simulated; add a configuration file for {missing}",
         )
-    # These two have their options in the files of MySQL.
+    # These two are configured in MySQL's option files.
     programs += (
         cluster.name for cluster in (GROUP_FILES, GALERA_FILES) if cluster.block in draft.blocks
     )

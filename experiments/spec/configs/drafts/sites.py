@@ -27,7 +27,7 @@ _SPREAD_HOSTS: Final = re.compile(r"(?:proxy|control-plane-)[0-9]+")
 """Names of assumed hosts that are spread over the sites."""
 
 
-def sites_of(draft: Draft) -> dict[str, str]:
+def assign_sites(draft: Draft) -> dict[str, str]:
     """Return the site of each host. The application is spread over the known hosts' sites.
 
     Other assumed hosts go to the first site, because an additional site would change the design.
@@ -36,8 +36,8 @@ def sites_of(draft: Draft) -> dict[str, str]:
     sites = draft.deployment.sites
     _require_match(draft, [word for aliases in words.values() for word in aliases])
     stated = draft.zones | {host: site for host in draft.hosts if (site := draft.site_of(host))}
-    files = _own_files(draft)
-    by_file = _sites_of_files(draft.deployment, files.values())
+    files = _find_host_files(draft)
+    by_file = _infer_file_sites(draft.deployment, files.values())
     directories = {host: by_file[file] for host, file in files.items() if file in by_file}
     # With --site a and --site b, the directories room-a and room-b are not two more sites.
     if len({*directories.values()}) > 1 and {*sites.values()} <= {*directories.values()}:
@@ -65,7 +65,7 @@ def sites_of(draft: Draft) -> dict[str, str]:
 
 def sites_of_directories(deployment: Deployment) -> dict[str, str]:
     """Return the site of each name and address, if the directories imply several sites."""
-    by_file = _sites_of_files(deployment, (config.name for config in deployment.configs))
+    by_file = _infer_file_sites(deployment, (config.name for config in deployment.configs))
     sites = {
         word: site
         for config in deployment.configs
@@ -80,7 +80,7 @@ def sites_of_directories(deployment: Deployment) -> dict[str, str]:
 
 
 def _require_match(draft: Draft, names: list[str]) -> None:
-    """Raise SpecError if no ``--site`` pattern matches a host; note each that matches none."""
+    """Warn about unmatched ``--site`` patterns; raise SpecError if no pattern matches a host."""
     sites = draft.deployment.sites
     unmatched = [
         f"--site {sites[pattern]}={pattern}"
@@ -92,8 +92,8 @@ def _require_match(draft: Draft, names: list[str]) -> None:
     draft.doubts += (f"{pattern}: matches no host in these files" for pattern in unmatched)
 
 
-def _own_files(draft: Draft) -> dict[str, str]:
-    """Return the file of each host that has one."""
+def _find_host_files(draft: Draft) -> dict[str, str]:
+    """Return each host's own configuration file, if it has one."""
     files = dict(draft.files)
     # A file that all hosts share may name one of them; a server's own file comes first.
     for config in sorted(draft.deployment.configs, key=lambda config: not config.program.store):
@@ -159,7 +159,7 @@ def _extend_by_subnet(
     return site_of
 
 
-def _sites_of_files(deployment: Deployment, files: Iterable[str]) -> dict[str, str]:
+def _infer_file_sites(deployment: Deployment, files: Iterable[str]) -> dict[str, str]:
     """Return the site of each file whose path implies one.
 
     In ``fra/db1/my.cnf``, the directory above the host's is the site, whatever its name. This
@@ -172,12 +172,12 @@ def _sites_of_files(deployment: Deployment, files: Iterable[str]) -> dict[str, s
         if config.program.store and any(aliases.addresses for aliases in own_aliases(config)):
             of_store.setdefault(config.program.name, set()).add(parents[config.name])
     spread = any(len(entry) > 1 and "" not in entry for entry in of_store.values())
-    sites = {file: _site_in(file) or parents.get(file, "") * spread for file in files}
+    sites = {file: _find_site_directory(file) or parents.get(file, "") * spread for file in files}
     return {file: site for file, site in sites.items() if site}
 
 
 def _host_parent(config: Config) -> str:
-    """Return the parent of a host's directory, which contains ``etc`` or has the host's name."""
+    """Return the parent of the host directory (the one with ``etc`` or the host's name)."""
     words = (
         word for aliases in own_aliases(config) for word in (*aliases.addresses, *aliases.names)
     )
@@ -187,7 +187,7 @@ def _host_parent(config: Config) -> str:
     return as_name(site) if site.strip("./") and not ROLE.search(site) else ""
 
 
-def _site_in(file: str) -> str:
+def _find_site_directory(file: str) -> str:
     """Return the innermost directory that is named like a site; empty if there is none."""
     for directory in reversed(Path(file).parts[:-1]):
         if is_site_name(directory):

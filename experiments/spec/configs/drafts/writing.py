@@ -12,8 +12,8 @@ import textwrap
 from collections.abc import Iterator, Mapping
 from typing import Any, Final
 
-from sengu.experiments.spec.configs.drafts.sites import sites_of
-from sengu.experiments.spec.scalars import unquoted
+from sengu.experiments.spec.configs.drafts.sites import assign_sites
+from sengu.experiments.spec.scalars import parse_plain_scalar
 from sengu.models.assembly.configs.draft import Draft
 from sengu.models.assembly.configs.summary import Summary
 from sengu.models.base.files.placeholders import is_placeholder
@@ -96,7 +96,7 @@ def _assumptions(draft: Draft) -> dict[str, Any]:
     client_hosts = zip(ASSUMED_HOSTS, _proxy_hosts(draft) or ASSUMED_HOSTS, strict=False)
     app_hosts = draft.client_hosts or [draft.host(host) for _, host in client_hosts]
     instances = {f"app{number}": host for number, host in enumerate(app_hosts, 1)}
-    sites = sites_of(draft)
+    sites = assign_sites(draft)
     pods = {
         host: {"pod": "yes", **({"hands-over": handover} if handover else {})}
         for host, handover in draft.pods.items()
@@ -204,6 +204,6 @@ def _format_inline(value: Any) -> str:
 def _is_plain(value: str) -> bool:
     """Return whether YAML reads a value as text without quotes."""
     try:
-        return _PLAIN.fullmatch(value) is not None and isinstance(unquoted(value), str)
+        return _PLAIN.fullmatch(value) is not None and isinstance(parse_plain_scalar(value), str)
     except ValueError:  # such as 010, which some YAML parsers read as octal
         return False

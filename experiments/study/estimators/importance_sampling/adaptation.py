@@ -30,7 +30,10 @@ from sengu.experiments.study.estimators.importance_sampling.proposal import (
     Starts,
     duration_stratum,
 )
-from sengu.experiments.study.estimators.importance_sampling.weighted_sample import ratio, sums_by
+from sengu.experiments.study.estimators.importance_sampling.weighted_sample import (
+    ratio,
+    sum_by_index,
+)
 
 _NATURAL_SHARE: Final = 0.15
 """Chosen: the natural distribution's share of every mixture; its inverse bounds the weights."""
@@ -93,25 +96,25 @@ class Observations(NamedTuple):
         )
 
 
-def first_mixture(base: BaseProposals) -> Mixture:
-    """Return the mixture for the first part of a study, before any observations."""
+def build_initial_mixture(base: BaseProposals) -> Mixture:
+    """Return the proposal mixture for the first part of a study, before any observations."""
     return Mixture((base.natural, base.biased), (0.5, 0.5))
 
 
-def adapted_mixture(base: BaseProposals, observed: Observations) -> Mixture:
-    """Return the mixture for the next part of a study."""
-    general = (base.natural, base.biased, adapted_proposal(base, observed))
+def fit_mixture(base: BaseProposals, observed: Observations) -> Mixture:
+    """Return the proposal mixture for the next part, fitted to the observations so far."""
+    general = (base.natural, base.biased, fit_proposal(base, observed))
     learned_share = 1.0 - _NATURAL_SHARE - _BIASED_SHARE
     by_state = {}
     for state in dict.fromkeys(observed.states):
         in_state = observed.in_state(state)
         if in_state.deviations.size >= _MIN_OWN_INCIDENTS:
             shares = (_NATURAL_SHARE, _BIASED_SHARE, learned_share - _OWN_SHARE, _OWN_SHARE)
-            by_state[state] = Mixture((*general, adapted_proposal(base, in_state)), shares)
+            by_state[state] = Mixture((*general, fit_proposal(base, in_state)), shares)
     return Mixture(general, (_NATURAL_SHARE, _BIASED_SHARE, learned_share), by_state)
 
 
-def adapted_proposal(base: BaseProposals, observed: Observations) -> Proposal:
+def fit_proposal(base: BaseProposals, observed: Observations) -> Proposal:
     """Return the proposal that minimises the variance, as estimated from these observations.
 
     Most harmful starts are still unobserved, so it is blended with the base proposals.
@@ -120,30 +123,31 @@ def adapted_proposal(base: BaseProposals, observed: Observations) -> Proposal:
     first, p_longer, duration_s, second, after_s = observed.starts
     size = natural.first_fault.size
 
-    def by_first(values: Floats) -> Floats:
-        return sums_by(first, values, size)
+    def sum_by_first_fault(values: Floats) -> Floats:
+        return sum_by_index(first, values, size)
 
     def mean_s(each_s: Floats) -> Floats:
-        weights = by_first(observed.weights)
+        weights = sum_by_first_fault(observed.weights)
         return np.maximum(
-            ratio(by_first(observed.weights * each_s), weights, INITIAL_LENGTH_S), _SHORTEST_S
+            ratio(sum_by_first_fault(observed.weights * each_s), weights, INITIAL_LENGTH_S),
+            _SHORTEST_S,
         )
 
     after_repair_s = mean_s(np.maximum(after_s - duration_s, 0.0))
-    counts = by_first(np.ones(first.size))
-    costs = ratio(by_first(observed.costs), counts, observed.costs.mean())
+    counts = sum_by_first_fault(np.ones(first.size))
+    costs = ratio(sum_by_first_fault(observed.costs), counts, observed.costs.mean())
     # Sums of weighted squares estimate probability x mean square. Neyman allocation needs
     # probability x root mean square, which is the root of probability x that sum.
     squares = observed.weights * observed.deviations**2
     (with_second,) = np.nonzero(second != NO_FAULT)
     pair_squares = np.zeros((size, size))
     np.add.at(pair_squares, (first[with_second], second[with_second]), squares[with_second])
-    single_squares = np.maximum(by_first(squares) - pair_squares.sum(axis=1), 0.0)
+    single_squares = np.maximum(sum_by_first_fault(squares) - pair_squares.sum(axis=1), 0.0)
     single_effort = np.sqrt(
         _pool_by_kind(single_squares, counts, natural.first_fault, kinds) * natural.first_fault
     )
     # A pair of faults is harmful in either order, though only one may have been observed.
-    overlaps = np.outer(natural.first_fault * mean_s(after_s), natural.laws.rates_per_s)
+    overlaps = np.outer(natural.first_fault * mean_s(after_s), natural.distributions.rates_per_s)
     pair_effort = overlaps * np.sqrt((pair_squares + pair_squares.T) / (overlaps + overlaps.T))
     joint = pair_effort.sum(axis=1)
     share = np.minimum(ratio(joint, single_effort, biased.p_forced * _P_OVERLAP), _P_OVERLAP)
@@ -159,7 +163,7 @@ def adapted_proposal(base: BaseProposals, observed: Observations) -> Proposal:
         share / _P_OVERLAP,
         _normalise(pair_effort, biased.second_fault),
         after_repair_s,
-        natural.laws,
+        natural.distributions,
     )
     return _blend_proposals(learned, biased._replace(first_fault=natural.first_fault))
 
@@ -181,14 +185,16 @@ def _blend_proposals(learned: Proposal, other: Proposal) -> Proposal:
 def _pool_by_kind(squares: Floats, counts: Floats, natural: Floats, kinds: Ints) -> Floats:
     """Return sums of weighted squares by fault, pooled by kind where incidents are few."""
     size = int(kinds.max()) + 1
-    by_kind = ratio(sums_by(kinds, squares, size), sums_by(kinds, natural, size))
+    by_kind = ratio(sum_by_index(kinds, squares, size), sum_by_index(kinds, natural, size))
     return _shrink_estimates(squares, by_kind[kinds] * natural, counts)
 
 
 def _neyman_allocation(natural: Floats, rows: Ints, columns: Ints, squares: Floats) -> Floats:
-    """Return the Neyman allocation within each row; it is natural for rows without data."""
-    sums = sums_by(rows * natural.shape[1] + columns, squares, natural.size).reshape(natural.shape)
-    counts = sums_by(rows, np.ones(rows.size), len(natural))[:, None]
+    """Return the Neyman allocation of each row, or the natural one if the row has no data."""
+    sums = sum_by_index(rows * natural.shape[1] + columns, squares, natural.size).reshape(
+        natural.shape
+    )
+    counts = sum_by_index(rows, np.ones(rows.size), len(natural))[:, None]
     sums = _shrink_estimates(sums, sums.sum(axis=1, keepdims=True) * natural, counts)
     return _normalise(np.sqrt(sums * natural), natural)
 

@@ -107,7 +107,9 @@ class Cycle(NamedTuple):
 def driven_world(design: DesignSpec, profile: ProfileSpec, seed: int, number: int) -> DrivenWorld:
     """Build a world whose faults occur only on demand; raises NotExact if unsupported."""
     if profile.planned:
-        raise NotExact(f"planned work ({', '.join(sorted(profile.planned))}) follows a calendar")
+        raise NotExact(
+            f"planned work ({', '.join(sorted(profile.planned))}) runs on a fixed schedule"
+        )
     run = build_run(RunOrder("", design, "", profile, seed, number), driven=True)
     _check_regenerative(run.world)
     return run
@@ -128,7 +130,7 @@ def _check_regenerative(world: World) -> None:
                 "memoryless; incident mode needs exponential times between faults"
             )
     if world.swaps:
-        raise NotExact(f"planned swaps of {', '.join(sorted(world.swaps))} follow a calendar")
+        raise NotExact(f"planned swaps of {', '.join(sorted(world.swaps))} run on a fixed schedule")
 
 
 def simulate_stream(order: StreamOrder) -> list[Cycle]:
@@ -139,7 +141,7 @@ def simulate_stream(order: StreamOrder) -> list[Cycle]:
 
 
 def stratified_points(seed: int, number: int) -> list[list[float]]:
-    """Return the uniform numbers for the starts of a stream, one list per incident.
+    """Return the uniform numbers that select each incident's start in a stream.
 
     Across 32 streams, the nth incidents get randomly shifted and permuted Sobol points (randomised
     quasi-Monte Carlo: R. Cranley and T. N. L. Patterson, SIAM J. Numer. Anal. 13 (1976) 904-914).
@@ -186,7 +188,7 @@ def _xor_directions(directions: tuple[int, ...], code: int) -> int:
 
 
 class _Stream:
-    """A world that is driven from incident to incident."""
+    """A world in which a sequence of forced incidents is simulated."""
 
     def __init__(self, order: StreamOrder) -> None:
         self.order = order
@@ -195,8 +197,8 @@ class _Stream:
         self.kernel = self.world.kernel
         self.awaited = AwaitedDurations(self.recorder)
         self.random = self.kernel.stream("incident-mode")
-        self.laws = fault_distributions(self.world)
-        self.shares = self.laws.rates_per_s / self.laws.rate_per_s
+        self.distributions = fault_distributions(self.world)
+        self.shares = self.distributions.rates_per_s / self.distributions.rate_per_s
 
     def incidents(self) -> Iterator[Cycle]:
         """Yield the stream's incidents in order."""
@@ -238,7 +240,7 @@ class _Stream:
         return planned._replace(second_fault=NO_FAULT, second_after_s=rest_after_s)
 
     def _run_until_quiescent(self, next_ns: int, source: int, repair_s: float = 0.0) -> bool:
-        """Run until quiescent; ``source`` fails at ``next_ns``, then any at its natural rate.
+        """Run until quiescent, failing ``source`` at ``next_ns`` and then sources at random.
 
         Returns whether any fault occurred before the world was quiescent. ``repair_s`` is the
         length of a forced repair, which may exceed any natural one.
@@ -247,8 +249,8 @@ class _Stream:
         while (due_ns := self.kernel.next_due_ns()) is not None:
             if self.kernel.now > latest_ns:
                 raise NotExact(
-                    "an incident does not come to rest within a month: something in the design "
-                    "continues forever (monitors without a majority), or faults always overlap"
+                    "an incident did not end within a month: either a program retries forever "
+                    "(such as monitors without a majority), or faults always overlap"
                 )
             if due_ns >= next_ns:
                 self.kernel.run_until(next_ns)
@@ -260,12 +262,12 @@ class _Stream:
         return overlapped
 
     def _draw_gap_ns(self) -> int:
-        """Draw a time to the next fault of any source."""
-        wait_s = -math.log(self.random.uniform()) / self.laws.rate_per_s
+        """Draw the time until the next fault of any source."""
+        wait_s = -math.log(self.random.uniform()) / self.distributions.rate_per_s
         return int(wait_s * 1e9)
 
     def _draw_source(self) -> int:
-        """Draw a source by its natural rate."""
+        """Draw a fault source, with probability proportional to its rate."""
         return index_at(self.shares, self.random.uniform())
 
     def _running_totals(self) -> tuple[float, float]:

@@ -31,7 +31,7 @@ INITIAL_LENGTH_S: Final = 3600.0
 
 
 class BaseProposals(NamedTuple):
-    """The distributions that are known before anything is simulated.
+    """The natural and the biased proposal, both of which are known before any simulation.
 
     ``natural`` is the unbiased distribution, and ``biased`` makes every fault frequent. ``kinds``
     gives sources of the same cause the same number.
@@ -42,26 +42,26 @@ class BaseProposals(NamedTuple):
     kinds: Ints
 
     @classmethod
-    def of(cls, laws: FaultDistributions, kinds: Ints, partners: Floats) -> BaseProposals:
+    def of(cls, distributions: FaultDistributions, kinds: Ints, partners: Floats) -> BaseProposals:
         """Build the proposals for fault sources with these distributions.
 
         ``partners`` has the probabilities of the second fault given the first, shape (n, n).
         """
-        faults = laws.rates_per_s / laws.rate_per_s
+        faults = distributions.rates_per_s / distributions.rate_per_s
         seconds = np.tile(faults, (faults.size, 1))
         unknown_s = np.full(faults.size, INITIAL_LENGTH_S)
         never, fixed = np.zeros(faults.size), np.eye(1, DURATION_STRATA.size)[0]
         durations = np.array(
-            [fixed if duration is None else DURATION_STRATA for duration in laws.durations]
+            [fixed if duration is None else DURATION_STRATA for duration in distributions.durations]
         )
-        natural = Proposal(faults, durations, never, seconds, unknown_s, laws)
+        natural = Proposal(faults, durations, never, seconds, unknown_s, distributions)
         biased = Proposal(
             _mix_with_uniform(faults[None])[0],
             _mix_with_uniform(durations),
             np.full(faults.size, _P_FORCED),
             (_mix_with_uniform(seconds) + partners) / 2,
             unknown_s,
-            laws,
+            distributions,
         )
         return cls(natural, biased, kinds)
 

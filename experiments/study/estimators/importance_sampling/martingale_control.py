@@ -53,7 +53,7 @@ class AwaitedDuration(NamedTuple):
     end_ns: int
 
     def excess_s(self, from_ns: int, to_ns: int) -> float:
-        """Return the excess over the expected duration that was revealed between two times.
+        """Return by how much the expected total duration grew between two times.
 
         It is 0 if the duration does not overlap that interval.
         """
@@ -86,7 +86,7 @@ class AwaitedDurations:
         recorder.classes.listen(self._on_class)
 
     def _on_draw(self, name: str, distribution: Distribution, drawn_ns: int) -> None:
-        if ends := self._states_ended_by(name):
+        if ends := self._find_ended_states(name):
             if len(self._in_progress) >= self._prune_at:
                 self._prune()
             now = self.kernel.now
@@ -100,7 +100,7 @@ class AwaitedDurations:
         # Thousands can accumulate while the service state is unchanged, so prune geometrically.
         self._prune_at = 2 * len(self._in_progress) + 1
 
-    def _states_ended_by(self, name: str) -> frozenset[State]:
+    def _find_ended_states(self, name: str) -> frozenset[State]:
         """Return the states that a duration of this name (``sim/repair.py``) would terminate."""
         kind, job = name.split("/")[:2]
         if kind == "lasts":

@@ -90,7 +90,7 @@ class FaultDistributions(NamedTuple):
 
 
 class Proposal(NamedTuple):
-    """The probabilities of each part of a start, for n fault sources.
+    """A proposal distribution over the initial conditions of an incident, for n fault sources.
 
     Attributes:
         first_fault: the probability that each source fails first, shape (n,).
@@ -100,7 +100,7 @@ class Proposal(NamedTuple):
         second_fault: the probability that each source is forced, by first fault, shape (n, n).
         after_repair_s: the length of an incident excluding the repair, by first fault, shape (n,).
             It scales the delay of a forced second fault.
-        laws: the natural rates and durations.
+        distributions: the natural rates and durations.
     """
 
     first_fault: Floats
@@ -108,7 +108,7 @@ class Proposal(NamedTuple):
     p_forced: Floats
     second_fault: Floats
     after_repair_s: Floats
-    laws: FaultDistributions
+    distributions: FaultDistributions
 
     def density(self, starts: Starts) -> Floats:
         """Return the density of each start, shape (starts,).
@@ -120,23 +120,23 @@ class Proposal(NamedTuple):
         scales_s = duration_s + self.after_repair_s[first]
         later = scales_s / (after_s + scales_s)
         densities = self.second_fault[first, second] * later / (after_s + scales_s)
-        rates_per_s = self.laws.rates_per_s[second]
+        rates_per_s = self.distributions.rates_per_s[second]
         forced = np.where(second == NO_FAULT, later, densities / rates_per_s)
         # The cap prevents overflow, and matters only for implausibly long gaps.
-        forced *= np.exp(np.minimum(self.laws.rate_per_s * after_s, 700.0))
+        forced *= np.exp(np.minimum(self.distributions.rate_per_s * after_s, 700.0))
         p_first = self.first_fault[first] * self.duration[first, duration_stratum(p_longer)]
         p_forced = self.p_forced[first]
         density: Floats = p_first * (1.0 - p_forced + p_forced * forced)
         return density
 
     def sample(self, uniforms: Sequence[float]) -> Start:
-        """Return the start that five uniform numbers select."""
+        """Sample the start of an incident from five uniform numbers."""
         u_first, u_force, u_duration, u_second, u_delay = uniforms
         first = index_at(self.first_fault, u_first)
         p_forced = float(self.p_forced[first])
         p_longer, distribution = (
             _sample_exceedance(self.duration[first], u_duration),
-            self.laws.durations[first],
+            self.distributions.durations[first],
         )
         duration_s = 0.0 if distribution is None else distribution.value_at(1.0 - p_longer)
         begin = first, p_longer, duration_s
@@ -144,8 +144,8 @@ class Proposal(NamedTuple):
             scale_s = duration_s + float(self.after_repair_s[first])
             after_s = scale_s * u_delay / (1.0 - u_delay)
             return Start(*begin, index_at(self.second_fault[first], u_second), after_s)
-        shares = self.laws.rates_per_s / self.laws.rate_per_s
-        after_s = -math.log(1.0 - u_delay) / self.laws.rate_per_s
+        shares = self.distributions.rates_per_s / self.distributions.rate_per_s
+        after_s = -math.log(1.0 - u_delay) / self.distributions.rate_per_s
         return Start(*begin, index_at(shares, u_second), after_s)
 
 
@@ -179,7 +179,7 @@ class Mixture(NamedTuple):
         return mixed
 
     def sample(self, uniforms: Sequence[float]) -> Start:
-        """Return the start that six uniform numbers select."""
+        """Sample the start of an incident from six uniform numbers."""
         chosen = index_at(np.array(self.shares), uniforms[0])
         return self.proposals[chosen].sample(uniforms[1:])
 
@@ -200,7 +200,7 @@ def _sample_exceedance(strata: Floats, uniform: float) -> float:
 
 
 def index_at(probabilities: Floats, uniform: float) -> int:
-    """Return the index that a uniform number selects from probabilities that sum to 1."""
+    """Sample an index from probabilities that sum to 1, given a uniform number."""
     index = int(probabilities.cumsum().searchsorted(uniform, side="right"))
     if index < probabilities.size:
         return index

@@ -13,8 +13,8 @@ from sengu.experiments.results.statistics.interval import INCIDENT, Interval
 from sengu.experiments.spec.profile import ProfileSpec
 from sengu.experiments.study.estimators.importance_sampling.adaptation import (
     Observations,
-    adapted_mixture,
-    first_mixture,
+    build_initial_mixture,
+    fit_mixture,
 )
 from sengu.experiments.study.estimators.importance_sampling.control_variates import deviations
 from sengu.experiments.study.estimators.importance_sampling.cycles import (
@@ -190,7 +190,7 @@ StreamSimulator = Callable[[range, Mixture], Iterable[Sequence[Cycle]]]
 
 
 class Parts:
-    """Streams that are simulated part by part; each part learns from those before it."""
+    """Batches of streams; the proposal of each batch is fitted to the earlier ones."""
 
     def __init__(self, base: BaseProposals, life_years: int = 1) -> None:
         self.base, self.life_years = base, life_years
@@ -208,9 +208,9 @@ class Parts:
         """Add a part that ends at stream ``end``, or resume an interrupted part."""
         if not self.ends or len(self.streams) == self.ends[-1]:
             self.mixtures.append(
-                adapted_mixture(self.base, _observations(self.sample()))
+                fit_mixture(self.base, _observations(self.sample()))
                 if self.ends
-                else first_mixture(self.base)
+                else build_initial_mixture(self.base)
             )
             self.ends.append(end)
         part = len(self.ends) - 1

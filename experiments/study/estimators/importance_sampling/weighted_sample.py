@@ -81,7 +81,7 @@ class WeightedSample:
             names.setdefault(incident.state_before, len(names))
             names.setdefault(incident.state_after, len(names))
         self.state_names, self.states = tuple(names), len(names)
-        self.rest_s = 1.0 / base.natural.laws.rate_per_s
+        self.rest_s = 1.0 / base.natural.distributions.rate_per_s
         self.before = np.array([names[incident.state_before] for incident in incidents])
         self.after = np.array([names[incident.state_after] for incident in incidents])
         self.values = np.array([incident.value for incident in incidents])
@@ -138,7 +138,7 @@ class WeightedSample:
     def means_by_state(self, counts: Floats) -> Floats:
         """Return the annual mean by initial state, for these stream weights."""
         shares = self._incident_shares(counts)
-        value = sums_by(self.before, shares * self.weights * self.values, self.states)
+        value = sum_by_index(self.before, shares * self.weights * self.values, self.states)
         means: Floats = self._annual_visits(shares) @ value
         return means
 
@@ -173,7 +173,7 @@ class WeightedSample:
     def _annual_visits(self, shares: Floats) -> Floats:
         """Return the annual incidents in each state (columns), by initial state (rows)."""
         factors = shares * self.weights
-        lasted_s = sums_by(self.before, factors * self.lasted_s, self.states)
+        lasted_s = sum_by_index(self.before, factors * self.lasted_s, self.states)
         moves = np.zeros((self.states, self.states))
         np.add.at(moves, (self.before, self.after), factors)
         moves[self.is_undersampled | ~moves.any(axis=1)] = np.eye(1, self.states)
@@ -184,19 +184,19 @@ class WeightedSample:
         return visits
 
     def _incident_shares(self, counts: Floats) -> Floats:
-        """Return the share of its state that each incident represents, per unit of weight.
+        """Return each incident's share of all incidents in its initial state, per unit of weight.
 
         Start weights are self-normalised within a stratum. The merged stratum is too heterogeneous
         for that, since a few light incidents could represent all of it, so its weights are used as
         they are. The same applies everywhere to the weight of what followed the start.
         """
         times = counts[self.stream]
-        totals = sums_by(self.stratum, self.start_weights * times, self.p_strata.size)
+        totals = sum_by_index(self.stratum, self.start_weights * times, self.p_strata.size)
         totals = totals.reshape(self.p_strata.shape)
         # The probability of empty strata goes to the others.
         p_sampled = np.where(totals > 0, self.p_strata, 0.0)[:, 1:]
-        spread = _scale_to(1.0 - self.p_strata[:, :1], p_sampled)
-        incidents = sums_by(self.before, times, self.states)
+        spread = _scale_rows(1.0 - self.p_strata[:, :1], p_sampled)
+        incidents = sum_by_index(self.before, times, self.states)
         shares = np.column_stack([incidents > 0, spread])
         totals[:, 0] = incidents
         shares = np.divide(shares, totals, out=np.zeros_like(totals), where=totals > 0)
@@ -204,7 +204,7 @@ class WeightedSample:
         return by_incident
 
 
-def sums_by(indices: Ints, values: Floats, size: int) -> Floats:
+def sum_by_index(indices: Ints, values: Floats, size: int) -> Floats:
     """Sum the values by index, into an array of length ``size``."""
     return np.bincount(indices, values, size).astype(np.float64)
 
@@ -214,7 +214,7 @@ def ratio(sums: Floats, parts: Floats, default: Floats | float = 0.0) -> Floats:
     return np.where(parts > 0, sums / np.where(parts > 0, parts, 1.0), default)
 
 
-def _scale_to(total: Floats, parts: Floats) -> Floats:
+def _scale_rows(total: Floats, parts: Floats) -> Floats:
     """Scale the last axis to sum to ``total``; rows of zeros stay 0."""
     sums = parts.sum(axis=-1, keepdims=True)
     scaled: Floats = parts * np.divide(total, sums, out=np.zeros_like(sums), where=sums > 0)

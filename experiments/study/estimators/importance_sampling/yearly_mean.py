@@ -26,7 +26,7 @@ from sengu.experiments.study.estimators.importance_sampling.proposal import NO_F
 from sengu.experiments.study.estimators.importance_sampling.weighted_sample import (
     WeightedSample,
     ratio,
-    sums_by,
+    sum_by_index,
 )
 
 _METHOD: Final = "weighted incidents (Fay-Feuer), jackknife over streams"
@@ -66,7 +66,7 @@ class Estimate:
 
     @property
     def states_known(self) -> bool:
-        """Whether the states in which incidents begin were sampled sufficiently."""
+        """Whether the initial states of the incidents have been sampled often enough."""
         return self.gathered_share <= _MAX_MERGED_SHARE
 
 
@@ -145,7 +145,9 @@ def _jackknife(sample: WeightedSample) -> Floats:
     for part in np.unique(sample.parts):
         (members,) = np.nonzero(sample.parts == part)
         if members.size < 2:
-            raise ValueError(f"part {part} has {members.size} streams; an error needs two")
+            raise ValueError(
+                f"part {part} has {members.size} streams; the standard error needs at least two"
+            )
         groups = np.array_split(members, min(members.size, _MAX_JACKKNIFE_GROUPS))
         without = []
         for group in groups:
@@ -160,7 +162,7 @@ def _jackknife(sample: WeightedSample) -> Floats:
 
 
 def best_factor(sample: WeightedSample) -> float:
-    """Return the best possible variance reduction over whole years, at the same cost.
+    """Return the best possible variance reduction relative to plain simulation of equal cost.
 
     This assumes Neyman allocation of the first faults and known expectations. The factor is small
     if common faults dominate the metric and their outcome is random, as when a 45 s flap may or may
@@ -179,7 +181,7 @@ def best_factor(sample: WeightedSample) -> float:
     variances = [
         _group_variances(candidate.values[alone], per_year[alone], groups) for candidate in tried
     ]
-    costs = sums_by(groups, (per_year * sample.costs)[alone], variances[0].size)
+    costs = sum_by_index(groups, (per_year * sample.costs)[alone], variances[0].size)
     effort = float(np.sqrt(np.min(variances, axis=0) * costs).sum())
     # Equal values can differ by rounding.
     return plain_cost / effort**2 if effort**2 > 1e-12 * plain_cost else np.inf
@@ -188,10 +190,10 @@ def best_factor(sample: WeightedSample) -> float:
 def _group_variances(values: Floats, per_year: Floats, groups: Ints) -> Floats:
     """Return each group's annual frequency times its variance."""
     size = int(groups.max(initial=-1)) + 1
-    frequencies = sums_by(groups, per_year, size)
-    means = ratio(sums_by(groups, per_year * values, size), frequencies)
-    squares = sums_by(groups, per_year * (values - means[groups]) ** 2, size)
+    frequencies = sum_by_index(groups, per_year, size)
+    means = ratio(sum_by_index(groups, per_year * values, size), frequencies)
+    squares = sum_by_index(groups, per_year * (values - means[groups]) ** 2, size)
     # Bessel's correction for weighted data; a group of one incident gets 0.
     return frequencies * ratio(
-        squares, frequencies - ratio(sums_by(groups, per_year**2, size), frequencies)
+        squares, frequencies - ratio(sum_by_index(groups, per_year**2, size), frequencies)
     )

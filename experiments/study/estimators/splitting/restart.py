@@ -1,4 +1,4 @@
-"""RESTART: simulate a run, and branches that diverge from it where it approaches an outage.
+"""The RESTART algorithm: simulate a run, and branch it whenever it approaches an outage.
 
 Whenever a run reaches a higher level it is split, and each copy but the first is terminated when it
 falls below the level at which it was created. Harm at a level is divided by the number of copies

@@ -118,7 +118,7 @@ def check_splits(splits: Sequence[int]) -> None:
     """Raise ValueError unless the factors are positive and their product is within the limit."""
     if not splits or min(splits) < 1 or math.prod(splits) > MAX_BRANCHES:
         raise ValueError(
-            "splits: expected whole numbers from 1 up, for example 1,8,8, with a product of at "
+            "splits: expected positive whole numbers, for example 1,8,8, with a product of at "
             f"most {MAX_BRANCHES:,}"
         )
 
