@@ -25,7 +25,7 @@ _YES_NO: Final = {True: "yes", False: "no"}
 def proposed_changes(design: DesignSpec) -> list[ProposedChange]:
     """Return the changes that the systems of a design propose, without duplicates."""
     used = {program.system for program in design.programs()}
-    return _usable(
+    return _filter_supported(
         design,
         (
             change
@@ -49,14 +49,14 @@ def candidate_fixes(design: DesignSpec, harms: Sequence[Harm]) -> list[ProposedC
     resets = [
         change
         for path, block in blocks
-        for change in _option_changes(path, _resets(block))
+        for change in _option_changes(path, _list_defaults(block))
         if not _weakens(change, block)
     ]
     specific = [change for harm in harms for change in proposed if change.against == harm]
     safeguards = [
         change for path, block in blocks for change in _option_changes(path, block.safeguards)
     ]
-    return _usable(design, (*specific, *resets, *safeguards, *proposed))
+    return _filter_supported(design, (*specific, *resets, *safeguards, *proposed))
 
 
 def guessed_fixes(design: DesignSpec) -> list[ProposedChange]:
@@ -64,11 +64,11 @@ def guessed_fixes(design: DesignSpec) -> list[ProposedChange]:
     changes = [
         change._replace(price="it turns off a safeguard" * _weakens(change, block))
         for path, block in _program_blocks(design)
-        for change in _option_changes(path, (*_resets(block), *_switches(block)))
+        for change in _option_changes(path, (*_list_defaults(block), *_list_toggles(block)))
     ]
     preferred = {change.settings for change in candidate_fixes(design, ())}
     guesses = (change for change in changes if change.settings not in preferred)
-    return _usable(design, sorted(guesses, key=lambda change: bool(change.price)))
+    return _filter_supported(design, sorted(guesses, key=lambda change: bool(change.price)))
 
 
 def combine(first: ProposedChange, second: ProposedChange) -> ProposedChange:
@@ -96,7 +96,9 @@ def _changes_topology(change: ProposedChange) -> bool:
     return any(setting.startswith("hosts.") or "=[" in setting for setting in change.settings)
 
 
-def _usable(design: DesignSpec, changes: Iterable[ProposedChange]) -> list[ProposedChange]:
+def _filter_supported(
+    design: DesignSpec, changes: Iterable[ProposedChange]
+) -> list[ProposedChange]:
     """Drop duplicates, and changes to options that the design's versions do not have."""
     missing = {
         f"{'.'.join(map(str, place))}.{option}"
@@ -135,7 +137,7 @@ def _weakens(change: ProposedChange, block: StrictModel) -> bool:
     return value in ("no", "0") and any(key in options for options in block.safeguards)
 
 
-def _resets(block: StrictModel) -> Iterator[Mapping[str, object]]:
+def _list_defaults(block: StrictModel) -> Iterator[Mapping[str, object]]:
     """Yield the default of each switch, count or keyword that the design has changed."""
     written = block.model_dump(mode="json")  # Durations are strings here, and so are skipped.
     for name, field in type(block).model_fields.items():
@@ -145,7 +147,7 @@ def _resets(block: StrictModel) -> Iterator[Mapping[str, object]]:
             yield {file_key(name): _YES_NO[default] if isinstance(default, bool) else default}
 
 
-def _switches(block: StrictModel) -> Iterator[Mapping[str, object]]:
+def _list_toggles(block: StrictModel) -> Iterator[Mapping[str, object]]:
     """Yield each yes-or-no option with its other value."""
     for name, value in block:
         if isinstance(value, bool):

@@ -16,7 +16,7 @@ from sengu.experiments.fmea.wording import (
     SOME_TIME,
     OutageDuration,
     fault_row,
-    returns_rank,
+    recovery_rank,
 )
 from sengu.experiments.spec.phrases import pluralise
 
@@ -58,8 +58,8 @@ class Change(NamedTuple):
                 lambda trial: trial.split_brain_s, (old.two_masters, new.two_masters)
             ),
             _compare_amounts(old.writes_lost, new.writes_lost, 1.0),
-            _sign(returns_rank(new.returns) - returns_rank(old.returns)),
-            _sign(new.for_people - old.for_people),
+            _sign(recovery_rank(new.returns) - recovery_rank(old.returns)),
+            _sign(new.requires_operator - old.requires_operator),
         )
 
     def _compare_durations(

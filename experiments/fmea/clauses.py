@@ -135,7 +135,7 @@ def hosts_of_masters(design: DesignSpec) -> dict[str, str]:
     }
 
 
-def struck_hosts(outcome: FaultOutcome, design: DesignSpec) -> set[str]:
+def affected_hosts(outcome: FaultOutcome, design: DesignSpec) -> set[str]:
     """Return the hosts that a fault affects, or the name of its link or system."""
     targets = {part.rpartition(" ")[2].rpartition("@")[2] for part in outcome.parts}
     groups = {program.host for program in design.programs() if program.group in targets}

@@ -80,13 +80,13 @@ def contrast_designs(
     differences = [
         entry
         for row in rows
-        if row.name not in minor_names and (entry := _difference(row, designs))
+        if row.name not in minor_names and (entry := _find_difference(row, designs))
     ]
     if differences:
         differences.sort(key=lambda difference: difference.order)
         return [
-            *map(_sentence, _most_important(differences)),
-            *_shared_weakness(rows, designs),
+            *map(_join_differences, _select_differences(differences)),
+            *_describe_shared_weakness(rows, designs),
             *caveat,
         ]
     names = join_words([QUOTED.format(name) for name in designs])
@@ -95,7 +95,7 @@ def contrast_designs(
         text = f"No single fault makes much difference between {names}."
     else:
         text = f"No single fault distinguishes {names}."
-    return [ContrastSummary(text), *_shared_weakness(rows, designs), *caveat]
+    return [ContrastSummary(text), *_describe_shared_weakness(rows, designs), *caveat]
 
 
 def _affects_only_own_users(outcome: FaultOutcome) -> bool:
@@ -130,7 +130,7 @@ def _threshold_caveat(
     return []
 
 
-def _shared_weakness(
+def _describe_shared_weakness(
     rows: Sequence[MatchedFault], designs: Mapping[str, DesignSpec]
 ) -> list[ContrastSummary]:
     """Describe the worst loss of a host or site that none of the designs survives."""
@@ -160,7 +160,7 @@ def _rank(fault: str, design: DesignSpec) -> int:
     return 2 if target.rpartition("@")[2] in hosts else 3
 
 
-def _sentence(differences: Sequence[Difference]) -> ContrastSummary:
+def _join_differences(differences: Sequence[Difference]) -> ContrastSummary:
     """Join faults with the same effect into one sentence."""
     first, *others = differences
     targets = [difference.clause.target for difference in differences]
@@ -172,7 +172,7 @@ def _sentence(differences: Sequence[Difference]) -> ContrastSummary:
     return ContrastSummary(text, first.contrast.best, differ=True)
 
 
-def _most_important(differences: Sequence[Difference]) -> list[list[Difference]]:
+def _select_differences(differences: Sequence[Difference]) -> list[list[Difference]]:
     """Select the differences to print, each grouped with those that have the same effect."""
     together: dict[tuple[str, FaultContrast], list[Difference]] = {}
     known = set[tuple[str, frozenset[str]]]()
@@ -192,7 +192,7 @@ def _most_important(differences: Sequence[Difference]) -> list[list[Difference]]
     return [first, *opposing, *(group for group in others if group not in opposing)][:MAX_SENTENCES]
 
 
-def _difference(row: MatchedFault, designs: Mapping[str, DesignSpec]) -> Difference | None:
+def _find_difference(row: MatchedFault, designs: Mapping[str, DesignSpec]) -> Difference | None:
     """Return how the effect of a fault differs between designs; None if it does not."""
     names = {QUOTED.format(name): design for name, design in designs.items()}
     sides = {name: side for name, side in zip(names, row.found, strict=True) if side is not None}
@@ -203,7 +203,7 @@ def _difference(row: MatchedFault, designs: Mapping[str, DesignSpec]) -> Differe
     harm, contrast = next((pair for pair in contrasts if pair[1] is not None), (0, None))
     if contrast is None:
         return None
-    rivals = _masters(sides, until, absent) if harm == 0 else None
+    rivals = _contrast_split_brains(sides, until, absent) if harm == 0 else None
     if rivals is not None and not contrast.best & rivals.best:
         # A design that stays up only through a split brain is not the best.
         contrast = FaultContrast(f"{contrast.text}; but {rivals.text}", frozenset())
@@ -225,7 +225,7 @@ def _difference(row: MatchedFault, designs: Mapping[str, DesignSpec]) -> Differe
     return Difference(clauses[main], aliases, contrast, target.rpartition("@")[2], order)
 
 
-def _service(sides: Sides, until: str, absent: Sequence[str]) -> FaultContrast | None:
+def _contrast_outages(sides: Sides, until: str, absent: Sequence[str]) -> FaultContrast | None:
     """Contrast designs in which service continues with those in which it stops."""
     rows = {name: fault_row(outcome) for name, outcome in sides.items()}
     surviving = [name for name, row in rows.items() if row.down.ends <= SOME_TIME]
@@ -247,14 +247,14 @@ def _service(sides: Sides, until: str, absent: Sequence[str]) -> FaultContrast |
         clause = f"{join_words(names)} {verbs[len(names) > 1]}"
         if share:
             clause = f"{share} of the users of {join_words(names)} are not served"
-        clauses.append(f"{clause} until {_end(ends, until)}")
+        clauses.append(f"{clause} until {_describe_end(ends, until)}")
     mildest = min(groups, key=lambda key: (key[0], sides[groups[key][0]].unserved.share))
     return FaultContrast(
         join_words(clauses), frozenset(surviving or ([] if absent else groups[mildest]))
     )
 
 
-def _masters(sides: Sides, until: str, absent: Sequence[str]) -> FaultContrast | None:
+def _contrast_split_brains(sides: Sides, until: str, absent: Sequence[str]) -> FaultContrast | None:
     """Contrast designs with a lasting split brain with those without."""
     lasting = ("after repair", "by a person")
     split = [
@@ -270,7 +270,7 @@ def _masters(sides: Sides, until: str, absent: Sequence[str]) -> FaultContrast |
                 frozenset(others))  # fmt: skip
 
 
-def _writes(sides: Sides, until: str, absent: Sequence[str]) -> FaultContrast | None:
+def _contrast_lost_writes(sides: Sides, until: str, absent: Sequence[str]) -> FaultContrast | None:
     """Contrast designs that lose many acknowledged writes with those that lose few."""
     lost = {
         name: round(median(trial.writes_lost for trial in outcome.trials))
@@ -284,7 +284,7 @@ def _writes(sides: Sides, until: str, absent: Sequence[str]) -> FaultContrast | 
     return FaultContrast(f"acknowledged writes are lost: {join_words(amounts)}", best)
 
 
-def _waits(sides: Sides, until: str, absent: Sequence[str]) -> FaultContrast | None:
+def _contrast_durations(sides: Sides, until: str, absent: Sequence[str]) -> FaultContrast | None:
     """Contrast outage durations, if they differ consistently or one is long."""
     waits = {name: fault_row(outcome).down for name, outcome in sides.items()}
     best, worst = min(waits, key=waits.__getitem__), max(waits, key=waits.__getitem__)
@@ -297,7 +297,7 @@ def _waits(sides: Sides, until: str, absent: Sequence[str]) -> FaultContrast | N
     return FaultContrast(f"users wait {join_words(durations)}", frozenset({best} if longer else ()))
 
 
-def _protection(sides: Sides, until: str, absent: Sequence[str]) -> FaultContrast | None:
+def _contrast_redundancy(sides: Sides, until: str, absent: Sequence[str]) -> FaultContrast | None:
     """Contrast designs that stay unprotected until an operator acts with the others."""
     exposed = [
         name
@@ -311,11 +311,17 @@ def _protection(sides: Sides, until: str, absent: Sequence[str]) -> FaultContras
     return FaultContrast(f"{text}, and not with {join_words(others, 'or')}", frozenset(others))
 
 
-_HARMS: Final = (_service, _masters, _writes, _waits, _protection)
+_HARMS: Final = (
+    _contrast_outages,
+    _contrast_split_brains,
+    _contrast_lost_writes,
+    _contrast_durations,
+    _contrast_redundancy,
+)
 """The harms by which designs are contrasted, the most serious first."""
 
 
-def _end(ends: int, until: str) -> str:
+def _describe_end(ends: int, until: str) -> str:
     return "an operator acts" if ends == PERSON else until
 
 

@@ -109,9 +109,9 @@ class Counterparts:
 
     def of(self, fault: str) -> str:
         """Translate the name of a fault or a pair; return it unchanged if it has no match."""
-        return THEN.join(map(self._single, fault.split(THEN)))
+        return THEN.join(map(self._translate_single, fault.split(THEN)))
 
-    def _single(self, fault: str) -> str:
+    def _translate_single(self, fault: str) -> str:
         kind, _, target = fault.partition(" ")
         if target in self._names:
             return f"{kind} {self._names[target]}"

@@ -217,22 +217,22 @@ class FixEvaluator:
             return None
         spec = self.design.spec
         hosts = {program.host for program in spec.programs() if program.place[0] != "applications"}
-        if not (fatal := self._newly_fatal(change, sorted(hosts))):
+        if not (fatal := self._find_new_fatal_losses(change, sorted(hosts))):
             return change
         restored: dict[ProposedChange, int] = {}
-        for restorer in islice(_restorers(changed, fatal), MAX_RESTORERS):
+        for restorer in islice(_propose_restorers(changed, fatal), MAX_RESTORERS):
             both = combine(change, restorer)
             if (
                 helps(both)
                 and self.build(Scenario(both.settings))
-                and not self._newly_fatal(both, fatal)
+                and not self._find_new_fatal_losses(both, fatal)
             ):
-                restored[both] = len(self._newly_fatal(both, spec.sites))
+                restored[both] = len(self._find_new_fatal_losses(both, spec.sites))
                 if not restored[both]:
                     break
         return min(restored, key=restored.__getitem__, default=None)
 
-    def _newly_fatal(self, change: ProposedChange, targets: Iterable[str]) -> list[str]:
+    def _find_new_fatal_losses(self, change: ProposedChange, targets: Iterable[str]) -> list[str]:
         """Return the hosts or sites whose loss is a lasting outage only with a change."""
         faults = [f"down {target}" for target in targets]
         screened = self.replay(Scenario(change.settings), faults, self.seeds[:1])
@@ -244,7 +244,7 @@ class FixEvaluator:
         ]
 
 
-def _restorers(design: DesignSpec, hosts: Sequence[str]) -> Iterator[ProposedChange]:
+def _propose_restorers(design: DesignSpec, hosts: Sequence[str]) -> Iterator[ProposedChange]:
     """Yield the proposals against the loss of these hosts, and then those against any outage."""
     changes = [change for change in proposed_changes(design) if change.against == "down_s"]
     if len(design.sites) == 1:  # A second site is a last resort.
@@ -274,7 +274,7 @@ def _find_regression(
     old, new = fault_row(before), fault_row(after)
     if harm := worsened_harm(before, after):
         effect = effect_of(after, harm)
-    elif new.for_people and not old.for_people:
+    elif new.requires_operator and not old.requires_operator:
         effect = "redundancy stays lost until an operator acts"
     else:
         return None

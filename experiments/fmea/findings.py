@@ -11,7 +11,7 @@ from collections.abc import Iterable, Sequence
 from typing import TYPE_CHECKING, Final, NamedTuple
 
 from sengu.experiments.fmea.changes import MANY_WRITES
-from sengu.experiments.fmea.clauses import describe_fault, effect_of, struck_hosts
+from sengu.experiments.fmea.clauses import affected_hosts, describe_fault, effect_of
 from sengu.experiments.fmea.evaluator import Regression, list_costs, summarise_costs
 from sengu.experiments.fmea.exposure import FaultRates
 from sengu.experiments.fmea.failure_modes import STOP_ALL
@@ -248,7 +248,7 @@ def _group(table: PlacedTable) -> dict[_Group, list[FaultOutcome]]:
     for outcome in (outcome.balanced for outcome in table.outcomes):
         if len(design.sites) == 1 and outcome.fault == f"down {design.sites[0]}":
             continue
-        is_assumed = struck_hosts(outcome, design) <= invented
+        is_assumed = affected_hosts(outcome, design) <= invented
         for harm in weaknesses_of(outcome):
             mechanism = generalise_cause(outcome.cause_of(harm), design)
             group = _Group(harm, mechanism, _is_lasting(outcome, harm), is_assumed)

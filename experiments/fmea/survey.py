@@ -206,7 +206,7 @@ class FaultOutcome:
         return max(trial.badness for trial in self.trials)
 
 
-def worse_together(
+def select_compounding_pairs(
     pairs: Iterable[FaultOutcome], alone: Iterable[FaultOutcome]
 ) -> list[FaultOutcome]:
     """Return the pairs that do more harm than the sum of their single faults."""
@@ -260,11 +260,11 @@ def survey_with(
         defaultdict[object, list[FailureMode]](list),
     )
     for fault in faults:
-        classes[symmetry.tried_for(fault)].append(fault)
+        classes[symmetry.equivalence_key(fault)].append(fault)
     batches = _batches(design, [members[0] for members in classes.values()], seeds)
     several = len(design.stores) > 1
     for simulated, by_seed in map_over(run_batch, batches):
-        for fault in classes[symmetry.tried_for(simulated)]:
+        for fault in classes[symmetry.equivalence_key(simulated)]:
             results[fault.name] |= {
                 seed: _translate(fault, simulated, trial, symmetry)
                 for seed, trial in by_seed.items()

@@ -102,7 +102,7 @@ class HostSymmetry:
         """Map the names in the consequences of one host's fault to those for its twin."""
         return {host: simulated} | dict(zip(self._names[simulated], self._names[host], strict=True))
 
-    def tried_for(self, fault: FailureMode) -> object:
+    def equivalence_key(self, fault: FailureMode) -> object:
         """Return a key that is equal for faults with equivalent consequences."""
         if len(fault.script) > 1:
             return fault.name  # a pair may hit two equivalent hosts, or one twice

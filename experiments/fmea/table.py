@@ -46,7 +46,7 @@ def finding_lines(number: int, finding: Finding) -> list[str]:
     ]
     brackets = f" ({'; '.join(filter(None, notes))})" * any(notes)
     title = f"{number}. {finding.title.removesuffix('.')}{brackets}."
-    return [_hanging(title), _hanging(f"   Cause: {finding.cause}")]
+    return [_wrap_item(title), _wrap_item(f"   Cause: {finding.cause}")]
 
 
 def fix_lines(finding: Finding, earlier: Sequence[Finding] = ()) -> list[str]:
@@ -55,8 +55,8 @@ def fix_lines(finding: Finding, earlier: Sequence[Finding] = ()) -> list[str]:
         return []
     for number, other in enumerate(earlier, 1):
         if other.remedy and other.remedy.change == remedy.change:
-            return [_hanging(f"   Fix: As for {number}. Then {remedy.result}.")]
-    return [_hanging(f"   Fix: {remedy.text}")]
+            return [_wrap_item(f"   Fix: As for {number}. Then {remedy.result}.")]
+    return [_wrap_item(f"   Fix: {remedy.text}")]
 
 
 def other_findings(findings: Sequence[Finding]) -> Iterator[str]:
@@ -68,10 +68,10 @@ def other_findings(findings: Sequence[Finding]) -> Iterator[str]:
             if finding.harm == "split brain"
         ]
         text = f"{pluralise(len(others), 'more finding')} (--all)"
-        yield _hanging(f"{text}; split brain also {'; '.join(splits)}." if splits else f"{text}.")
+        yield _wrap_item(f"{text}; split brain also {'; '.join(splits)}." if splits else f"{text}.")
 
 
-def _hanging(text: str) -> str:
+def _wrap_item(text: str) -> str:
     """Wrap a list item with a hanging indent."""
     columns = max(40, width() if is_command_line() else WIDTH)
     return Verbatim(
@@ -148,7 +148,7 @@ def short_table(groups: Iterable[Sequence[FaultOutcome]], title: str) -> Table:
     return table
 
 
-def table_so_far(outcomes: Iterable[FaultOutcome]) -> Table | str:
+def partial_table(outcomes: Iterable[FaultOutcome]) -> Table | str:
     """Return the partial table that is shown while faults are still being simulated."""
     harmful = worst_first(outcome for outcome in outcomes if not outcome.harmless)
     return fault_table(harmful[:_MAX_LIVE_ROWS], "\nThe worst so far") if harmful else ""

@@ -110,7 +110,7 @@ class FaultRow(NamedTuple):
         return self.returns in ("after repair", "by a person")
 
     @property
-    def for_people(self) -> bool:
+    def requires_operator(self) -> bool:
         """Whether an operator must act to restore service or redundancy."""
         return self.unprotected or self.returns == "by a person"
 
@@ -251,6 +251,6 @@ def _describe_recovery(rows: Sequence[FaultRow]) -> str:
     return f"{text}; {unprotected} leave it unprotected" if unprotected else text
 
 
-def returns_rank(recovery: Return) -> int:
+def recovery_rank(recovery: Return) -> int:
     """Rank a kind of recovery; 0 if it is automatic."""
     return max(0, RETURNS.index(recovery) - 1)

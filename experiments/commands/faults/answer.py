@@ -18,7 +18,7 @@ from sengu.experiments.fmea.annual.estimate import YearlyFault, YearlyTotal
 from sengu.experiments.fmea.annual.estimator import estimate_year
 from sengu.experiments.fmea.annual.table import describe_year, yearly_row, yearly_table
 from sengu.experiments.fmea.changes import OUTAGE, Change, change_headline, changes
-from sengu.experiments.fmea.clauses import hosts_of_masters, struck_hosts
+from sengu.experiments.fmea.clauses import affected_hosts, hosts_of_masters
 from sengu.experiments.fmea.contrast import contrast_designs
 from sengu.experiments.fmea.evaluator import FixEvaluator
 from sengu.experiments.fmea.failure_modes import (
@@ -34,7 +34,12 @@ from sengu.experiments.fmea.findings import (
     rank_findings,
 )
 from sengu.experiments.fmea.remedies import complete_findings, survey_placements
-from sengu.experiments.fmea.survey import FaultOutcome, survey_faults, worse_together, worst_first
+from sengu.experiments.fmea.survey import (
+    FaultOutcome,
+    select_compounding_pairs,
+    survey_faults,
+    worst_first,
+)
 from sengu.experiments.fmea.table import (
     alike,
     change_table,
@@ -45,9 +50,9 @@ from sengu.experiments.fmea.table import (
     finding_lines,
     fix_lines,
     other_findings,
+    partial_table,
     row_of,
     short_table,
-    table_so_far,
 )
 from sengu.experiments.fmea.verdict import design_verdict
 from sengu.experiments.fmea.wording import headline
@@ -108,7 +113,7 @@ def analyse_design(
     deaths = {f"down {host}" for host in hosts_of_masters(design.spec)}
     with show_progress(0) as progress:
         if not pairs:
-            progress.show(lambda: table_so_far(so_far))
+            progress.show(lambda: partial_table(so_far))
         outcomes = survey_faults(
             design.spec,
             (*sorted(single, key=lambda mode: mode.name not in deaths), *double),
@@ -121,7 +126,9 @@ def analyse_design(
         )
     if pairs:
         alone = [outcome for outcome in outcomes if len(outcome.parts) == 1]
-        outcomes = worse_together((pair for pair in outcomes if len(pair.parts) > 1), alone)
+        outcomes = select_compounding_pairs(
+            (pair for pair in outcomes if len(pair.parts) > 1), alone
+        )
     tried = len(double) or len(single)
     return Faults(design, outcomes, called or [design.name], tried, lasts_ns=lasts_ns)
 
@@ -307,7 +314,7 @@ class Faults(Rows):
         """The harmful faults of stated hosts, and those that affect only assumed hosts."""
         stated, assumed = list[FaultOutcome](), list[FaultOutcome]()
         for outcome in self.harmful:
-            is_assumed = struck_hosts(outcome, self.design.spec) <= self._assumed
+            is_assumed = affected_hosts(outcome, self.design.spec) <= self._assumed
             (assumed if is_assumed else stated).append(outcome)
         return stated, assumed
 

@@ -91,30 +91,30 @@ def plot_faults(
         for side in ax.spines.values():
             side.set_visible(False)
         for row, group in enumerate(shown):
-            for column, cell in enumerate(fields(group[0])):
-                _draw(ax, row, column, cell)
+            for column, cell in enumerate(list_cells(group[0])):
+                _draw_cell(ax, row, column, cell)
         set_heading(ax, headline(outcomes, design))
-        set_footnote(ax, _note(len(groups) - len(shown)))
+        set_footnote(ax, _footnote(len(groups) - len(shown)))
         if grow:
             ensure_height(ax, ROW_EMS * len(shown), exactly=True)
     return ax
 
 
-def fields(outcome: FaultOutcome) -> tuple[TableCell, ...]:
+def list_cells(outcome: FaultOutcome) -> tuple[TableCell, ...]:
     """Return the cells of a fault, in the order of `HEADS`."""
     row = fault_row(outcome)
     varies = row.down.text != row.worst.text and row.worst.ends == SOME_TIME
-    split = _time(row.two_masters, after=row.rivals)
+    split = _duration_cell(row.two_masters, after=row.rivals)
     many = LOST_WRITES if row.writes_lost >= MANY_WRITES else AT_RISK
     return (
-        _time(row.worst, "up to " if varies else "", row.partly),
+        _duration_cell(row.worst, "up to " if varies else "", row.partly),
         split._replace(colour=SPLIT_BRAIN) if split.text else split,
         TableCell(row.lost, many if row.lost else WHITE),
-        _afterwards(row),
+        _recovery_cell(row),
     )
 
 
-def _time(duration: OutageDuration, before: str = "", after: str = "") -> TableCell:
+def _duration_cell(duration: OutageDuration, before: str = "", after: str = "") -> TableCell:
     if not duration.ends:
         return TableCell("", WHITE)
     if duration.ends == PERSON:
@@ -123,7 +123,7 @@ def _time(duration: OutageDuration, before: str = "", after: str = "") -> TableC
     return TableCell(before + duration.text + after, DEGRADED if is_long else AT_RISK)
 
 
-def _afterwards(row: FaultRow) -> TableCell:
+def _recovery_cell(row: FaultRow) -> TableCell:
     if row.returns == "by a person":
         return TableCell("an operator must act", DOWN)
     if row.unprotected:
@@ -131,7 +131,7 @@ def _afterwards(row: FaultRow) -> TableCell:
     return TableCell("" if row.returns == "never gone" else "recovered", WHITE)
 
 
-def _draw(ax: Axes, row: int, column: int, cell: TableCell) -> None:
+def _draw_cell(ax: Axes, row: int, column: int, cell: TableCell) -> None:
     from matplotlib.patches import Rectangle
 
     box = Rectangle((column + 0.01, row + 0.04), 0.98, 0.92, facecolor=cell.colour, linewidth=0)
@@ -146,7 +146,7 @@ def _label(group: Sequence[FaultOutcome]) -> str:
     return name if fits else f"{group[0].fault} and {len(group) - 1} more"
 
 
-def _note(left_out: int) -> str:
+def _footnote(left_out: int) -> str:
     note = (
         "The worst of several trials of each fault. Unprotected: the next failure may not be "
         "survived until an operator acts."

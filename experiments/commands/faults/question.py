@@ -180,7 +180,7 @@ def _check_combination(
 
     for name, value in search_options.items():
         if value is not None and find is None:
-            raise ArgumentError(name, "is for --find, which is not given")
+            raise ArgumentError(name, "requires --find")
     for name, value in table_options.items():
         if value not in (None, False, LASTS) and (find is not None or profile is not None):
             raise make_conflict_error("profile" if find is None else "find", name)

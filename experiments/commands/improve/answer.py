@@ -24,9 +24,9 @@ from sengu.experiments.commands.improve.search import Search, SearchResult
 from sengu.experiments.commands.improve.variant import Variant
 from sengu.experiments.commands.improve.wording import (
     annual_saving,
-    costs_of,
     describe_additions,
     describe_baseline,
+    describe_costs,
     describe_dominated,
     describe_price,
     describe_result,
@@ -182,7 +182,7 @@ class Improvements(Rows):
             "recommended": not variant.is_trade_off(self.found.baseline),
             "hosts": variant.hosts,
             "write_ms_more": variant.slower_ns / 1e6,
-            "costs": [*costs_of(variant, self.found.baseline)],
+            "costs": [*describe_costs(variant, self.found.baseline)],
             "saves_per_year": round(annual_saving(self._prices, variant, self.found.baseline), 2),
         }
 
@@ -191,7 +191,7 @@ class Improvements(Rows):
 
     def next_steps(self, written: Mapping[str, Path]) -> Iterator[str]:
         if self.designs:
-            first = _file_of(self.designs[0], written["out"])
+            first = _design_path(self.designs[0], written["out"])
             words = ["sengu", "compare", self.design.word, str(first)]
             under = ["--profile", self.profile.word]
             yield f"to compare: {join([*words, *under, '--decide', 'downtime'])}"
@@ -202,7 +202,7 @@ class Improvements(Rows):
         folder.mkdir(parents=True, exist_ok=True)
         files = []
         for design, variant in zip(self.designs, self.found.helpful, strict=True):
-            files.append(_file_of(design, folder))
+            files.append(_design_path(design, folder))
             require_replaceable("out", files[-1], f"# {variant.text}.")
             with atomic_write(files[-1]) as temporary:
                 temporary.write_text(f"# {variant.text}.\n{design.yaml}", encoding="utf-8")
@@ -236,6 +236,6 @@ class Improvements(Rows):
         return f"<{len(self.found.helpful)} changes that help {self.design.name}>"
 
 
-def _file_of(design: Design, folder: Path) -> Path:
+def _design_path(design: Design, folder: Path) -> Path:
     name = re.sub(r"[^\w.-]+", "-", design.name)
     return folder / f"{name}.yaml"

@@ -11,7 +11,7 @@ from functools import partial
 from itertools import combinations
 from typing import Final, NamedTuple
 
-from sengu.experiments.commands.improve.variant import NOTABLE, Variant, could_gain
+from sengu.experiments.commands.improve.variant import NOTABLE, Variant, potential_gain
 from sengu.experiments.fmea.annual.estimator import estimate_year
 from sengu.experiments.fmea.annual.harm import NEGLIGIBLE
 from sengu.experiments.fmea.candidates import proposed_changes
@@ -91,7 +91,8 @@ class Search:
         if least_s > baseline.mean_of("down_s") / 2:
             variants += self._evaluate(
                 _pairs(
-                    [variant for variant in variants if not variant.is_worth(baseline)], baseline
+                    [variant for variant in variants if not variant.is_worthwhile(baseline)],
+                    baseline,
                 ),
                 baseline,
             )
@@ -100,7 +101,9 @@ class Search:
             """Recommended changes come before trade-offs."""
             return bool(variant.worse(baseline)), -worth(variant, baseline)
 
-        good = sorted((variant for variant in variants if variant.is_worth(baseline)), key=rank)
+        good = sorted(
+            (variant for variant in variants if variant.is_worthwhile(baseline)), key=rank
+        )
         helpful = [variant for variant in good if not any(other.beats(variant) for other in good)]
         dominated = [variant for variant in good if variant not in helpful]
         ineffective = [variant for variant in variants if variant not in good]
@@ -149,7 +152,7 @@ class Search:
     def _candidates(self, variant: Variant) -> list[ProposedChange]:
         """Return the changes that the design's systems propose, the most promising first."""
         proposed = proposed_changes(variant.design)
-        gains = {change: could_gain(change, variant.faults) for change in proposed}
+        gains = {change: potential_gain(change, variant.faults) for change in proposed}
 
         def is_negligible(change: ProposedChange) -> bool:
             if change.against == "hosts":
@@ -166,7 +169,7 @@ class Search:
         variants = self._simulate(
             [changes for changes in candidates if self._is_valid(changes)], rough=True
         )
-        good = [variant for variant in variants if variant.is_worth(before)]
+        good = [variant for variant in variants if variant.is_worthwhile(before)]
         best = [variant for variant in good if not any(other.beats(variant) for other in good)]
         refined = self._simulate([before.changes, *(variant.changes for variant in best)])
         by_changes = {variant.changes: variant for variant in refined}
@@ -199,7 +202,7 @@ def _pairs(ineffective: Iterable[Variant], baseline: Variant) -> Iterator[Change
     """Yield pairs of ineffective changes against the same harm, the most promising first."""
     alone = sorted(
         (entry.changes[0] for entry in ineffective),
-        key=lambda entry: -could_gain(entry, baseline.faults),
+        key=lambda entry: -potential_gain(entry, baseline.faults),
     )
     pairs = [
         pair

@@ -89,7 +89,7 @@ class Variant(YearlyTotal):
             return [harm for harm in reduced if harm != "split_brain_s"]
         return reduced
 
-    def is_worth(self, before: Variant) -> bool:
+    def is_worthwhile(self, before: Variant) -> bool:
         """Return whether the change reduces a harm, or saves hosts without adding harm."""
         if self.helped(before):
             return True
@@ -105,7 +105,7 @@ class Variant(YearlyTotal):
         return bool(self.helped(other)) and not self.worse(other)
 
 
-def could_gain(change: ProposedChange, faults: Iterable[YearlyFault]) -> float:
+def potential_gain(change: ProposedChange, faults: Iterable[YearlyFault]) -> float:
     """Return the annual harm from the faults that a change may mitigate."""
     harm = change.against
     return (

@@ -78,13 +78,13 @@ def describe_result(variant: Variant, before: Variant) -> str:
         for harm in NEGLIGIBLE
         if harm not in helped and variant.may_help(harm, before)
     ]
-    costs = [*costs_of(variant, before)]
+    costs = [*describe_costs(variant, before)]
     summary = ", ".join(benefits) or "the annual harm stays the same"
     change = f"{variant.text} (a trade-off)" if variant.is_trade_off(before) else variant.text
     return f"{change}: {summary}." + (f" {capital('; '.join(costs))}." if costs else "")
 
 
-def costs_of(variant: Variant, before: Variant) -> Iterator[str]:
+def describe_costs(variant: Variant, before: Variant) -> Iterator[str]:
     """Yield the costs of a change, each in a few words."""
     more = variant.hosts - before.hosts
     if more:

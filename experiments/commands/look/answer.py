@@ -67,7 +67,10 @@ def report_on(
     designs = {word: _check_design(word, everything=everything) for word in read.designs}
     if configs:
         deployment = read.deployment(sites, versions, clients, places)
-        emit(*describe_deployment(deployment), *_not_simulated(deployment, everything=everything))
+        emit(
+            *describe_deployment(deployment),
+            *_describe_unsimulated(deployment, everything=everything),
+        )
         _check_files(deployment, everything=everything)
         place, design = written_design(deployment, out, words)
         designs[place] = design
@@ -79,7 +82,7 @@ def report_on(
     return Printed()
 
 
-def _not_simulated(deployment: Deployment, *, everything: bool) -> Iterator[str]:
+def _describe_unsimulated(deployment: Deployment, *, everything: bool) -> Iterator[str]:
     """Yield the list of files and settings that the simulation ignores."""
     try:
         lines = list_not_simulated(deployment)

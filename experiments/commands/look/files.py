@@ -103,4 +103,4 @@ def _describe_conflict(first: Path, design: Design) -> str:
         changes = []  # the existing draft is invalid
     examples = ", ".join([*changes[:3], *(["and more"] if len(changes) > 3 else [])])
     detail = f"; the new one has {examples}" if changes else ""
-    return f"{first} is kept as it was{detail}. To replace it: --out {quote(str(first))}"
+    return f"{first} was not overwritten{detail}. To replace it: --out {quote(str(first))}"

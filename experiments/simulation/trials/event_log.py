@@ -53,11 +53,11 @@ def as_events(records: Iterable[Record], start_ns: int) -> list[dict[str, object
             "time_s": (record.time_ns - start_ns) / NS_PER_S,
             "entity": record.entity,
             "event": record.event,
-            **{name: _plain(value) for name, value in record.fields},
+            **{name: _to_plain_value(value) for name, value in record.fields},
         }
         for record in records
     ]
 
 
-def _plain(value: object) -> object:
+def _to_plain_value(value: object) -> object:
     return value if isinstance(value, (bool, int, float, str)) or value is None else str(value)

@@ -32,7 +32,7 @@ _SYNONYMS: Final = {
     **dict.fromkeys(("crash", "fail", "die"), "kill for a program, down for a host"),
     **dict.fromkeys(("stop", "halt"), "down for a program, shutdown for a host"),
     "poweroff": "shutdown, which stops its programs first, or down, which cuts the power",
-    **dict.fromkeys(("split", "disconnect"), "cut for a path, isolate for a host, or partition"),
+    **dict.fromkeys(("split", "disconnect"), "cut for a link, isolate for a host, or partition"),
     **dict.fromkeys(("pause", "freeze"), "hang"),
     "failover": "switchover for a planned one; any other follows a fault, such as down",
 }
@@ -110,7 +110,7 @@ def parse_fault(text: str, names: TargetNames) -> FaultCommand:
 
 def usage(kind: str, sort: TargetType) -> str:
     """Return an example command for a fault kind, with optional clauses in brackets."""
-    fault_kind, lasting = FAULT_KINDS[kind], _lasting_word(kind)
+    fault_kind, lasting = FAULT_KINDS[kind], _duration_keyword(kind)
     clauses = [(lasting, fault_kind.duration == "needed")] if lasting else []
     clauses += [(option, (option,) in fault_kind.needs) for option in fault_kind.options]
     words = [kind, _example(kind, sort), "at 60s"]
@@ -120,7 +120,7 @@ def usage(kind: str, sort: TargetType) -> str:
     return " ".join(words)
 
 
-def option_words(options: FaultOptions) -> str:
+def format_options(options: FaultOptions) -> str:
     """Return the clauses that set these options, such as ``p 0.3``."""
     words = []
     for option in options.non_default_names():
@@ -136,7 +136,7 @@ def option_words(options: FaultOptions) -> str:
 
 def _parse(words: list[str], names: TargetNames) -> FaultCommand:
     if not words:
-        raise ValueError("nothing there; write for example: kill redis@a01 at 60s")
+        raise ValueError("the fault is empty; example: kill redis@a01 at 60s")
     verb, *rest = words
     if verb not in FAULT_KINDS:
         near = did_you_mean(verb, sorted(FAULT_KINDS))
@@ -146,17 +146,17 @@ def _parse(words: list[str], names: TargetNames) -> FaultCommand:
         raise ValueError(f"unknown verb '{verb}'{hint}")
     if not rest or rest[0] == "at":
         example = _example(verb, next(iter(FAULT_KINDS[verb].rows)))
-        raise ValueError(f"{verb} what? write for example: {verb} {example} at 60s")
+        raise ValueError(f"{verb} needs a target; example: {verb} {example} at 60s")
     target = _check_target(verb, rest[0], names)
     if len(rest) == 1:
-        raise ValueError(f"when? write for example: {verb} {rest[0]} at 60s")
+        raise ValueError(f"the time is missing; example: {verb} {rest[0]} at 60s")
     if rest[1] != "at":
         raise ValueError(f"expected 'at' and a time after '{rest[0]}', not '{rest[1]}'")
     if len(rest) == 2:
         raise ValueError("'at' needs a time, such as 60s")
-    at_ns = _duration("at", rest[2])
-    clauses = _clauses(verb, rest[3:])
-    lasts_ns, options = _lasts_ns(verb, clauses), _options(verb, clauses)
+    at_ns = _parse_duration("at", rest[2])
+    clauses = _parse_clauses(verb, rest[3:])
+    lasts_ns, options = _parse_fault_duration(verb, clauses), _parse_options(verb, clauses)
     if options.period_ns and (lasts_ns or 0) > MAX_CYCLES * options.period_ns:
         raise ValueError(f"a link flaps at most {MAX_CYCLES:,} times; make 'every' longer")
     return FaultCommand(verb, target, at_ns, lasts_ns, options)
@@ -184,16 +184,16 @@ def _example(verb: str, sort: TargetType) -> str:
     return f"{programs[0]}@a01" if programs else _EXAMPLE[sort]
 
 
-def _lasting_word(verb: str) -> str | None:
+def _duration_keyword(verb: str) -> str | None:
     """Return the keyword that introduces a fault's duration; None if it has none."""
     if FAULT_KINDS[verb].duration == "at once":
         return None
     return "after" if verb == "restart" else "for"
 
 
-def _clauses(verb: str, words: list[str]) -> dict[str, str]:
+def _parse_clauses(verb: str, words: list[str]) -> dict[str, str]:
     """Parse the clauses after the time; a keyword without a value maps to an empty string."""
-    lasting = _lasting_word(verb)
+    lasting = _duration_keyword(verb)
     possible = [lasting] if lasting else []
     possible += [word for option in FAULT_KINDS[verb].options for word in _WORDS[option]]
     every_word = {"for", "after", *(word for keywords in _WORDS.values() for word in keywords)}
@@ -202,13 +202,13 @@ def _clauses(verb: str, words: list[str]) -> dict[str, str]:
     while remaining:
         word = remaining.pop(0)
         if word not in possible:
-            takes = f"it takes {', '.join(possible)}" if possible else "it takes nothing more"
+            takes = f"it takes {', '.join(possible)}" if possible else "it takes no options"
             if word in every_word:
-                raise ValueError(f"'{word}' does not go with {verb}; {takes}")
+                raise ValueError(f"'{word}' cannot be used with {verb}; {takes}")
             hint = did_you_mean(word, sorted(possible)) or f"; {takes}"
             raise ValueError(f"unknown word '{word}'{hint}")
         if word in clauses:
-            raise ValueError(f"'{word}' is there twice")
+            raise ValueError(f"'{word}' is given twice")
         clauses[word] = ""
         if word in _VALUED:
             if not remaining or remaining[0] in every_word:
@@ -216,7 +216,7 @@ def _clauses(verb: str, words: list[str]) -> dict[str, str]:
             clauses[word] = remaining.pop(0)
         if word in _TIMED:
             # Parse now, so that "10 min" is reported as a missing unit, not as an unknown word.
-            _duration(word, clauses[word])
+            _parse_duration(word, clauses[word])
     return clauses
 
 
@@ -226,18 +226,18 @@ def _clause_example(verb: str, word: str) -> str:
     return _CLAUSE_EXAMPLES[names[0] if names else word]
 
 
-def _lasts_ns(verb: str, clauses: dict[str, str]) -> int | None:
-    word = _lasting_word(verb)
+def _parse_fault_duration(verb: str, clauses: dict[str, str]) -> int | None:
+    word = _duration_keyword(verb)
     if word is None:
         return 0
     if word not in clauses:
         if FAULT_KINDS[verb].duration == "needed":
             raise ValueError(f"{verb} needs '{word}', such as {_CLAUSE_EXAMPLES[word]}")
         return None
-    return _positive(word, clauses[word])
+    return _parse_positive_duration(word, clauses[word])
 
 
-def _options(verb: str, clauses: dict[str, str]) -> FaultOptions:
+def _parse_options(verb: str, clauses: dict[str, str]) -> FaultOptions:
     kind = FAULT_KINDS[verb]
     missing = [
         " or ".join(f"'{_CLAUSE_EXAMPLES[need]}'" for need in group)
@@ -245,20 +245,20 @@ def _options(verb: str, clauses: dict[str, str]) -> FaultOptions:
         if not any(word in clauses for need in group for word in _WORDS[need])
     ]
     if missing:
-        raise ValueError(f"{verb} needs more words, such as {' and '.join(missing)}")
+        raise ValueError(f"{verb} needs options, such as {' and '.join(missing)}")
     if "inbound" in clauses and "outbound" in clauses:
-        raise ValueError("'inbound' and 'outbound' together are both ways; leave both out")
+        raise ValueError("for both directions, omit 'inbound' and 'outbound'")
     readers: dict[str, Callable[[str, str], object]] = {
-        "refuse": _flag,
+        "refuse": _parse_flag,
         "direction": lambda word, _: word,
-        "one_way": _flag,
-        "factor": _number,
-        "added_fsync_ns": _positive,
-        "p_loss": _probability,
-        "added_delay_ns": _positive,
-        "share": _probability,
-        "fenced": _flag,
-        "period_ns": _positive,
+        "one_way": _parse_flag,
+        "factor": _parse_number,
+        "added_fsync_ns": _parse_positive_duration,
+        "p_loss": _parse_probability,
+        "added_delay_ns": _parse_positive_duration,
+        "share": _parse_probability,
+        "fenced": _parse_flag,
+        "period_ns": _parse_positive_duration,
     }
     values = {
         option: readers[option](word, clauses[word])
@@ -269,11 +269,11 @@ def _options(verb: str, clauses: dict[str, str]) -> FaultOptions:
     return FaultOptions(**values)  # type: ignore[arg-type]
 
 
-def _flag(_word: str, _value: str) -> bool:
+def _parse_flag(_word: str, _value: str) -> bool:
     return True
 
 
-def _duration(word: str, value: str) -> int:
+def _parse_duration(word: str, value: str) -> int:
     try:
         duration_ns = parse_duration(value)
     except ValueError as error:
@@ -283,21 +283,21 @@ def _duration(word: str, value: str) -> int:
     return duration_ns
 
 
-def _positive(word: str, value: str) -> int:
-    duration_ns = _duration(word, value)
+def _parse_positive_duration(word: str, value: str) -> int:
+    duration_ns = _parse_duration(word, value)
     if not duration_ns:
         raise ValueError(f"'{word}' must be longer than 0s")
     return duration_ns
 
 
-def _number(word: str, value: str) -> float:
+def _parse_number(word: str, value: str) -> float:
     try:
         return float(value)
     except ValueError:
         raise ValueError(f"'{word}' needs a number, such as 10, not '{value}'") from None
 
 
-def _probability(word: str, value: str) -> float:
+def _parse_probability(word: str, value: str) -> float:
     digits, share = (value[:-1], 100.0) if value.endswith("%") else (value, 1.0)
     try:
         p = float(digits) / share

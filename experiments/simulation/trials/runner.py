@@ -26,7 +26,7 @@ class TrialRunner:
 
     def __init__(self, config: TrialConfig, *attach: Attach) -> None:
         self._config = config
-        self._beginning = Resettable(partial(_settled, config, *attach))
+        self._beginning = Resettable(partial(_build_settled_trial, config, *attach))
         self.names = self._beginning.reset().world.targets.names
 
     def at_rest(self) -> Trial:
@@ -42,7 +42,7 @@ class TrialRunner:
         )
 
 
-def _settled(config: TrialConfig, *attach: Attach) -> Trial:
+def _build_settled_trial(config: TrialConfig, *attach: Attach) -> Trial:
     trial = trial_at_rest(config, *attach)
     trial.world.kernel.settle()
     return trial

@@ -21,7 +21,9 @@ def still_failing(world: World) -> dict[str, str]:
     """
     if world.service.second not in FAILING:
         return {}
-    reasons = {instance.process.path: _reason(world, instance) for instance in world.instances}
+    reasons = {
+        instance.process.path: _describe_failure(world, instance) for instance in world.instances
+    }
     masters = {
         server.address: "both accept writes"
         for store in world.stores.values()
@@ -30,10 +32,10 @@ def still_failing(world: World) -> dict[str, str]:
     return masters | {path: reason for path, reason in reasons.items() if reason}
 
 
-def _reason(world: World, instance: Application) -> str:
+def _describe_failure(world: World, instance: Application) -> str:
     if not instance.process.running:
         return "not running"
-    reasons = (_reason_of_pool(world, pool) for pool in instance.pools)
+    reasons = (_describe_pool_failure(world, pool) for pool in instance.pools)
     if reason := next(filter(None, reasons), ""):
         return reason
     if instance.overloaded:
@@ -41,11 +43,13 @@ def _reason(world: World, instance: Application) -> str:
     for call in instance.calls:
         if call.success_share_for(()) < 1.0:
             lookup = instance.spec.calls[call.callee].lookup
-            return _unknown_name(world, call.callee, lookup) or f"calls to {call.callee} fail"
+            return (
+                _describe_unknown_name(world, call.callee, lookup) or f"calls to {call.callee} fail"
+            )
     return ""
 
 
-def _unknown_name(world: World, target: str, lookup: str | None) -> str:
+def _describe_unknown_name(world: World, target: str, lookup: str | None) -> str:
     """Return why a lookup name in the design never resolves; empty if it does."""
     design, consul = world.service.design, world.consul
     if lookup is None or consul is None or consul.dns.answer(lookup, min(consul.agents)).addresses:
@@ -54,13 +58,13 @@ def _unknown_name(world: World, target: str, lookup: str | None) -> str:
     if service is None or design.consul is None:
         return ""
     right = design.consul.dns_name_of(service)
-    return "" if lookup == right else f"nobody knows the name {lookup}; write {right}"
+    return "" if lookup == right else f"the name {lookup} does not resolve; write {right}"
 
 
-def _reason_of_pool(world: World, pool: Pool) -> str:
+def _describe_pool_failure(world: World, pool: Pool) -> str:
     server = pool.server
     if server is None:
-        if unknown := _unknown_name(world, pool.store, pool.spec.lookup):
+        if unknown := _describe_unknown_name(world, pool.store, pool.spec.lookup):
             return unknown
         addresses = " or ".join(candidate.address for candidate in pool.resolution.servers)
         return (

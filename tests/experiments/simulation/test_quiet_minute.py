@@ -90,5 +90,5 @@ def test_a_name_that_nobody_knows_is_the_cause() -> None:
     )
     failure = failure_without_faults(design.spec)
     assert failure is not None
-    expected = "web does not serve: nobody knows the name api; write api.service.dc1.consul"
+    expected = "web does not serve: the name api does not resolve; write api.service.dc1.consul"
     assert failure.reason == expected

@@ -148,7 +148,7 @@ class FaultChains(Rows):
                 yield f"{name}: a single fault can cause {harm}."
             else:
                 yield f"{name}: the shortest chain found that causes {harm} has {length} faults."
-            shown = self._findings if everything else self._distinct()[:SHOWN_CHAINS]
+            shown = self._findings if everything else self._first_of_each_cause()[:SHOWN_CHAINS]
             for index, finding in enumerate(shown):
                 details = self._details(finding, shown[:index], in_full=everything or not index)
                 yield Verbatim("\n   ".join([f"\n{index + 1}. {self._title(finding)}", *details]))
@@ -162,7 +162,7 @@ class FaultChains(Rows):
             )
             if (near := search.near_miss) is not None and near.harm >= 1:
                 amount = self._goal.amount_text(near.harm)
-                yield f"The worst below the --threshold is {near.chain.name}: {amount}."
+                yield f"The worst chain below the --threshold is {near.chain.name}: {amount}."
                 yield Verbatim(f"   {self._command(near.chain)}")
             if assumed := [*self._assumed_settings()]:
                 yield f"Settings that sengu assumed: {', '.join(assumed)}."
@@ -179,7 +179,7 @@ class FaultChains(Rows):
     def remarks(self) -> Iterable[str]:
         return self.design.remarks()
 
-    def _distinct(self) -> list[Finding]:
+    def _first_of_each_cause(self) -> list[Finding]:
         """Return the first finding of each cause."""
         by_cause: dict[object, Finding] = {}
         for finding in self._findings:

@@ -117,6 +117,6 @@ def in_seconds(time_ns: int) -> str:
     return f"{time_ns / NS_PER_S:.3f}".rstrip("0").rstrip(".") + "s"
 
 
-def whole_seconds(time_ns: float) -> int:
+def round_to_seconds(time_ns: float) -> int:
     """Round a duration to whole seconds, at least one; in ns."""
     return max(1, round(time_ns / NS_PER_S)) * NS_PER_S

@@ -11,7 +11,7 @@ from collections.abc import Callable, Iterator, Sequence
 from itertools import cycle
 from typing import Final
 
-from sengu.experiments.commands.faults.search.chain import Candidate, Chain, Step, whole_seconds
+from sengu.experiments.commands.faults.search.chain import Candidate, Chain, Step, round_to_seconds
 from sengu.experiments.commands.faults.search.experiment import Experiment, Run
 from sengu.experiments.commands.faults.search.frontier import Frontier
 from sengu.experiments.commands.faults.search.shrinking import drop_faults, subsumes
@@ -151,8 +151,8 @@ def _single_faults(space: FaultSpace, seeds: Sequence[int]) -> Iterator[Chain]:
         for fault in faults:
             distinct.setdefault(space.signature(fault), fault)
     detection_ns = space.detection_ns
-    durations = {space.long_ns: 1.0, whole_seconds(detection_ns / 3): 0.2}
-    durations |= {whole_seconds(detection_ns * 1.2): 0.1, REPAIRED_NS: 0.02}
+    durations = {space.long_ns: 1.0, round_to_seconds(detection_ns / 3): 0.2}
+    durations |= {round_to_seconds(detection_ns * 1.2): 0.1, REPAIRED_NS: 0.02}
     steps: dict[Step, float] = {}
     for fault in distinct.values():
         weight = fault.weight

@@ -23,7 +23,7 @@ from sengu.experiments.commands.faults.search.chain import (
     Candidate,
     Chain,
     Step,
-    whole_seconds,
+    round_to_seconds,
 )
 from sengu.experiments.commands.faults.search.experiment import Experiment, Run
 from sengu.experiments.commands.faults.search.shrinking import state_before
@@ -91,10 +91,10 @@ class Frontier:
             # A state that lasts less than a second is hard to hit, by chance or on purpose.
             weight = prior * min(1.0, (end_ns - phase.start_ns) / NS_PER_S)
             cell = cells.setdefault(self._key(phase), _Cell())
-            cell.promise = max(cell.promise, weight * self._danger(run, phase))
+            cell.promise = max(cell.promise, weight * self._estimate_danger(run, phase))
             active = tuple(step.is_active(phase.start_ns + 1) for step in chain.steps)
             cell.openings.setdefault((faults, active), (Opening(chain, phase, end_ns), weight))
-        self._pursue(run)
+        self._follow_master(run)
 
     def propose(self, depth: int) -> Chain | None:
         """Return a chain of at most ``depth`` faults to try next; None if this draw gave none."""
@@ -110,7 +110,7 @@ class Frontier:
         cell = self._choose(cells, lambda cell: cell.promise / (1 + cell.visits))
         cell.visits += 1
         opening, _ = self._choose([*cell.openings.values()], lambda entry: entry[1])
-        at_ns = self._moment(opening)
+        at_ns = self._draw_time(opening)
         if level == depth or self._random.uniform() < P_REPAIR_ONLY:
             return self._repair(opening.chain, at_ns)
         return self._extend(opening, at_ns)
@@ -125,7 +125,7 @@ class Frontier:
         )
         return *servers, phase.state.control, phase.state.service
 
-    def _danger(self, run: Run, phase: Phase) -> float:
+    def _estimate_danger(self, run: Run, phase: Phase) -> float:
         """Estimate how close a state is to the harm. All factors are chosen."""
         state, goal = phase.state, self._experiment.goal.name
         running = [server for server in state.servers if server.running]
@@ -145,7 +145,7 @@ class Frontier:
         near_miss = 2 if run.harm else 1
         return danger * near_miss * signs.get(goal, max(signs.values()))
 
-    def _support(self, fault: Candidate, opening: Opening, at_ns: int) -> float:
+    def _estimate_dependence(self, fault: Candidate, opening: Opening, at_ns: int) -> float:
         """Estimate how much the service depends on a fault's hosts. All factors are chosen."""
         phase = opening.phase
         weights = {host: 0.2 if host in self._space.bystanders else 1.0 for host in fault.hosts}
@@ -160,13 +160,13 @@ class Frontier:
 
     # Moves -----------------------------------------------------------------------------------
 
-    def _moment(self, opening: Opening) -> int:
+    def _draw_time(self, opening: Opening) -> int:
         """Draw a time just after the state begins, just before it ends, or in between."""
         span = opening.phase.start_ns, opening.end_ns
         ticks = _ticks(*span, NS_PER_S) or _ticks(*span, TICK_NS)
         return self._random.choice((ticks[0], ticks[-1], *(self._random.choice(ticks),) * 2))
 
-    def _pursue(self, run: Run) -> None:
+    def _follow_master(self, run: Run) -> None:
         """Plan a fault on the new master, if the chain has applied it to each master so far."""
         steps, long_ns = run.chain.steps, self._space.long_ns
         last = steps[-1]
@@ -180,7 +180,7 @@ class Frontier:
         if moved is None:
             return
         masters = moved.state.writers - before
-        at_ns = whole_seconds(moved.start_ns + self._space.detection_ns)
+        at_ns = round_to_seconds(moved.start_ns + self._space.detection_ns)
         for faults in self._space.candidates.values():
             for fault in faults:
                 if fault.is_like(last.fault) and {*fault.hosts} == masters:
@@ -195,34 +195,36 @@ class Frontier:
     def _repair(self, chain: Chain, at_ns: int) -> Chain | None:
         """End one of the active faults at that time."""
         active = [index for index, step in enumerate(chain.steps) if step.is_active(at_ns)]
-        return _repaired(chain, self._random.choice(active), at_ns) if active else None
+        return _with_repair_at(chain, self._random.choice(active), at_ns) if active else None
 
     def _extend(self, opening: Opening, at_ns: int) -> Chain:
         """Add a fault. Each active fault ends at that time, a little later, or much later."""
         variant = self._choose([*self._space.candidates], lambda variant: variant.weight)
         candidates = self._space.candidates[variant]
-        fault = self._choose(candidates, lambda fault: self._support(fault, opening, at_ns))
+        fault = self._choose(
+            candidates, lambda fault: self._estimate_dependence(fault, opening, at_ns)
+        )
         is_long = self._random.uniform() < 0.6
-        lasts_ns = (self._space.long_ns if is_long else self._duration()) * fault.has_duration
+        lasts_ns = (self._space.long_ns if is_long else self._draw_duration()) * fault.has_duration
         chain = opening.chain
         for index, step in enumerate(chain.steps):
             if step.is_active(at_ns):
-                ends = (at_ns, at_ns + self._duration(), at_ns + self._space.long_ns)
-                chain = _repaired(chain, index, self._random.choice(ends))
+                ends = (at_ns, at_ns + self._draw_duration(), at_ns + self._space.long_ns)
+                chain = _with_repair_at(chain, index, self._random.choice(ends))
         return chain._replace(steps=(*chain.steps, Step(fault, at_ns, lasts_ns)))
 
-    def _duration(self) -> int:
+    def _draw_duration(self) -> int:
         """Draw a duration near one of the design's timeouts, usually its failure detector's."""
         timer_ns = self._random.choice(self._space.timers_ns)
         timer_ns = self._random.choice((timer_ns, self._space.detection_ns))
-        return whole_seconds(timer_ns * self._random.choice(AROUND_TIMER))
+        return round_to_seconds(timer_ns * self._random.choice(AROUND_TIMER))
 
     def _choose(self, items: Sequence[T], weight: Callable[[T], float]) -> T:
         totals = [*accumulate(map(weight, items))]
         return items[bisect(totals, self._random.uniform() * totals[-1], hi=len(items) - 1)]
 
 
-def _repaired(chain: Chain, index: int, at_ns: int) -> Chain:
+def _with_repair_at(chain: Chain, index: int, at_ns: int) -> Chain:
     step = chain.steps[index]
     return chain.with_step(index, step._replace(lasts_ns=at_ns - step.at_ns))
 

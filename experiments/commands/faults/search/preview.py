@@ -72,7 +72,7 @@ def preview(design: DesignSpec, called: Sequence[str], seed: int = 0) -> Preview
     release_worlds()
     shown = worst or next(iter(search.crashes), None)
     replay = replay_command(shown.chain, experiment.until_ns(shown.chain), called) if shown else ""
-    chain = worst and _finding(worst.chain, experiment)
+    chain = worst and _analyse_chain(worst.chain, experiment)
     return Preview(
         text + failed,
         chain,
@@ -83,7 +83,7 @@ def preview(design: DesignSpec, called: Sequence[str], seed: int = 0) -> Preview
     )
 
 
-def _finding(chain: Chain, experiment: Experiment) -> Finding | None:
+def _analyse_chain(chain: Chain, experiment: Experiment) -> Finding | None:
     """Simulate a chain once more, for its consequences and their cause."""
     design, order = experiment.design, experiment.order(chain)
     trials = (simulate_consequences(order, passes=True),)

@@ -24,7 +24,7 @@ from sengu.experiments.commands.faults.search.experiment import Experiment
 from sengu.experiments.commands.faults.search.shrinking import drop_faults
 from sengu.experiments.commands.faults.search.space import FaultSpace
 from sengu.experiments.fmea.failure_modes import BEGINS_NS
-from sengu.experiments.simulation.trials.fault_script import option_words
+from sengu.experiments.simulation.trials.fault_script import format_options
 from sengu.experiments.simulation.world.faults import targets_of
 from sengu.experiments.spec.profile import FaultSpec, ProfileSpec
 from sengu.models.assembly.faults.kinds import resolve_target
@@ -133,7 +133,7 @@ def _sources(space: FaultSpace, profile: ProfileSpec) -> Iterator[_Source]:
             ends = () if target.sort == "store" else target.names
             hosts = tuple(host for end in ends for host in names.hosts_of(end.rpartition("@")[2]))
             program = names.program_of(text) if target.sort == "process" else ""
-            fault = Candidate(spec.fault, text, option_words(spec.options), hosts, program)
+            fault = Candidate(spec.fault, text, format_options(spec.options), hosts, program)
             yield _Source(fault, to_seconds(YEAR_NS) / spec.every.mean_s, _duration(spec, profile))
 
 
@@ -174,14 +174,14 @@ def _sample(
             span_ns = max(step.end_ns for step in steps) + exposed_ns - steps[-1].at_ns
             span_ns = max(span_ns, NEAR * gap_ns)
             share, ratio = _draw_near(random, gap_ns / span_ns)
-            at_ns = steps[-1].at_ns + _on_tick(share * span_ns)
+            at_ns = steps[-1].at_ns + _round_to_tick(share * span_ns)
             weight *= ratio * span_ns / YEAR_NS
         else:
-            at_ns = BEGINS_NS + _on_tick(random.uniform() * space.long_ns)
+            at_ns = BEGINS_NS + _round_to_tick(random.uniform() * space.long_ns)
         lasts_ns = source.lasts_ns
         if (duration := source.duration) is not None:
             share, ratio = _draw_tail(random, 1 - duration.cdf(to_seconds(model.lasts_ns)))
-            lasts_ns = _on_tick(min(duration.quantile(1 - share) * NS_PER_S, LONGEST_NS))
+            lasts_ns = _round_to_tick(min(duration.quantile(1 - share) * NS_PER_S, LONGEST_NS))
             weight *= ratio
         steps.append(Step(source.fault, at_ns, lasts_ns))
     return tuple(steps), weight
@@ -207,5 +207,5 @@ def _draw_tail(random: Stream, tail: float) -> tuple[float, float]:
     return share, 1 / (0.5 + 0.5 * (share >= low) / (share * -log(low)))
 
 
-def _on_tick(time_ns: float) -> int:
+def _round_to_tick(time_ns: float) -> int:
     return max(1, round(time_ns / TICK_NS)) * TICK_NS

@@ -11,7 +11,7 @@ from itertools import cycle, islice, pairwise
 from math import inf
 from typing import Final, NamedTuple
 
-from sengu.experiments.commands.faults.search.chain import Chain, Step, whole_seconds
+from sengu.experiments.commands.faults.search.chain import Chain, Step, round_to_seconds
 from sengu.experiments.commands.faults.search.experiment import Experiment, Run
 from sengu.experiments.commands.faults.search.explore import Search
 from sengu.experiments.commands.faults.search.space import FaultSpace
@@ -134,7 +134,7 @@ def _evaluate(
     """Yield the changes that help at all timings of a chain and keep redundancy, with costs."""
     random = Streams(experiment.seed, 0).stream("search", "retiming")
     timings = [run.chain] * len(experiment.seeds)
-    timings += [_retimed(run.chain, random) for _ in range(RETIMINGS)]
+    timings += [_retime(run.chain, random) for _ in range(RETIMINGS)]
     chains = [
         timing._replace(seed=seed)
         for timing, seed in zip(timings, cycle(experiment.seeds), strict=False)
@@ -169,14 +169,14 @@ def _worst_harm(
     return worst
 
 
-def _retimed(chain: Chain, random: Stream) -> Chain:
+def _retime(chain: Chain, random: Stream) -> Chain:
     """Return the chain with its faults and repairs in the same order, but at other times."""
     times_ns = sorted({time_ns for step in chain.steps for time_ns in (step.at_ns, step.end_ns)})
     moved = {times_ns[0]: times_ns[0]}
     low, high = STRETCH
     for before_ns, after_ns in pairwise(times_ns):
         factor = low * (high / low) ** random.uniform()
-        moved[after_ns] = moved[before_ns] + whole_seconds(factor * (after_ns - before_ns))
+        moved[after_ns] = moved[before_ns] + round_to_seconds(factor * (after_ns - before_ns))
     steps = (
         Step(step.fault, moved[step.at_ns], moved[step.end_ns] - moved[step.at_ns])
         for step in chain.steps

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections import Counter
 from typing import Final, NamedTuple
 
-from sengu.experiments.commands.faults.search.chain import FAMILY_OF, Family, Step, whole_seconds
+from sengu.experiments.commands.faults.search.chain import FAMILY_OF, Family, Step, round_to_seconds
 from sengu.experiments.commands.faults.search.experiment import Experiment, Run
 from sengu.experiments.commands.faults.search.space import SHORTEST_LONG_NS
 from sengu.experiments.commands.faults.search.states import State
@@ -86,7 +86,7 @@ def shorten_faults(experiment: Experiment, run: Run) -> Run:
     for index in reversed(range(len(run.chain.steps))):
         for _ in range(MAX_HALVINGS):
             step = run.chain.steps[index]
-            half = step._replace(lasts_ns=whole_seconds(step.lasts_ns / 2))
+            half = step._replace(lasts_ns=round_to_seconds(step.lasts_ns / 2))
             if half.lasts_ns >= step.lasts_ns:
                 break
             shorter = experiment.run(run.chain.with_step(index, half))

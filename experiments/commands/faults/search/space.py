@@ -7,7 +7,7 @@ from collections.abc import Iterator
 from itertools import chain, combinations, islice
 from typing import Final, NamedTuple
 
-from sengu.experiments.commands.faults.search.chain import Candidate, whole_seconds
+from sengu.experiments.commands.faults.search.chain import Candidate, round_to_seconds
 from sengu.experiments.fmea.failure_modes import REPAIRED_NS
 from sengu.experiments.fmea.symmetry import host_roles
 from sengu.experiments.simulation.trials.trial import no_faults
@@ -104,7 +104,7 @@ class FaultSpace:
         self.roles = {host: 2 * role + (host in masters) for host, role in roles.items()}
         self._hosts = _representatives(design, self.roles)
         detections_ns = (manager.detection_ns for manager in world.managers.values())
-        self.detection_ns = whole_seconds(max(detections_ns, default=0) or 10 * NS_PER_S)
+        self.detection_ns = round_to_seconds(max(detections_ns, default=0) or 10 * NS_PER_S)
         self.long_ns = min(max(3 * self.detection_ns, SHORTEST_LONG_NS), REPAIRED_NS)
         timers_ns = (self.detection_ns, *design_timeouts_ns(design))
         self.timers_ns = sorted({ns for ns in timers_ns if NS_PER_S <= ns <= self.long_ns})

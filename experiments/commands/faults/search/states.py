@@ -79,14 +79,16 @@ class StateRecorder:
         self.phases = []
 
         def record(state: State) -> None:
-            stale = (address for store in world.stores.values() for address in _stale(store))
+            stale = (
+                address for store in world.stores.values() for address in _list_stale_servers(store)
+            )
             self.phases.append(Phase(world.kernel.now - trial.start_ns, state, tuple(stale)))
 
         unknown = State((), (), "good", -1)
-        Watch(world.kernel, "search/state", lambda: _read(world), record, initial=unknown)
+        Watch(world.kernel, "search/state", lambda: _read_state(world), record, initial=unknown)
 
 
-def _read(world: World) -> State:
+def _read_state(world: World) -> State:
     servers = (server for store in world.stores.values() for server in _servers(store))
     stages = (
         manager.current_stage for manager in world.managers.values() if not manager.store.accepting
@@ -112,7 +114,7 @@ def _servers(store: Store) -> list[ServerState]:
     ]
 
 
-def _stale(store: Store) -> list[str]:
+def _list_stale_servers(store: Store) -> list[str]:
     servers = store.servers.values()
     return [
         server.address

@@ -36,7 +36,7 @@ def story_of(run: Run) -> list[Event]:
     events = [event for step in run.chain.steps for event in _fault_events(run, step)]
     reactions = [
         (after.start_ns, text)
-        for before, after in pairwise(_settled(run.phases))
+        for before, after in pairwise(_last_phases(run.phases))
         for text in _changes(before, after)
     ]
     # A replica can fall behind again and again; only the first time is reported.
@@ -81,7 +81,7 @@ def _lasting_outage(phases: tuple[Phase, ...]) -> list[tuple[int, str]]:
     return [(phase.start_ns, "users are down from here on") for phase in down[-1:]]
 
 
-def _settled(phases: tuple[Phase, ...]) -> list[Phase]:
+def _last_phases(phases: tuple[Phase, ...]) -> list[Phase]:
     """Return the last phase of each instant: a reaction takes several steps of the kernel."""
     return [[*same][-1] for _, same in groupby(phases, key=lambda phase: phase.start_ns)]
 
@@ -90,7 +90,7 @@ def _changes(before: Phase, after: Phase) -> Iterator[str]:
     pairs = [*zip(before.state.servers, after.state.servers, strict=True)]
     for old, new in pairs:
         if new.accepts and not old.accepts:
-            yield _begins_to_accept(new, after)
+            yield _describe_promotion(new, after)
         elif old.accepts and not new.accepts and new.running:
             yield f"{new.address} stops accepting writes"
         elif new.running and old.status == "down":
@@ -105,7 +105,7 @@ def _changes(before: Phase, after: Phase) -> Iterator[str]:
             yield f"{join_words(behind)} {'fall' if behind[1:] else 'falls'} behind"
 
 
-def _begins_to_accept(server: ServerState, phase: Phase) -> str:
+def _describe_promotion(server: ServerState, phase: Phase) -> str:
     text = f"{server.address} accepts writes"
     if phase.state.service == "split-brain":
         return f"{text} {_TWO_MASTERS}"

@@ -40,13 +40,13 @@ def window_of(experiment: Experiment, chain: Chain) -> Window | None:
     def harms(ticks: int) -> bool:
         return experiment.harms(chain.shifted(ticks * tick_ns, last))
 
-    earlier = _reach(lambda ticks: harms(-ticks), gap_ns // tick_ns)
-    later = _reach(harms, LATEST_NS // tick_ns)
+    earlier = _find_extent(lambda ticks: harms(-ticks), gap_ns // tick_ns)
+    later = _find_extent(harms, LATEST_NS // tick_ns)
     latest_s = None if later == LATEST_NS // tick_ns else to_seconds(gap_ns + later * tick_ns)
     return Window(to_seconds(gap_ns - earlier * tick_ns), latest_s)
 
 
-def _reach(predicate: Callable[[int], bool], limit: int) -> int:
+def _find_extent(predicate: Callable[[int], bool], limit: int) -> int:
     """Return how far from 0 a predicate is true, up to a limit: gallop, then bisect."""
     good, bad = 0, limit + 1
     while bad - good > 1:

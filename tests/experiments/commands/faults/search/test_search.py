@@ -315,7 +315,7 @@ def test_a_crash_while_shrinking_is_reported(shop: sengu.Design) -> None:
         ("--find outage --depth 0", "--depth: must be from 1 to 8"),
         ("--find outage --pairs", "--pairs"),
         ("--find lost-writes --threshold 5s", "a number of writes"),
-        ("--depth 2", "is for --find"),
+        ("--depth 2", "requires --find"),
     ],
 )
 def test_wrong_arguments_are_refused(
