@@ -8,7 +8,7 @@ from itertools import islice
 from statistics import fmean
 from typing import TYPE_CHECKING, Final
 
-from sengu.experiments.fmea.annual.estimator import estimate_year
+from sengu.experiments.fmea.annual.estimator import AnnualEstimator
 from sengu.experiments.fmea.attribution import find_decisive_timer, verify_hints
 from sengu.experiments.fmea.candidates import affects, candidate_fixes
 from sengu.experiments.fmea.changes import MANY_WRITES
@@ -67,11 +67,13 @@ _TARGETED_HARMS: Final[dict[HarmKind, tuple[Harm, ...]]] = {
 }
 
 
-def survey_placements(evaluator: FixEvaluator, profile: ProfileSpec) -> list[PlacedTable]:
+def survey_placements(
+    evaluator: FixEvaluator, profile: ProfileSpec, annual: AnnualEstimator | None = None
+) -> list[PlacedTable]:
     """Return the weaknesses of each other master placement that failovers lead to.
 
     A host that is interchangeable with one already examined is skipped. Each placement is weighted
-    by its share of the service life under ``profile``.
+    by its share of the service life under ``profile``. Pass ``annual`` to reuse that estimate.
     """
     design, screen = evaluator.design.spec, evaluator.seeds[:1]
     deaths = [f"down {host}" for host in hosts_of_masters(design)]
@@ -98,7 +100,8 @@ def survey_placements(evaluator: FixEvaluator, profile: ProfileSpec) -> list[Pla
             tables.append(PlacedTable(placement, moved, outcomes))
     if not tables:
         return []
-    shares = estimate_year(design, profile, evaluator.seeds.start, rough=True).placements
+    annual = annual or AnnualEstimator(design, profile, evaluator.seeds.start)
+    shares = annual.estimate(rough=True).placements
     return [table._replace(share=table.placement.share_in(design, shares)) for table in tables]
 
 

@@ -14,6 +14,7 @@ from sengu.experiments.api.display import Verbatim, format_notes
 from sengu.experiments.api.evidence import describe_evidence
 from sengu.experiments.api.progress import emit
 from sengu.experiments.commands.faults.answer import Faults, analyse_design
+from sengu.experiments.fmea.annual.estimator import AnnualEstimator
 from sengu.experiments.fmea.evaluator import FixEvaluator
 from sengu.experiments.fmea.findings import SHOWN, Finding, rank_findings
 from sengu.experiments.fmea.remedies import complete_findings, survey_placements
@@ -51,6 +52,7 @@ class FirstLook:
     ) -> None:
         self._design, self._typed, self._workers = design, typed, read_workers(workers)
         self._profile = choose_profile(design, profile)
+        self._annual = AnnualEstimator(design.spec, self._profile.spec)
         self._called = [word, *option_for(available_files())]
 
     def run(self, everything: bool) -> None:
@@ -72,7 +74,7 @@ class FirstLook:
         spec, printed = self._design.spec, list[Finding]()
         with worker_map(self._workers, None, short=True) as map_over:
             evaluator = FixEvaluator(self._design, map_over, faults.found)
-            moved = survey_placements(evaluator, self._profile.spec)
+            moved = survey_placements(evaluator, self._profile.spec, self._annual)
             findings = rank_findings(spec, self._profile.spec, faults.found, moved)
             emit(design_verdict(spec, faults.found, findings).text, *[""] * bool(findings))
             others = findings[SHOWN:] if everything else []
@@ -97,9 +99,7 @@ class FirstLook:
 
     @cached_property
     def _year(self) -> YearlyTotal:
-        from sengu.experiments.fmea.annual.estimator import estimate_year
-
-        return estimate_year(self._design.spec, self._profile.spec)
+        return self._annual.estimate()
 
     def _describe_year(self, everything: bool) -> Iterator[Table | str]:
         from sengu.experiments.api.planning import build_study

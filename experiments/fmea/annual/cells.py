@@ -59,10 +59,15 @@ class Cell:
 
     def __init__(self, state: RestState, number: int, source: IncidentSource, seed: int) -> None:
         self.state, self.number, self.source = state, number, source
-        self._sequence = PointSequence(seed, source.name)
+        self._sequence = PointSequence(seed, *self.key)
         self.points: list[Point] = []
         self.weights: Floats = np.zeros(0)
         self.harms: Floats = np.zeros(0)
+
+    @property
+    def key(self) -> tuple[str, ...]:
+        """The name of its random numbers. Cells with the same key have correlated errors."""
+        return self.source.name, *self.state.masters
 
     def run_probe(self, histories: list[History], simulate: Simulate) -> None:
         """Simulate the probe."""
@@ -87,6 +92,14 @@ class Cell:
         # Timers that a long fault leaves running are not started by one that is over at once.
         settling_s = max(0.0, probed_s - duration.value_at(self._probe_quantile))
         return min(probed_s, duration.mean_s + min(settling_s, 10 * duration.mean_s))
+
+    @property
+    def lasting_outage_s(self) -> float:
+        """The mean downtime if every fault were an outage until its end; 0 if the probe is not."""
+        duration, probed = self.source.duration, self.probe.outcome
+        if duration is None or self._probe_quantile is None:
+            return 0.0
+        return duration.mean_s * float(probed.harm[0] > duration.value_at(self._probe_quantile) / 2)
 
     @property
     def refinement_cost(self) -> int:

@@ -239,7 +239,7 @@ class YearlyTotal:
         return sum(
             fault.unseen_variance_s2
             for fault in self.faults
-            if coefficients_of(harm, fault.stores)[0] and fault.mean_of(harm)
+            if coefficients_of(harm, fault.stores)[0]
         )
 
     def _errors(self, harm: str) -> Floats:

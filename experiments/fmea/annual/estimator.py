@@ -15,7 +15,7 @@ from sengu.experiments.simulation.world.faults import targets_of
 from sengu.experiments.spec.profile import ProfileSpec
 from sengu.models.assembly.design.design import DesignSpec
 
-FULL: Final = Effort(error_share=0.04, max_events=100_000, min_occupancy=0.005)
+FULL: Final = Effort(error_share=0.04, max_events=100_000, min_occupancy=0.005, overtime=4)
 """Chosen: the effort of every figure that is printed. 10,000 events take about a CPU second."""
 
 ROUGH: Final = Effort(error_share=0.15, max_events=12_000, min_occupancy=0.05)
@@ -42,22 +42,47 @@ def estimate_year(
     The result depends only on the arguments. With ``sources``, other faults may be left out.
     ``on_progress`` is called with a lower bound on the share of the work that is done.
     """
-    sources = list_sources(design, profile) if sources is None else sources
-    effort = ROUGH if rough else FULL
-    try:
-        _require_memoryless(design, profile, sources)
-        return _integrate(Integration(design, profile, sources, seed), effort, on_progress)
-    except NotIntegrable as error:
-        reason = str(error)
-    finally:
-        collect_after_run()
-    return simulate_lives(design, profile, sources, seed, effort.max_events, reason, on_progress)
+    return AnnualEstimator(design, profile, seed, sources).estimate(on_progress, rough=rough)
 
 
-def _integrate(
-    integration: Integration, effort: Effort, on_progress: Callable[[float], object]
-) -> YearlyTotal:
-    integration.run(effort, on_progress)
+class AnnualEstimator:
+    """`estimate_year` in two steps: the full estimate extends the sample of the rough one."""
+
+    def __init__(
+        self,
+        design: DesignSpec,
+        profile: ProfileSpec,
+        seed: int = 0,
+        sources: list[IncidentSource] | None = None,
+    ) -> None:
+        self._design, self._profile, self._seed, self._sources = design, profile, seed, sources
+        self._integration: Integration | None = None
+
+    def estimate(
+        self, on_progress: Callable[[float], object] = lambda share: None, *, rough: bool = False
+    ) -> YearlyTotal:
+        """Return the estimate. A rough one must be requested first, if at all."""
+        design, profile, seed = self._design, self._profile, self._seed
+        sources = list_sources(design, profile) if self._sources is None else self._sources
+        try:
+            _require_memoryless(design, profile, sources)
+            if (integration := self._integration) is None:
+                integration = Integration(design, profile, sources, seed)
+                integration.run(ROUGH, on_progress if rough else lambda share: None)
+            self._integration = integration if rough else None
+            if not rough:
+                integration.run(FULL, on_progress)
+            return _summarise(integration)
+        except NotIntegrable as error:
+            reason = str(error)
+        finally:
+            integration = None  # The collection below must be able to free its worlds.
+            collect_after_run()
+        budget = (ROUGH if rough else FULL).max_events
+        return simulate_lives(design, profile, sources, seed, budget, reason, on_progress)
+
+
+def _summarise(integration: Integration) -> YearlyTotal:
     return YearlyTotal(
         rank_by_harm(integration.faults()),
         sample_size=integration.incidents,

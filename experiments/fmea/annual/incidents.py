@@ -9,6 +9,7 @@ from sengu.experiments.fmea.annual.harm import Floats, read_harm
 from sengu.experiments.fmea.annual.sampling import Injection
 from sengu.experiments.fmea.annual.sources import IncidentSource
 from sengu.experiments.simulation.recording.driven_world import (
+    SERVICE_LIFE_YEARS,
     DrivenWorld,
     Resettable,
     RunOrder,
@@ -19,10 +20,17 @@ from sengu.experiments.simulation.recording.rest_state import RestState, read_re
 from sengu.experiments.spec.profile import DAY_NS, ProfileSpec
 from sengu.models.assembly.design.design import DesignSpec
 from sengu.models.assembly.faults.effects import share_stream
-from sengu.sim.clock import to_seconds
+from sengu.sim.clock import YEAR_NS, to_seconds
 
 _SETTLING_NS: Final = 7 * DAY_NS
-"""Chosen: a world that is still busy this long after its last fault never comes to rest."""
+_SETTLING_EVENTS: Final = 1000
+"""Chosen: a world never comes to rest if it has this many events so long after its last fault.
+
+Time alone would not do, since an operator's delay has a heavy tail.
+"""
+
+_NEVER_NS: Final = SERVICE_LIFE_YEARS * YEAR_NS
+"""A timer that is further away, such as that of a key without a TTL, does not keep a world busy."""
 
 _GAP_NS: Final = (DAY_NS, 13 * DAY_NS)
 """Chosen: the range of the time between two incidents. It randomises the phases of all timers."""
@@ -137,12 +145,16 @@ def _harm_so_far(run: DrivenWorld) -> Floats:
 def _run_to_rest(run: DrivenWorld) -> None:
     """Run until no event is scheduled; raise NotIntegrable unless the service has recovered."""
     kernel, board = run.kernel, run.world.board
-    last_fault_ns = kernel.now
+    last_fault_ns, late_events = kernel.now, 0
     while (due_ns := kernel.next_due_ns()) is not None:
         if board.active:
             last_fault_ns = due_ns
-        elif kernel.now > last_fault_ns + _SETTLING_NS:
-            raise NotIntegrable("the design does not come to rest after some faults")
+        elif due_ns > kernel.now + _NEVER_NS:
+            break
+        elif due_ns > last_fault_ns + _SETTLING_NS:
+            late_events += 1
+            if late_events > _SETTLING_EVENTS:
+                raise NotIntegrable("the design does not come to rest after some faults")
         kernel.step()
     if run.world.service.second in ("down", "split-brain"):
         raise NotIntegrable("the design does not recover from some faults")

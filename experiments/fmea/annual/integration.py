@@ -70,13 +70,15 @@ class Effort(NamedTuple):
 
     Attributes:
         error_share: the relative standard error that is good enough.
-        max_events: the most work, in kernel events.
+        max_events: the most work, in kernel events, once the error is below twice that.
         min_occupancy: a rarer state is not explored, and counts as the most similar one that is.
+        overtime: the multiple of ``max_events`` that a larger error justifies.
     """
 
     error_share: float
     max_events: int
     min_occupancy: float
+    overtime: int = 1
 
 
 class _Candidate(NamedTuple):
@@ -129,10 +131,18 @@ class Integration:
         self.incidents = 0
 
     def run(self, effort: Effort, on_progress: Callable[[float], object]) -> None:
-        """Sample until the effort is spent; raises NotIntegrable if the model does not apply."""
-        initial = self._runner.initial_state()
-        self._histories[initial] = [History(number) for number in range(_FRESH_WORLDS)]
-        self._explore(initial)
+        """Sample until the effort is spent; a later call with more effort extends the sample.
+
+        Raises NotIntegrable if the model does not apply.
+        """
+        if not self._cells:
+            initial = self._runner.initial_state()
+            self._histories[initial] = [History(number) for number in range(_FRESH_WORLDS)]
+            self._explore(initial)
+        known = len(self._cells)
+        self._explore_likely_states(effort.min_occupancy)
+        if len(self._cells) > known:
+            self._overlaps = None  # Their sample lacks the new states.
         while True:
             self._explore_likely_states(effort.min_occupancy)
             solution = self._solve()
@@ -245,11 +255,12 @@ class Integration:
         candidates.sort(key=lambda candidate: -candidate.variance / candidate.cost)
         remaining = sum(candidate.variance for candidate in candidates)
         goal = max(effort.error_share**2, 0.6 * remaining)
-        start = self._runner.cost
+        is_imprecise = remaining > (2 * effort.error_share) ** 2
+        start, budget = self._runner.cost, effort.max_events * effort.overtime**is_imprecise
         for variance, cost, refine in candidates:
-            if remaining <= goal or self._runner.cost >= min(effort.max_events, 1.5 * start):
+            if remaining <= goal or self._runner.cost >= min(budget, 1.5 * start):
                 break
-            if self._runner.cost + cost <= 1.2 * effort.max_events:
+            if self._runner.cost + cost <= 1.2 * budget:
                 refine()
                 remaining -= variance / 2
         return self._runner.cost > start
@@ -312,7 +323,7 @@ class Integration:
         shifts_s = solution.gradient @ solution.rewards[:, :, 0].sum(axis=1)
         for cell in self._sampled:
             state, rate = solution.number_of(cell.state), self._rates[cell.number]
-            signs = rate * multipliers(len(cell.points) - 1, cell.source.name, *cell.state.masters)
+            signs = rate * multipliers(len(cell.points) - 1, *cell.key)
             targets = [solution.number_of(point.outcome.state) for point in cell.points]
             errors[:, cell.number] += shares[state] * signs @ cell.error_terms(cell.harms)
             share_errors += signs @ cell.error_terms(gradient[state, targets])
@@ -339,13 +350,18 @@ class Integration:
 def _unseen_variance(cell: Cell, solution: _Solution, shifts_s: Floats) -> float:
     """Return the variance of the downtime that a small sample may hide, for one fault a year.
 
-    It may have missed a rare long outage, or that a failover can promote another replica.
+    It may have missed a rare long wait, that a failover can promote another replica, or that the
+    fault can be an outage until its repair, as its probe was.
     ``shifts_s`` is the change of the annual downtime if the fault leads to each state.
     """
     state, size = solution.number_of(cell.state), len(cell.points)
-    outage_s = min(_UNSEEN_S, _UNSEEN_FACTOR * cell.weights @ cell.harms[:, 0])
+    share, mean_s = solution.occupancy[state], cell.weights @ cell.harms[:, 0]
     moves = [solution.number_of(point.outcome.state) != state for point in cell.points]
     spread_s = np.ptp(np.delete(shifts_s, state)) if any(moves) else 0.0
-    squares = (solution.occupancy[state] * outage_s) ** 2
+    squares = (share * min(_UNSEEN_S, _UNSEEN_FACTOR * mean_s)) ** 2
     squares += (cell.weights @ moves * spread_s / 2) ** 2
-    return float(squares / size**2 * min(size, 16))
+    # A fault of some of a site's hosts may also be milder than all that were sampled.
+    missed_s = max(0.0, cell.lasting_outage_s - mean_s * (not cell.source.exposed_hosts))
+    # The mean square of a probability with a uniform prior, after no success in the sample.
+    p_squared = 2 / ((size + 2) * (size + 3))
+    return float(squares / size**2 * min(size, 16) + p_squared * (share * missed_s) ** 2)

@@ -1,7 +1,8 @@
 """Quasi-random points, and the fault durations and affected hosts that they select.
 
-The points of a fault depend only on the seed and the fault's name. All states and all designs
-therefore meet the same incidents (common random numbers).
+The points depend only on the seed, the fault's name and the current masters. Different designs
+therefore meet the same incidents (common random numbers), while the errors of one design's master
+placements are independent and average out.
 """
 
 from __future__ import annotations
