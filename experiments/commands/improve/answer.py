@@ -62,13 +62,12 @@ def find_improvements(
     so_far: list[Variant] = []
 
     def on_result(variant: Variant) -> None:
-        if not variant.changes:
+        if not variant.changes and variant.is_rough:
             emit(describe_baseline(variant))
-        elif variant.helped(so_far[0]):
-            progress.show(lambda: improvement_table(so_far[0], so_far[1:], prices))
-        else:
-            return
-        so_far.append(variant)
+        elif not variant.is_rough and (not variant.changes or variant.helped(so_far[0])):
+            so_far.append(variant)
+            if variant.changes:
+                progress.show(lambda: improvement_table(so_far[0], so_far[1:], prices))
 
     def worth(variant: Variant, baseline: Variant) -> float:
         less_s = variant.reduction("down_s", baseline).estimate
@@ -83,7 +82,7 @@ def find_improvements(
 
         def announce(variant: Variant, baseline: Variant) -> None:
             if not (variant := _add_regressions(variant, evaluator)).is_trade_off(baseline):
-                emit(f"Recommended: {describe_result(variant, baseline)}")
+                emit(f"Best so far: {describe_result(variant, baseline)}")
 
         result = Search(
             design.spec,

@@ -81,7 +81,6 @@ class Search:
     def run(self, worth: Callable[[Variant, Variant], float]) -> SearchResult:
         """Evaluate the promising changes; ``worth`` rates a change against the baseline."""
         (first,) = self._simulate([()], rough=True)
-        self._on_result(first)
         safe = map(self._make_safe, self._candidates(first))
         proposed = [(change,) for change in safe if change is not None]
         self._report_first(proposed[:EARLY_CANDIDATES], lambda variant: worth(variant, first))
@@ -165,13 +164,11 @@ class Search:
         return sorted(promising, key=lambda change: (change.against != "down_s", -gains[change]))
 
     def _evaluate(self, candidates: Iterable[Changes], before: Variant) -> list[Variant]:
-        """Estimate each change roughly, then refine those that help and are not dominated."""
-        variants = self._simulate(
-            [changes for changes in candidates if self._is_valid(changes)], rough=True
-        )
-        good = [variant for variant in variants if variant.is_worthwhile(before)]
-        best = [variant for variant in good if not any(other.beats(variant) for other in good)]
-        refined = self._simulate([before.changes, *(variant.changes for variant in best)])
+        """Estimate each change roughly, and then in full if it may help."""
+        valid = (changes for changes in candidates if self._is_valid(changes))
+        rough_before, *variants = self._simulate([before.changes, *valid], rough=True)
+        promising = (variant.changes for variant in variants if variant.is_promising(rough_before))
+        refined = self._simulate([before.changes, *promising])
         by_changes = {variant.changes: variant for variant in refined}
         return [by_changes.get(variant.changes, variant) for variant in variants]
 
@@ -190,11 +187,11 @@ class Search:
         estimate = partial(estimate_year, profile=self._profile, seed=self._seed, rough=rough)
         years = self._map_over(estimate, [self._designs[changes] for changes in new])
         for changes, year in zip(new, years, strict=True):
-            variant = Variant(changes=changes, design=self._designs[changes], **vars(year))
+            design = self._designs[changes]
+            variant = Variant(changes=changes, design=design, is_rough=rough, **vars(year))
             self._variants[changes, rough] = variant
             on_finished(1)
-            if changes and rough:
-                self._on_result(variant)
+            self._on_result(variant)
         return [self._variants[changes, rough] for changes in candidates]
 
 

@@ -31,11 +31,13 @@ class Variant(YearlyTotal):
         changes: the changes; empty for the baseline.
         design: the changed design.
         regressions: the single faults that get worse; simulated only for helpful changes.
+        is_rough: its estimate is good enough to screen the change, but not to recommend it.
     """
 
     changes: tuple[ProposedChange, ...]
     design: DesignSpec
     regressions: tuple[Regression, ...] = field(default=(), compare=False)
+    is_rough: bool = False
 
     @property
     def text(self) -> str:
@@ -63,11 +65,15 @@ class Variant(YearlyTotal):
         less = self.reduction(harm, before).estimate
         return less >= max(NEGLIGIBLE[harm], NOTABLE * before.mean_of(harm))
 
+    def is_promising(self, before: Variant) -> bool:
+        """Return whether the change may reduce a harm, or saves hosts."""
+        return self.hosts < before.hosts or any(self.may_help(harm, before) for harm in NEGLIGIBLE)
+
     def helps(self, harm: str, before: Variant) -> bool:
-        """Return whether the reduction of a harm is large enough, and significant."""
-        return (
-            self.may_help(harm, before) and self.reduction(harm, before).is_significantly_positive
-        )
+        """Return whether a full estimate shows a large enough, significant reduction of a harm."""
+        if self.is_rough or not self.may_help(harm, before):
+            return False
+        return self.reduction(harm, before).is_significantly_positive
 
     def worse(self, before: Variant) -> list[str]:
         """Return the harms that increase significantly. Any of them makes a change a trade-off."""

@@ -34,8 +34,8 @@ _NOTE: Final = (
 _NAMES: Final = {
     "down_s": "{} of downtime",
     "long_split_brains": "{} split brains of over a minute",
-    "split_brain_s": "two masters for {}",
-    "writes_lost": "{} acknowledged writes lost",
+    "split_brain_s": "{} of split brain",
+    "writes_lost": "{} lost writes",
 }
 
 
@@ -60,7 +60,7 @@ def describe_year(baseline: Variant) -> str:
     """Describe the annual downtime of the unchanged design."""
     downtime = baseline.interval_of("down_s").text(formatter_for("down_s"))
     reason = f" {describe_method(baseline)}" if baseline.fallback else ""
-    return f"Today a year has {downtime} of downtime.{reason}"
+    return f"The design has {downtime} of downtime a year.{reason}"
 
 
 def describe_result(variant: Variant, before: Variant) -> str:
@@ -97,7 +97,7 @@ def describe_costs(variant: Variant, before: Variant) -> Iterator[str]:
         yield f"{new} needless failovers a year instead of {old}"
     for harm in variant.worse(before):
         now, baseline = _amount(harm, variant), _amount(harm, before)
-        against = "slightly more than today" if now == baseline else f"today {baseline}"
+        against = "slightly more than now" if now == baseline else f"up from {baseline}"
         yield f"{_format_harm(harm, variant)} a year, {against}"
     if variant.regressions:
         yield summarise_regressions(variant.regressions)
@@ -137,20 +137,19 @@ def describe_dominated(dominated: Sequence[Variant], before: Variant) -> str:
 
 def improvement_table(baseline: Variant, variants: Sequence[Variant], prices: Prices) -> Table:
     """Return a table with the annual harm and the costs of each helpful change."""
-    heads = ["downtime", "2 masters", "writes lost", "needless failovers", "hosts", "slower writes"]
-    priced = any(prices[:2])
-    table = number_table("", [*heads, *(["saves a year"] * priced)], _NOTE)
+    heads = ["downtime", "2 masters", "writes lost", "needless\nfailovers", "hosts"]
+    is_slower, priced = any(variant.slower_ns for variant in variants), any(prices[:2])
+    heads += ["slower\nwrites"] * is_slower + ["saves\na year"] * priced
+    table = number_table("", heads, _NOTE)
     for number, variant in enumerate([baseline, *variants]):
-        cells = [
-            format_estimate(variant, harm, "\n") for harm in (*NEGLIGIBLE, "needless_failovers")
-        ]
-        cells.append(str(variant.hosts))
-        cells.append(
-            f"{short_number(variant.slower_ns / NS_PER_S * 1000)} ms" if variant.slower_ns else "-"
-        )
+        cells = [format_estimate(variant, harm, "\n") for harm in NEGLIGIBLE]
+        cells += [format_mean(variant, "needless_failovers"), str(variant.hosts)]
+        if is_slower:
+            slower_ms = variant.slower_ns / NS_PER_S * 1000
+            cells.append(f"{short_number(slower_ms)} ms" if slower_ms else "-")
         if priced:
             cells.append(f"{annual_saving(prices, variant, baseline):,.0f}" if number else "")
-        table.add_row(str(number) if number else "today", *cells)
+        table.add_row(str(number) if number else "now", *cells)
     return table
 
 
