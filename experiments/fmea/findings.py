@@ -18,7 +18,7 @@ from sengu.experiments.fmea.failure_modes import STOP_ALL
 from sengu.experiments.fmea.placements import INITIAL, Placement
 from sengu.experiments.fmea.wording import LONG, fault_row
 from sengu.experiments.results.formatting import format_rate
-from sengu.experiments.simulation.trials.causes import REPLICATION_LAG
+from sengu.experiments.simulation.trials.causes import EMPTY_RESTART, REPLICATION_LAG
 
 if TYPE_CHECKING:
     from sengu.experiments.fmea.survey import FaultOutcome
@@ -129,6 +129,11 @@ class Finding(NamedTuple):
         return _is_lasting(self.outcome, self.harm)
 
     @property
+    def loses_all_data(self) -> bool:
+        """Whether the master restarts empty, and its replicas copy that."""
+        return self.outcome.cause_of(self.harm) == EMPTY_RESTART
+
+    @property
     def seed(self) -> int:
         """The seed of the trial in which the harm is greatest."""
         return self.outcome.seed_of(self.harm)
@@ -202,9 +207,9 @@ def rank_findings(
 ) -> list[Finding]:
     """Group the weaknesses by harm and mechanism, and rank the groups by their annual harm.
 
-    Faults without a rate follow, the worst first, and then those of assumed hosts. The first
-    lasting split brain is always among the first `SHOWN`. ``moved`` are the tables of other master
-    placements; they add the mechanisms that the initial placement does not have.
+    Faults without a rate follow, the worst first, and then those of assumed hosts. The worst
+    finding and the first split brain are always among the first `SHOWN`. ``moved`` are the tables
+    of other master placements; they add the mechanisms that the initial placement does not have.
     """
     rates = FaultRates(design, profile)
     groups: dict[_Group, tuple[PlacedTable, list[FaultOutcome]]] = {}
@@ -224,11 +229,32 @@ def rank_findings(
         )
         for group in sorted(groups, key=rank, reverse=True)
     ]
+    if not findings:
+        return []
     splits = [finding for finding in findings if finding.harm == "split brain"]
-    if splits and findings.index(splits[0]) >= SHOWN:
-        findings.remove(splits[0])
-        findings.insert(SHOWN - 1, splits[0])
-    return findings
+    required = {findings.index(finding) for finding in (worst_finding(findings), *splits[:1])}
+    order = sorted(range(len(findings)), key=lambda index: index not in required)
+    return [findings[index] for index in (*sorted(order[:SHOWN]), *order[SHOWN:])]
+
+
+def worst_finding(findings: Iterable[Finding]) -> Finding:
+    """Return the most severe finding, whatever its rate: lost data, an outage, any split brain."""
+
+    def severity(finding: Finding) -> tuple[bool, ...]:
+        row = fault_row(finding.outcome)
+        is_lossy = finding.harm != "outage" and row.writes_lost >= MANY_WRITES
+        is_total = finding.harm == "outage" and not row.share
+        return (
+            not finding.assumed,
+            finding.loses_all_data,
+            finding.is_lasting and is_lossy,
+            finding.is_lasting and is_total,
+            finding.is_lasting and finding.harm == "split brain",
+            is_lossy,
+            finding.is_lasting,
+        )
+
+    return max(findings, key=severity)
 
 
 class _Group(NamedTuple):

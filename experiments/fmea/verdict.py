@@ -5,12 +5,10 @@ from __future__ import annotations
 from collections.abc import Iterable, Sequence
 from typing import TYPE_CHECKING, Final, NamedTuple
 
-from sengu.experiments.fmea.changes import MANY_WRITES
-from sengu.experiments.fmea.findings import FEW_WRITES
+from sengu.experiments.fmea.findings import FEW_WRITES, worst_finding
 from sengu.experiments.fmea.placements import INITIAL
 from sengu.experiments.fmea.wording import NO_HARM, FaultRow, fault_row
 from sengu.experiments.results.formatting import short_number
-from sengu.experiments.simulation.trials.causes import EMPTY_RESTART
 from sengu.experiments.spec.phrases import join_words
 
 if TYPE_CHECKING:
@@ -91,9 +89,9 @@ def _describe_recovery(rows: Sequence[FaultRow]) -> str:
 def _describe_worst(findings: Sequence[Finding]) -> str:
     if not findings:
         return "No single fault is worse than a normal failover."
-    worst = max(findings, key=_severity)
+    worst = worst_finding(findings)
     row = fault_row(worst.outcome)
-    if _loses_all_data(worst):
+    if worst.loses_all_data:
         harm = "the loss of all data"
     elif worst.harm == "lost writes":
         harm = f"the loss of {short_number(row.writes_lost)} acknowledged writes"
@@ -103,23 +101,3 @@ def _describe_worst(findings: Sequence[Finding]) -> str:
         article = "an" if noun == "outage" else "a"
         harm = f"a lasting {noun}" if worst.is_lasting else f"{article} {noun} of {duration.text}"
     return f"The worst case is {harm} {worst.when[:1].lower()}{worst.when[1:]}."
-
-
-def _severity(finding: Finding) -> tuple[bool, ...]:
-    """Rank a finding whatever its rate: lost or diverging data, an outage, any split brain."""
-    row = fault_row(finding.outcome)
-    is_lossy = finding.harm != "outage" and row.writes_lost >= MANY_WRITES
-    is_total = finding.harm == "outage" and not row.share
-    return (
-        not finding.assumed,
-        _loses_all_data(finding),
-        finding.is_lasting and is_lossy,
-        finding.is_lasting and is_total,
-        finding.is_lasting and finding.harm == "split brain",
-        is_lossy,
-        finding.is_lasting,
-    )
-
-
-def _loses_all_data(finding: Finding) -> bool:
-    return finding.outcome.cause_of(finding.harm) == EMPTY_RESTART

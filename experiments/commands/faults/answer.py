@@ -344,8 +344,7 @@ class Faults(Rows):
             yield from other_findings(self.findings)
         elif self.found:
             yield f"{headline(self.found, self.design.name)}."
-        balanced = (outcome.balanced for outcome in self._by_origin[0] or self.harmful)
-        if groups := alike(worst_first(filter(harms_of, balanced)))[:MAX_ROWS]:
+        if groups := self._select_rows():
             count, noun = sum(map(len, groups)), "pairs" if self._has_pairs else "faults"
             yield short_table(
                 groups, f"\nThe worst {count} of {self.tried} {noun} (--all has more)"
@@ -354,6 +353,14 @@ class Faults(Rows):
             yield HUNG_NOT_COUNTED
         if self._has_pairs:
             yield self._describe_harmless()
+
+    def _select_rows(self) -> list[list[FaultOutcome]]:
+        """Return the worst groups of equal faults, including those of the printed findings."""
+        balanced = (outcome.balanced for outcome in self._by_origin[0] or self.harmful)
+        groups = alike(worst_first(filter(harms_of, balanced)))
+        printed = [] if self._has_pairs else [finding.outcome for finding in self.findings[:SHOWN]]
+        rows = sorted(groups, key=lambda group: not any(outcome in group for outcome in printed))
+        return [group for group in groups if group in rows[:MAX_ROWS]]
 
     def _finding_parts(self, count: int) -> Iterable[str]:
         yield from format_paragraph(
