@@ -51,13 +51,15 @@ class Regression(NamedTuple):
     Attributes:
         fault: its name in the changed design.
         when, effect: the fault and its effect after the change, as clauses.
-        is_serious: its harm has become lasting, or its lasting outage total.
+        is_serious: its harm has become lasting, total, or a lasting split brain.
+        harm: the harm that has grown; None if only redundancy is lost.
     """
 
     fault: str
     when: str
     effect: str
     is_serious: bool
+    harm: HarmKind | None = None
 
     @property
     def text(self) -> str:
@@ -261,10 +263,11 @@ def _may_be_worse(before: FaultOutcome | None, after: FaultOutcome) -> bool:
 
 
 def is_serious(before: FaultOutcome | None, after: FaultOutcome) -> bool:
-    """Return whether a change makes a fault's harm lasting, or its lasting outage total."""
+    """Return whether a change makes a fault's harm lasting, total, or a lasting split brain."""
     old, new = fault_row(before), fault_row(after)
     was_total, is_total = (not (row.worst.is_brief or row.share) for row in (old, new))
-    return (new.is_lasting and not old.is_lasting) or (is_total and not was_total)
+    is_split = old.two_masters.is_brief and not new.two_masters.is_brief
+    return (new.is_lasting and not old.is_lasting) or (is_total and not was_total) or is_split
 
 
 def _find_regression(
@@ -278,7 +281,8 @@ def _find_regression(
         effect = "redundancy stays lost until an operator acts"
     else:
         return None
-    return Regression(after.fault, describe_fault(after, design), effect, is_serious(before, after))
+    when = describe_fault(after, design)
+    return Regression(after.fault, when, effect, is_serious(before, after), harm)
 
 
 def worsened_harm(before: FaultOutcome | None, after: FaultOutcome) -> HarmKind | None:

@@ -221,7 +221,14 @@ def rank_findings(
         table, members = groups[group]
         annual_s = sum(rates.annual_harm_s(member, group.harm) for member in members)
         badness = max(member.badness for member in members)
-        return not group.is_assumed, table.share * annual_s, group.harm == "split brain", badness
+        is_split = group.harm == "split brain"
+        return (
+            not group.is_assumed,
+            table.share * annual_s,
+            not _is_planned(members),
+            is_split,
+            badness,
+        )
 
     findings = [
         _merge(group, *groups[group], rates)._replace(
@@ -247,6 +254,7 @@ def worst_finding(findings: Iterable[Finding]) -> Finding:
         return (
             not finding.assumed,
             finding.loses_all_data,
+            not _is_planned([finding.outcome, *finding.others]),
             finding.is_lasting and is_lossy,
             finding.is_lasting and is_total,
             finding.is_lasting and finding.harm == "split brain",
@@ -276,10 +284,20 @@ def _group(table: PlacedTable) -> dict[_Group, list[FaultOutcome]]:
             continue
         is_assumed = affected_hosts(outcome, design) <= invented
         for harm in weaknesses_of(outcome):
-            mechanism = generalise_cause(outcome.cause_of(harm), design)
-            group = _Group(harm, mechanism, _is_lasting(outcome, harm), is_assumed)
+            cause = outcome.cause_of(harm)
+            if harm == "outage" and not fault_row(outcome).share:
+                # In "A, and B", B is the reason why no failover ends a total outage.
+                cause = cause.rpartition(", and ")[2] if " cannot reach " in cause else cause
+            group = _Group(
+                harm, generalise_cause(cause, design), _is_lasting(outcome, harm), is_assumed
+            )
             groups.setdefault(group, []).append(outcome)
     return groups
+
+
+def _is_planned(outcomes: Iterable[FaultOutcome]) -> bool:
+    """Return whether some faults are all deliberate stops of a whole data store."""
+    return all(outcome.fault.startswith(STOP_ALL) for outcome in outcomes)
 
 
 def _is_lasting(outcome: FaultOutcome, harm: HarmKind) -> bool:

@@ -10,7 +10,7 @@ from typing import TYPE_CHECKING, Final
 
 from sengu.experiments.fmea.annual.estimator import AnnualEstimator
 from sengu.experiments.fmea.attribution import find_decisive_timer, verify_hints
-from sengu.experiments.fmea.candidates import affects, candidate_fixes
+from sengu.experiments.fmea.candidates import affects, candidate_fixes, combine
 from sengu.experiments.fmea.changes import MANY_WRITES
 from sengu.experiments.fmea.clauses import (
     describe_fault,
@@ -30,6 +30,7 @@ from sengu.experiments.fmea.findings import (
     Finding,
     PlacedTable,
     Remedy,
+    generalise_cause,
     harms_of,
     weaknesses_of,
 )
@@ -43,6 +44,7 @@ if TYPE_CHECKING:
     from sengu.experiments.simulation.trials.causes import HarmKind
     from sengu.experiments.spec.profile import ProfileSpec
     from sengu.experiments.study.workers import MapInOrder
+    from sengu.models.assembly.design.design import DesignSpec
     from sengu.models.base.system import Harm, ProposedChange
 
 MAX_SCREENED: Final = 16
@@ -50,6 +52,10 @@ MAX_SCREENED: Final = 16
 
 MAX_EVALUATED: Final = 3
 """Chosen: the helpful changes for one finding that are tried against all faults."""
+
+MAX_UNCOVERING: Final = 2
+MAX_SECOND_CHANGES: Final = 8
+"""Chosen: the changes that begin a pair, and those that are tried with each of them."""
 
 MAX_PLACEMENTS: Final = 4
 """Chosen: the master placements that are examined besides the initial one."""
@@ -151,20 +157,32 @@ def find_remedy(
 ) -> Remedy | None:
     """Return the best change that helps: without a serious cost, and complete, if possible.
 
-    A brief harm that loses few writes is not worth a serious cost.
+    Two changes are combined if no single one helps, or if the best one opens a split brain. A
+    brief harm that loses few writes is not worth a serious cost.
     """
     is_minor = not finding.is_lasting and finding.outcome.writes_lost < MANY_WRITES
-    demerits: dict[Remedy, tuple[bool, bool, int]] = {}
-    for change in islice(_helpful_changes(finding, evaluator, preferred), MAX_EVALUATED):
-        remedy, after = _evaluate(finding, change, evaluator)
-        serious = sum(regression.is_serious for regression in remedy.regressions)
-        serious += is_serious(finding.outcome.balanced, after)
-        if is_minor and serious:
-            continue
-        demerits[remedy] = bool(serious), bool(remedy.remains), serious
-        if not any(demerits[remedy]):
-            break
-    return min(demerits, key=demerits.__getitem__, default=None)
+    demerits: dict[Remedy, tuple[bool, bool, bool, int]] = {}
+
+    def evaluate(changes: Iterable[ProposedChange]) -> Remedy | None:
+        for change in islice(_select_helpful(finding, evaluator, changes), MAX_EVALUATED):
+            remedy, after = _evaluate(finding, change, evaluator)
+            serious = sum(regression.is_serious for regression in remedy.regressions)
+            serious += is_serious(finding.outcome.balanced, after)
+            if is_minor and serious:
+                continue
+            demerits[remedy] = (
+                bool(serious),
+                bool(remedy.remains),
+                bool(_new_splits(remedy)),
+                serious,
+            )
+            if not any(demerits[remedy]):
+                break
+        return min(demerits, key=demerits.__getitem__, default=None)
+
+    singles = [*dict.fromkeys((*preferred, *_list_candidates(finding, evaluator.design.spec)))]
+    best = evaluate(singles) or evaluate(_propose_pairs(finding, evaluator, singles, preferred))
+    return best and evaluate(_propose_fencing(best, evaluator))
 
 
 def _replay_worst(
@@ -175,28 +193,79 @@ def _replay_worst(
     return evaluator.replay(Scenario(settings, finding.placement), [fault], seeds).get(fault)
 
 
-def _helpful_changes(
-    finding: Finding, evaluator: FixEvaluator, preferred: Sequence[ProposedChange]
+def _helps_worst(finding: Finding, evaluator: FixEvaluator, change: ProposedChange) -> bool:
+    """Return whether a change reduces the harm of a finding's worst trial."""
+    before, after = (_replay_worst(finding, evaluator, each) for each in ((), change.settings))
+    return before is not None and after is not None and _is_reduced(before, after, finding.harm)
+
+
+def _list_candidates(finding: Finding, design: DesignSpec) -> list[ProposedChange]:
+    """Return the changes of a design that may help against a finding, the likeliest first."""
+    targets = finding.outcome.fault.partition(" ")[2]
+    return [
+        change
+        for change in candidate_fixes(design, _TARGETED_HARMS[finding.harm])
+        if not change.struck or affects(targets, change.struck)
+    ][:MAX_SCREENED]
+
+
+def _select_helpful(
+    finding: Finding, evaluator: FixEvaluator, changes: Iterable[ProposedChange]
 ) -> Iterator[ProposedChange]:
     """Yield the changes that reduce a finding's harm over all its trials, and keep redundancy."""
     fault, before = finding.outcome.fault, finding.outcome.balanced
-    worst = _replay_worst(finding, evaluator, ())
-
-    def helps_worst(change: ProposedChange) -> bool:
-        after = _replay_worst(finding, evaluator, change.settings)
-        return worst is not None and after is not None and _is_reduced(worst, after, finding.harm)
-
-    candidates = (
-        change
-        for change in candidate_fixes(evaluator.design.spec, _TARGETED_HARMS[finding.harm])
-        if not change.struck or affects(fault.partition(" ")[2], change.struck)
-    )
-    screened = dict.fromkeys((*preferred, *islice(candidates, MAX_SCREENED)))
-    for change in filter(helps_worst, screened):
+    helps_worst = partial(_helps_worst, finding, evaluator)
+    for change in filter(helps_worst, changes):
         if safe := evaluator.preserve_redundancy(change, helps_worst):
             after = evaluator.replay(Scenario(safe.settings, finding.placement), [fault])[fault]
             if _is_reduced(before, after, finding.harm):
                 yield safe
+
+
+def _propose_pairs(
+    finding: Finding,
+    evaluator: FixEvaluator,
+    singles: Sequence[ProposedChange],
+    preferred: Sequence[ProposedChange],
+) -> Iterator[ProposedChange]:
+    """Yield pairs of changes, for a finding against which no single change helps.
+
+    A change that helps but is unsafe alone joins the fixes of earlier findings. A change that only
+    uncovers another cause joins the candidates against that.
+    """
+    design, uncovering = evaluator.design.spec, []
+    cause = generalise_cause(finding.outcome.balanced.cause_of(finding.harm), design)
+    for change in singles:
+        if _helps_worst(finding, evaluator, change):
+            yield from (combine(earlier, change) for earlier in preferred if earlier != change)
+        elif after := _replay_worst(finding, evaluator, change.settings):
+            changed = evaluator.build(Scenario(change.settings))
+            if changed and generalise_cause(after.cause_of(finding.harm), changed) != cause:
+                uncovering.append((change, changed))
+    for change, changed in uncovering[:MAX_UNCOVERING]:
+        seconds = _list_candidates(finding, changed)[:MAX_SECOND_CHANGES]
+        yield from (combine(change, second) for second in seconds)
+
+
+def _new_splits(remedy: Remedy) -> list[str]:
+    """Return the faults that cause a lasting split brain only with a remedy."""
+    return [
+        regression.fault
+        for regression in remedy.regressions
+        if regression.is_serious and regression.harm == "split brain"
+    ]
+
+
+def _propose_fencing(remedy: Remedy, evaluator: FixEvaluator) -> Iterator[ProposedChange]:
+    """Yield a remedy together with each change that prevents the split brain that it opens."""
+    changed = evaluator.build(Scenario(remedy.change.settings))
+    if not (faults := _new_splits(remedy)[:1]) or changed is None:
+        return
+    for second in candidate_fixes(changed, _TARGETED_HARMS["split brain"])[:MAX_SCREENED]:
+        both = combine(remedy.change, second)
+        screened = evaluator.replay(Scenario(both.settings), faults, evaluator.seeds[:1])
+        if any(fault_row(outcome).two_masters.is_brief for outcome in screened.values()):
+            yield both
 
 
 def _evaluate(

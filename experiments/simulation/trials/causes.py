@@ -211,6 +211,9 @@ class CauseRecorder:
             return f"{client} cannot reach {_process_name(proxy)}"
         if not any(route(proxy.host.name, _host(master)).open for master in masters):
             return self._describe_partition(client, pool)
+        for process in (server.process for server in pool.resolution.servers):
+            if process.alive and not process.running:
+                return f"{_process_name(proxy)} still routes to the hung {_process_name(process)}"
         return ""
 
     def _describe_stalled_master(self, manager: Manager) -> str:
