@@ -182,7 +182,8 @@ def find_remedy(
 
     singles = [*dict.fromkeys((*preferred, *_list_candidates(finding, evaluator.design.spec)))]
     best = evaluate(singles) or evaluate(_propose_pairs(finding, evaluator, singles, preferred))
-    return best and evaluate(_propose_fencing(best, evaluator))
+    fenced = best and evaluate(_propose_fencing(best, evaluator))
+    return best if fenced and _new_splits(fenced) else fenced
 
 
 def _replay_worst(

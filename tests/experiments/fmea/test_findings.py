@@ -60,6 +60,20 @@ mysql: {db: {master: a, slaves: [b], version: "8.0", gtid-mode: yes}}
 orchestrator: {db: {hosts: [o]}}
 applications: {web: {instances: [o], stores: [db]}}
 """)
+UNANIMOUS = parse_design("""
+hosts: {a: east, b: west, c: north}
+redis: {shop: [a, b, c]}
+sentinel: {shop: {processes: [a, b, c], quorum: 3}}
+applications: {web: {instances: [a, b], stores: [shop]}}
+""")
+PROXY_WITH_MAJORITY = parse_design("""
+hosts: {pg1: main, pg2: annex, w: main, lb: main, app1: main, app2: annex}
+postgresql: {db: [pg1, pg2]}
+patroni: [db]
+etcd: [pg1, pg2, w]
+haproxy: {front: [lb]}
+applications: {web: {instances: [app1, app2], stores: [db]}}
+""")
 
 
 def survey(design, *faults):
@@ -217,6 +231,8 @@ applications: {web: {instances: [app1], stores: [db]}}
     [
         (PROXY_PAIR, "hang haproxy@lb1", "track_script check that front answers"),
         (Design.of(TWO_SENTINELS, ["sentinel.shop.quorum=1"]), "down a", "and set quorum to 2"),
+        (UNANIMOUS, "down a", "of shop to 2, and set min-replicas-to-write"),
+        (PROXY_WITH_MAJORITY, "down main", "Put w at a third site, and run HAProxy on each host"),
     ],
 )
 def test_the_usual_fix_is_offered(design, fault, fix):
@@ -232,6 +248,34 @@ def test_the_loss_of_all_data_is_the_worst_case():
     outcomes = survey(VOLATILE, "kill redis@a", "cut east-west")
     verdict = design_verdict(VOLATILE.spec, outcomes, ranked(VOLATILE, outcomes))
     assert verdict.worst == "The worst case is the loss of all data when redis on a crashes."
+
+
+def test_the_worst_case_is_among_the_printed_findings():
+    """The verdict would name a harm that no printed finding explains."""
+    design = Design.of(VOLATILE, ["sentinel.shop.quorum=3", "redis.shop.min-replicas-to-write=1"])
+    faults = [mode.name for mode in possible_faults(design.spec, REPAIRED_NS)]
+    rare_crashes = Profile.of("two-regions", ["faults.data-store-crash.every=100000d"]).spec
+    findings = rank_findings(design.spec, rare_crashes, survey(design, *faults))
+    assert len(findings) > SHOWN
+    assert findings[SHOWN - 1].loses_all_data
+
+
+def test_a_planned_stop_is_not_the_worst_case():
+    """That every Galera cluster needs a bootstrap would hide this design's own weakness."""
+    outcomes = survey(PROXY_PAIR, "stop-all orders", "hang haproxy@lb1")
+    findings = ranked(PROXY_PAIR, outcomes)
+    assert [finding.outcome.fault for finding in findings] == [
+        "hang haproxy@lb1",
+        "stop-all orders",
+    ]
+    assert "haproxy on lb1 hangs" in design_verdict(PROXY_PAIR.spec, outcomes, findings).worst
+
+
+def test_one_obstacle_is_one_finding():
+    """The same quorum would be reported once for each way of losing the master."""
+    design = Design.of(UNANIMOUS, ["hosts.app=west", "applications.web.instances=[app]"])
+    findings = ranked(design, survey(design, "down a", "isolate a"))
+    assert [len(finding.others) for finding in findings if finding.harm == "outage"] == [1]
 
 
 def test_a_cause_does_not_deny_a_second_backend():

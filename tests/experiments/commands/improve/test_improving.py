@@ -1,5 +1,6 @@
 """Each change that sengu recommends was simulated, helps, and states its costs."""
 
+from dataclasses import replace
 from pathlib import Path
 
 import pytest
@@ -89,8 +90,15 @@ def test_an_uncertain_benefit_is_reported_as_uncertain() -> None:
     """The table would show half the downtime, and the sentence above it would not."""
     baseline, improved = variant_with(250, 90, 50), variant_with(120, 45, 2)
     assert improved.helped(baseline) == ["writes_lost"]
-    ending = "lost a year instead of 50, perhaps also 2 min of downtime instead of 4.2 min."
+    ending = "lost writes a year instead of 50, perhaps also 2 min of downtime instead of 4.2 min."
     assert describe_result(improved, baseline).endswith(ending)
+
+
+def test_a_rough_estimate_recommends_nothing() -> None:
+    """A harm that a small sample happens to miss would be reported as removed."""
+    baseline, improved = variant_with(250, 5), variant_with(120, 5)
+    assert improved.helped(baseline) == ["down_s"]
+    assert replace(improved, is_rough=True).helped(baseline) == []
 
 
 @pytest.mark.parametrize("name", ["patroni-2-sites", "deck-mysql", "sentinel-2-hosts"])

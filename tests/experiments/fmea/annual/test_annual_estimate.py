@@ -6,7 +6,7 @@ from scipy.linalg import expm
 
 import sengu
 from sengu import SpecError
-from sengu.experiments.fmea.annual.estimator import estimate_year
+from sengu.experiments.fmea.annual.estimator import AnnualEstimator, estimate_year
 from sengu.experiments.fmea.annual.sampling import PointSequence
 from sengu.experiments.fmea.annual.table import describe_first_year, describe_method
 from sengu.experiments.results.statistics.markov_chain import occupancy, occupancy_gradient
@@ -104,6 +104,36 @@ def test_a_fault_of_a_share_of_a_site_counts_with_that_share() -> None:
     """A zone outage that usually spares the only database would be missed, or always count."""
     year = estimate(ALONE, profile(zone=fault("isolate", ["east"], "1y", "2h", share=0.24)))
     assert year.mean_of("down_s") == pytest.approx(0.24 * 7200, rel=0.02)
+
+
+@pytest.mark.parametrize("seed", range(4))
+def test_a_site_fault_that_is_usually_harmless_is_sampled(seed: int) -> None:
+    """Two harmless incidents would end the sampling of a fault that costs most of the downtime."""
+    design = {**ALONE, "hosts": {"db": "east", "web": "west", "web2": "west"}}
+    design["applications"] = {"site": {"instances": ["web", "web2"], "stores": ["shop"]}}
+    lasts = {"law": "lognormal", "median": "2h", "log-sd": 1}
+    zone, crash = fault("down", ["west"], "1y", lasts, share=0.3), fault("down", ["db"], "1y", "1h")
+    year = estimate(design, profile(zone=zone, crash=crash), seed)
+    interval = year.interval_of("down_s")
+    assert interval.low < 3720 + 0.3**2 * (7200 * np.exp(0.5) + 120) < interval.high
+    assert interval.high < 1.3 * interval.low
+
+
+@pytest.mark.usefixtures("few_trials")
+def test_a_key_without_a_ttl_does_not_force_the_fallback() -> None:
+    """Patroni on Kubernetes would get a few noisy years, since one timer is centuries away."""
+    assert not estimate(
+        "patroni-kubernetes", profile(crash=fault("down", ["a"], "1y", "1h"))
+    ).fallback
+
+
+def test_the_full_estimate_does_not_depend_on_an_earlier_rough_one() -> None:
+    """`sengu FILE`, which needs both, would print another figure than other commands."""
+    rates = profile(crash=fault("down", ["a", "b"], "2y", {"law": "exponential", "mean": "1h"}))
+    estimator = AnnualEstimator(sengu.Design.of(ONE_WAY).spec, sengu.Profile.of(rates).spec)
+    rough, full = estimator.estimate(rough=True), estimator.estimate()
+    assert rough.sample_size < full.sample_size
+    assert full.interval_of("down_s") == estimate(ONE_WAY, rates).interval_of("down_s")
 
 
 @pytest.mark.usefixtures("few_trials")
