@@ -232,8 +232,11 @@ def _propose_pairs(
     """Yield pairs of changes, for a finding against which no single change helps.
 
     A change that helps but is unsafe alone joins the fixes of earlier findings. A change that only
-    uncovers another cause joins the candidates against that.
+    uncovers another cause joins the candidates against that. A partial outage gets no pairs: they
+    are expensive to try, and usually only move it to other users.
     """
+    if finding.harm == "outage" and fault_row(finding.outcome.balanced).share:
+        return
     design, uncovering = evaluator.design.spec, []
     cause = generalise_cause(finding.outcome.balanced.cause_of(finding.harm), design)
     for change in singles:
