@@ -63,6 +63,7 @@ class Consequences:
         mended: all harm ended before the repair, so no duration depends on the trial's length.
         after_repair_s: downtime after the repair, if the outage lasted until then.
         masterless_s: downtime during which there was no master.
+        reconnect_s: downtime during which clients had not yet reconnected to the master.
         unserved: the users who were affected for most of the outage.
         two_masters_s_of: the split-brain duration of each data store that had one.
         writes_lost_of: the lost writes of each data store that lost any.
@@ -83,6 +84,7 @@ class Consequences:
     mended: bool = False
     after_repair_s: float = 0.0
     masterless_s: float = 0.0
+    reconnect_s: float = 0.0
     unserved: UnservedUsers = EVERYBODY
     two_masters_s_of: Mapping[str, float] = field(default_factory=dict)
     writes_lost_of: Mapping[str, float] = field(default_factory=dict)
@@ -158,9 +160,8 @@ class ConsequenceRecorder:
             one_master=recovery.worst(split),
             protection=recovery.worst(self._unprotected.intervals(trial)),
             mended=recovery.ends_early(split),
-            masterless_s=_seconds(
-                (start, end) for stage, start, end in self._stages if stage in MASTERLESS
-            ),
+            masterless_s=self._seconds_in(MASTERLESS),
+            reconnect_s=self._seconds_in(("reconnect", "stuck")),
             two_masters_s_of={
                 store.store: store.two_masters_s for store in stores if store.two_masters_s
             },
@@ -187,6 +188,9 @@ class ConsequenceRecorder:
             for side in (0, 1)
         )
         return actual if actual == balanced else replace(actual, if_balanced=balanced)
+
+    def _seconds_in(self, stages: tuple[Stage, ...]) -> float:
+        return _seconds((start, end) for stage, start, end in self._stages if stage in stages)
 
 
 class _Recovery:

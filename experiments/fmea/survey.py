@@ -94,6 +94,11 @@ class FaultOutcome:
         return max(trial.split_brain_s for trial in self.trials)
 
     @property
+    def reconnect_s(self) -> float:
+        """The longest time for which clients had not yet reconnected to the master."""
+        return max(trial.reconnect_s for trial in self.trials)
+
+    @property
     def seeds(self) -> range:
         """The seeds of its trials."""
         return range(self.first_seed, self.first_seed + len(self.trials))

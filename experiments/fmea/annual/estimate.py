@@ -228,12 +228,23 @@ class YearlyTotal:
         )
         return replace(self, faults=rank_by_harm(faults), first_year_down_s=None)
 
-    as_often_as = at_rates_of  # Released name.
-
     @property
     def in_trouble_s(self) -> float:
         """The seconds a year in which the service is down or split."""
         return self.mean_of("trouble_s")
+
+    # Released names ------------------------------------------------------------------------------
+
+    as_often_as = at_rates_of
+
+    def range_of(self, harm: str) -> Interval:
+        """Return a mean with its range under uncertain rates; downtime is in minutes."""
+        interval = self.rate_range_of(harm) or self.interval_of(harm)
+        return interval.scaled(1 / 60) if harm.endswith("down_s") else interval
+
+    def less(self, harm: str, before: YearlyTotal, looks: int = 0) -> Interval:
+        """Call `reduction`; ``looks`` is ignored."""
+        return self.reduction(harm, before)
 
     def _unseen_variance(self, harm: str) -> float:
         return sum(

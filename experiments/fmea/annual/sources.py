@@ -68,6 +68,11 @@ class IncidentSource(NamedTuple):
         """The released name of `duration`."""
         return self.duration
 
+    @property
+    def stands_s(self) -> float:
+        """The seconds a year in which it is active; 0 if its duration is constant."""
+        return 0.0 if self.duration is None else self.per_year * self.duration.mean_s
+
 
 def list_sources(design: DesignSpec, profile: ProfileSpec) -> list[IncidentSource]:
     """Return the recurring faults that a profile gives a design."""

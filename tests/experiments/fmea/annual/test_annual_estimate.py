@@ -231,3 +231,13 @@ def test_needless_failovers_match_whole_years() -> None:
     assert down.low < year.mean_of("down_s") / 60 < down.high
     rates = profile(pause=fault("hang", ["a", "b"], "30d", "1h"))
     assert estimate(design, rates).mean_of("needless_failovers") == 0
+
+
+def test_released_names_keep_their_units() -> None:
+    """A program written for 0.5.0 would read seconds where it expects minutes."""
+    often, rarely = (
+        estimate(ALONE, profile(switch=fault("isolate", ["db"], every, "2h")))
+        for every in ("1y", "2y")
+    )
+    assert often.range_of("down_s").estimate == pytest.approx(120, rel=0.02)
+    assert rarely.less("down_s", often).estimate == pytest.approx(3600, rel=0.02)
