@@ -87,6 +87,8 @@ class PatroniCluster(ManagerOf[PostgresqlStore]):
         """The reason why no failover happens: no Patroni is running, or the DCS has no quorum."""
         if not any(patroni.process.running for patroni in self.patronis.values()):
             return "no Patroni is running"
+        if self.dcs_cluster.keys.can_commit():
+            return ""
         lost = describe_lost_majority(self.dcs_cluster.servers.values(), self.dcs_cluster.voters)
         return f"{lost}, so no Patroni can hold the leader key"
 

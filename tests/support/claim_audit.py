@@ -266,7 +266,7 @@ def _replay(command: str, *settings: str) -> dict[str, float] | None:
     result = json.loads(out.getvalue())
     stores = result["stores"].values()
     return {
-        "outage": result.get("unserved_s", result["seconds"].get("down", 0.0)),
+        "outage": result["unserved_s"] - result["hung_instance_s"],
         "split brain": max(store["two_masters_s"] for store in stores),
         "lost writes": sum(store["lost_in_the_end"] for store in stores),
     }

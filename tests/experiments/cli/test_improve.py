@@ -37,6 +37,6 @@ def test_a_change_is_printed_and_written(
     assert "It pays for itself" in " ".join(captured.out.split())
     # The first line has no number, since later replications could contradict it.
     assert captured.out.startswith("Most of the downtime is from crash redis@db.\n")
-    assert captured.out.count("Today a year has ") == 1
+    assert captured.out.count("The design has ") == 1
     assert f"sengu compare {design} {out / 'mine-1.yaml'}" in captured.err
     assert sengu.design(out / "mine-1.yaml").spec.redis["shop"].restart is not None

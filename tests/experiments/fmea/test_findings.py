@@ -108,6 +108,7 @@ def ranked(design, outcomes, profile="two-regions"):
         (PROXY_PAIR, "hang haproxy@lb1", "(keepalived only asks whether the process exists)"),
         (PROXY_IN_MINORITY, "cut east-west", "haproxy on lb cannot reach the master on db1"),
         (ORCHESTRATED, "hang a", "to detect the failure (slave-net-timeout"),
+        ("patroni-haproxy", "logins postgresql@a", "Patroni considers the master healthy"),
     ],
 )
 def test_the_cause_comes_from_the_trial(design, fault, cause):

@@ -139,6 +139,17 @@ def test_who_is_down_is_named_where_others_are_served() -> None:
     assert TrialReport(trial.config).summary().startswith("Users of stall were down for")
 
 
+def test_downtime_from_a_hung_instance_is_named() -> None:
+    """If this fails, the replay of a 30 s failover shows an unexplained outage of ten minutes."""
+    design = (
+        "hosts: [a, b, c]\nredis: {shop: [a, b]}\nsentinel: {shop: [a, b, c]}\n"
+        "applications: {web: {instances: [a, c], stores: [shop]}}\n"
+    )
+    report = TrialReport(plan_trials(design, ["hang a at 60s for 10min"])[1][0])
+    assert report.trial.unserved_s - report.hung_instance_s == pytest.approx(34, abs=5)
+    assert "is due to a hung application instance" in report.summary()
+
+
 def test_a_fault_that_strikes_what_is_gone_is_told_why(tmp_path: Path) -> None:
     """If this fails, timers are blamed for a server that was never started again."""
     design = f"hosts: [a, b, c, web]\n{STORES['redis']}{CLIENT}"
