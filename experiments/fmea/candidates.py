@@ -73,8 +73,9 @@ def guessed_fixes(design: DesignSpec) -> list[ProposedChange]:
 
 def combine(first: ProposedChange, second: ProposedChange) -> ProposedChange:
     """Merge two changes into one."""
+    listed = first.text.replace(", and ", ", ")
     return first._replace(
-        text=f"{first.text.replace(', and ', ', ')}, and {second.text[:1].lower()}{second.text[1:]}",
+        text=f"{listed}, and {second.text[:1].lower()}{second.text[1:]}",
         settings=tuple(dict.fromkeys((*first.settings, *second.settings))),
         slower_ns=first.slower_ns + second.slower_ns,
         price="; ".join(filter(None, (first.price, second.price))),

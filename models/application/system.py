@@ -8,7 +8,12 @@ from typing import TYPE_CHECKING, Final
 from sengu.models.application.connections.driver import ENDS_SILENCE, KERNEL, Driver
 from sengu.models.application.connections.drivers import DRIVERS, reader_of
 from sengu.models.application.log_lines import APPLICATION_LOG
-from sengu.models.base.changes import propose_host_move, propose_supervisor
+from sengu.models.base.changes import (
+    describe_location,
+    new_host,
+    propose_host_move,
+    propose_supervisor,
+)
 from sengu.models.base.evidence import Evidence, Level
 from sengu.models.base.system import ProposedChange, System
 from sengu.sim.clock import NS_PER_S
@@ -59,6 +64,22 @@ def propose_reconnect(design: DesignSpec, system: System) -> Iterator[ProposedCh
     ]
     if paths:
         yield ProposedChange("Make the clients reconnect after a read-only error", tuple(paths))
+
+
+def propose_second_instance(design: DesignSpec, system: System) -> Iterator[ProposedChange]:
+    """Propose a second instance of an application that serves users from a single host."""
+    for name, application in design.applications.items():
+        (instance, host), *others = application.instances.items()
+        if others or application.traffic != "public" or host in design.assumed_hosts:
+            continue
+        current = design.hosts[host].site
+        site = next((other for other in design.sites if other != current), current)
+        added, setting = new_host(site)
+        yield ProposedChange(
+            f"Add an instance of {name} on a new host {describe_location(design, site)}",
+            (setting, f"applications.{name}.instances={{{instance}: {host}, {name}-new: {added}}}"),
+            struck=(host, current),
+        )
 
 
 def _find_driver(design: DesignSpec, store: str, client: str | None) -> Driver | None:
@@ -121,5 +142,6 @@ APPLICATION: Final = System(
         propose_client_timeout,
         propose_reconnect,
         propose_supervisor,
+        propose_second_instance,
     ),
 )

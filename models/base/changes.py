@@ -123,13 +123,19 @@ def _format_move_setting(
 
 
 def propose_more_voters(design: DesignSpec, system: System) -> Iterator[ProposedChange]:
-    """Propose three voters instead of one or two, so that one may fail."""
-    for path, _, block in groups_of(design, system):
+    """Propose three voters instead of one or two, or a tiebreaker for two equal sites."""
+    for path, group, block in groups_of(design, system):
         key = block.short_form[0]
         members = getattr(block, key.replace("-", "_"))
         hosts = [*(members.values() if isinstance(members, dict) else members)]
-        missing, used = 3 - len(hosts), {design.hosts[host].site for host in hosts}
-        others = [host for host in sorted(design.hosts) if host not in hosts]
+        used = Counter(design.hosts[host].site for host in hosts)
+        is_tied = len(hosts) > 2 and [*used.values()] == [len(hosts) / 2] * 2
+        missing = 1 if is_tied else 3 - len(hosts)
+        others = [
+            host
+            for host in sorted(design.hosts)
+            if host not in hosts and not (is_tied and design.hosts[host].site in used)
+        ]
         others.sort(key=lambda host: design.hosts[host].site in used)
         added, host_settings, location = (
             others[:missing],
@@ -146,6 +152,8 @@ def propose_more_voters(design: DesignSpec, system: System) -> Iterator[Proposed
             )
         if added and len(added) == missing:
             name = system.singular if missing == 1 else system.plural
+            if system.stores_data:
+                name = f"{'member' if missing == 1 else 'members'} of {group}"
             if isinstance(members, dict):
                 free = (f"s{number}" for number in count(1) if f"s{number}" not in members)
                 joined = [f"{path}.{key}.{next(free)}={member}" for member in added]

@@ -74,6 +74,12 @@ etcd: [pg1, pg2, w]
 haproxy: {front: [lb]}
 applications: {web: {instances: [app1, app2], stores: [db]}}
 """)
+TIED_GROUP = parse_design("""
+hosts: {a: north, b: north, c: south, d: south, app1: north, app2: south}
+group-replication: {db: [a, b, c, d]}
+mysql-router: {db: [app1, app2]}
+applications: {web: {instances: [app1, app2], stores: [db]}}
+""")
 
 
 def survey(design, *faults):
@@ -232,6 +238,7 @@ applications: {web: {instances: [app1], stores: [db]}}
     [
         (PROXY_PAIR, "hang haproxy@lb1", "track_script check that front answers"),
         (Design.of(TWO_SENTINELS, ["sentinel.shop.quorum=1"]), "down a", "and set quorum to 2"),
+        (PROXY_PAIR, "down app", "Add an instance of shop on a new host at the same site"),
         (UNANIMOUS, "down a", "of shop to 2, and set min-replicas-to-write"),
         (PROXY_WITH_MAJORITY, "down main", "Put w at a third site, and run HAProxy on each host"),
     ],
@@ -242,6 +249,13 @@ def test_the_usual_fix_is_offered(design, fault, fix):
     outages = [finding for finding in ranked(design, outcomes) if finding.harm == "outage"]
     (finding,) = with_remedies(outages, design, outcomes, map)
     assert fix in finding.advice
+
+
+def test_two_equal_sites_get_a_tiebreaker():
+    """Moving a member from one site to the other would only move the weakness."""
+    outcomes = survey(TIED_GROUP, "down north", "down south")
+    (finding,) = with_remedies(ranked(TIED_GROUP, outcomes), TIED_GROUP, outcomes, map)
+    assert finding.advice.startswith("Add a member of db on a new host at a third site.")
 
 
 def test_the_loss_of_all_data_is_the_worst_case():
