@@ -28,8 +28,8 @@ Path = tuple[str, ...]
 
 _QUANTITY: Final = re.compile(r"[0-9.]+([a-z]+|/s)")
 
-_SAFEGUARDS: Final = ("track-script",)
-"""The assumed blocks that would hide a weakness if the real system lacks them."""
+_SAFEGUARDS: Final = ("track-script", "on-marked-down")
+"""The assumed keys that would hide a weakness if the real system lacks them."""
 
 _TITLE_PATH: Final = ("title",)
 """The path of the title. It affects no result, so a design that omits it is still complete."""
