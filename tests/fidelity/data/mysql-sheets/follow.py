@@ -24,7 +24,7 @@ stands.OUTPUT_CHECKS |= {
         count_matches(r"size\s+3", output) == 3 and count_matches("Synced|Desynced", output) == 3
     ),
     "all ONLINE, one PRIMARY": lambda output: (count_matches("ONLINE", output), count_matches("PRIMARY", output)) == (3, 1),
-    "it tells of nothing": lambda output: not output.strip(),
+    "it lists nothing": lambda output: not output.strip(),
 }
 
 

@@ -143,7 +143,7 @@ parser.add_argument("--faults", nargs="+"); parser.add_argument("--patroni", def
 args = parser.parse_args()
 args.work.mkdir(parents=True, exist_ok=True)
 signal.signal(signal.SIGTERM, lambda *_: sys.exit(1))
-one = ExtraFaultsLab("default", args.group, args.work.resolve(), args.patroni)
+one = ExtraFaultsLab("default", args.group, args.work.resolve(), args.patroni, etcd_down=7)
 try:
     one.build(); one.enter(); asyncio.run(one.run(args.rounds, args.faults))
 finally:

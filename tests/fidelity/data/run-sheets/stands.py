@@ -27,7 +27,7 @@ def output_matches(expected: str, output: str, before: str = "") -> bool:
     """Return whether a command's output meets the runbook's condition; `before` is its first output."""
     if down := re.fullmatch(r"(\S+) is DOWN", expected):
         return f",{down[1]},DOWN" in output
-    if expected.startswith("it tells another address"):
+    if expected.startswith("it prints an address other"):
         return output != before
     if expected.startswith("it has "):
         return f"{VIRTUAL_IP}/" in output
@@ -51,7 +51,7 @@ OUTPUT_CHECKS = {
         (count_matches("Running: Yes", output), count_matches(r"Behind_(Source|Master): 0", output)) == (4, 2)
     ),
     "from each: slave, without s_down": lambda output: count_matches("slave", output) == 6 and "s_down" not in output,
-    "it tells master": lambda output: output.strip() == "master",
+    "it prints master": lambda output: output.strip() == "master",
     "UP, for each section on each host": lambda output: 0 < count_matches(",UP", output) == len(output.strip().splitlines()),
     "the moving address, on one of them": lambda output: count_matches(f"{VIRTUAL_IP}/", output) == 1,
     "one Leader, all others Follower, and each has all others as peers": lambda output: (
